@@ -2,8 +2,8 @@ apiVersion: v2
 name: daprdynamo
 description: DaprDynamo, a leaderless key-value store, with its portal
 type: application
-version: 0.2.0
+version: 0.3.0
 # The version of the images.
-appVersion: 0.2.0
+appVersion: 0.3.0
 # Pods that wait before they stop (preStop: sleep).
 kubeVersion: ">=1.30.0-0"
