@@ -7,7 +7,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests;
 
 /// <summary>Every program as users get it: published, and started from the published folder.</summary>
-[Trait("Speed", "Slow")]
+[Trait("Check", "Release")]
 [Collection(Publishing)]
 public sealed class PublishedProgramTests : IDisposable
 {

@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Kubernetes;
 
 /// <summary>The container image of a node, as the SDK builds it.</summary>
-[Trait("Speed", "Slow")]
+[Trait("Check", "Release")]
 public sealed class ContainerImageTests : IDisposable
 {
     private readonly TempFolder _folder = new();

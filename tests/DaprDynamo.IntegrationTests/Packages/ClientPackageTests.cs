@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Packages;
 
 /// <summary>The typed client as users get it: a program outside the source that references the package, on .NET 8 and on .NET 10.</summary>
-[Trait("Speed", "Slow")]
+[Trait("Check", "Release")]
 public sealed class ClientPackageTests : IDisposable
 {
     private const string Framework = "net10.0";

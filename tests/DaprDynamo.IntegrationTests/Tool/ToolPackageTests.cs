@@ -6,7 +6,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Tool;
 
 /// <summary>The tool as users get it: packed, installed from its package alone, and run outside the source.</summary>
-[Trait("Speed", "Slow")]
+[Trait("Check", "Release")]
 [Collection(PublishedProgramTests.Publishing)]
 public sealed partial class ToolPackageTests : IDisposable
 {
