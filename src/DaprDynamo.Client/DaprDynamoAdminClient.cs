@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
 
 namespace DaprDynamo.Client;
@@ -34,6 +35,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public DaprDynamoAdminClient(HttpMessageHandler handler, string? clusterToken = null, TimeSpan? timeout = null)
     {
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        _http.DefaultRequestHeaders.Add(ClientVersion.HeaderName, ClientVersion.Current);
         _timeout = timeout ?? TimeoutDefault;
         if (!string.IsNullOrEmpty(clusterToken))
         {

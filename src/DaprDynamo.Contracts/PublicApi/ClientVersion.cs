@@ -1,0 +1,14 @@
+namespace DaprDynamo.Contracts.PublicApi;
+
+/// <summary>
+/// The request header in which a client sends its version, so that a later node can tell which responses the client can read.
+/// Clients before 0.3.0 do not send it, and no request requires it.
+/// </summary>
+public static class ClientVersion
+{
+    /// <summary>The name of the header. Dapr sidecars and the portal's proxy forward it unchanged.</summary>
+    public const string HeaderName = "X-Dynamo-Client-Version";
+
+    /// <summary>The value of the header: the version of this package as <c>major.minor.patch</c>.</summary>
+    public static string Current { get; } = typeof(ClientVersion).Assembly.GetName().Version!.ToString(3);
+}
