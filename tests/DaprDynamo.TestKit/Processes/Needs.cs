@@ -1,10 +1,60 @@
 namespace DaprDynamo.TestKit.Processes;
 
-/// <summary>What a test cannot do without.</summary>
+/// <summary>
+/// Prerequisites of a test. A missing one skips the test with the reason, but fails it in CI (<c>CI=true</c>), where <c>.ci/install</c>
+/// provides them all. Only <see cref="Daprd"/> may skip there.
+/// </summary>
 public static class Needs
 {
     /// <summary>What the message of a test begins with that finds out while it runs that it cannot; the rest is the reason.</summary>
     public const string SkipToken = "Skipped: ";
+
+    /// <summary>Like <see cref="SkipToken"/>, for a program that CI does not install: the test is skipped there too.</summary>
+    public const string OptionalToken = "Skipped, also in CI: ";
+
+    /// <summary>Skips the test on other systems than Linux.</summary>
+    /// <param name="feature">What the test uses that only Linux has.</param>
+    public static void Linux(string feature)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            throw Missing($"The test needs Linux: {feature}.");
+        }
+    }
+
+    /// <summary>Skips the test on Windows.</summary>
+    /// <param name="feature">What the test uses that Windows lacks.</param>
+    public static void Unix(string feature)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            throw Missing($"The test needs Linux or macOS: {feature}.");
+        }
+    }
+
+    /// <summary>Skips the test on macOS, whose only loopback address is 127.0.0.1.</summary>
+    public static void SeveralLoopbackAddresses()
+    {
+        if (OperatingSystem.IsMacOS())
+        {
+            throw Missing("The test listens on loopback addresses other than 127.0.0.1, which macOS does not have.");
+        }
+    }
+
+    /// <summary>Returns the path of a program, or skips the test if it is not on the path.</summary>
+    public static string Program(string name) => Programs.Find(name) ?? throw Missing($"There is no '{name}' on the path.");
+
+    /// <summary>Skips the test if nginx is not installed.</summary>
+    public static void Nginx() => Program("nginx");
+
+    /// <summary>Skips the test, in CI too, if there is no real Dapr sidecar.</summary>
+    public static void Daprd()
+    {
+        if (Programs.Daprd is null)
+        {
+            throw new InvalidOperationException(OptionalToken + "There is no 'daprd': run 'dapr init', or set DAPRD_PATH.");
+        }
+    }
 
     /// <summary>Skips the test, and says why, where there is no Consul.</summary>
     public static void Consul()

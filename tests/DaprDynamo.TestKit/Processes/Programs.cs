@@ -18,6 +18,9 @@ public static class Programs
     /// <summary>A server for container images; null when it is not installed.</summary>
     public static string? DockerRegistry { get; } = Find("docker-registry");
 
+    /// <summary>A reverse proxy; null when it is not installed.</summary>
+    public static string? Nginx { get; } = Find("nginx");
+
     /// <summary>A real Dapr sidecar; null when there is none, and the stand-in takes its place.</summary>
     public static string? Daprd { get; } = FindDaprd(Environment.GetEnvironmentVariable, Environment.GetFolderPath(Environment.SpecialFolder.UserProfile));
 
@@ -33,7 +36,7 @@ public static class Programs
             return named;
         }
 
-        var ofCli = Path.Combine(home, ".dapr", "bin", "daprd");
+        var ofCli = Path.Combine(home, ".dapr", "bin", FileNameOf("daprd"));
         return Find("daprd", variable("PATH")) ?? (File.Exists(ofCli) ? ofCli : null);
     }
 
@@ -42,8 +45,11 @@ public static class Programs
 
     private static string? Find(string program, string? searchPath) => (searchPath ?? "")
         .Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
-        .Select(folder => Path.Combine(folder, program))
+        .Select(folder => Path.Combine(folder, FileNameOf(program)))
         .FirstOrDefault(File.Exists);
+
+    /// <summary>The file name of a program on this system: with <c>.exe</c> on Windows.</summary>
+    public static string FileNameOf(string program) => OperatingSystem.IsWindows() ? program + ".exe" : program;
 
     private static string FindRoot()
     {

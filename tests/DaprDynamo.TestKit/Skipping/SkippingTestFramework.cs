@@ -6,8 +6,8 @@ namespace DaprDynamo.TestKit.Skipping;
 
 /// <summary>
 /// xunit as it is, except that a test which finds out while it runs that it cannot, because a program is not there, is skipped with the
-/// reason and does not fail. See <see cref="Processes.Needs"/>. The <see cref="ReleaseCheck"/> decides which tests are discovered:
-/// the others are neither run nor reported as skipped.
+/// reason. See <see cref="Processes.Needs"/> and <see cref="SkipPolicy"/>. The <see cref="ReleaseCheck"/> decides which tests are
+/// discovered: the others are neither run nor reported as skipped.
 /// </summary>
 public sealed class SkippingTestFramework(IMessageSink messages) : XunitTestFramework(messages)
 {
@@ -58,9 +58,8 @@ public sealed class SkippingTestFramework(IMessageSink messages) : XunitTestFram
 
     private sealed class Sink(IMessageSink inner) : Xunit.LongLivedMarshalByRefObject, IMessageSink
     {
-        public bool OnMessage(IMessageSinkMessage message) => inner.OnMessage(
-            message is ITestFailed failed && Array.Find(failed.Messages, text => text.StartsWith(Processes.Needs.SkipToken, StringComparison.Ordinal)) is { } reason
-                ? new TestSkipped(failed.Test, reason[Processes.Needs.SkipToken.Length..])
-                : message);
+        private static readonly bool IsCi = Environment.GetEnvironmentVariable("CI") == "true";
+
+        public bool OnMessage(IMessageSinkMessage message) => inner.OnMessage(SkipPolicy.Apply(message, IsCi));
     }
 }

@@ -1,0 +1,50 @@
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Skipping;
+using Xunit;
+using Xunit.Abstractions;
+using Xunit.Sdk;
+
+namespace DaprDynamo.Tests.TestKit;
+
+/// <summary>A run in CI cannot pass by skipping tests.</summary>
+public class SkipPolicyTests
+{
+    private const string Reason = "There is no 'no-such-program' on the path.";
+
+    [Fact]
+    public void Missing_program_skips_the_test_outside_CI() =>
+        Assert.Equal(Reason, Assert.IsType<TestSkipped>(SkipPolicy.Apply(MissingProgram(), isCi: false)).Reason);
+
+    [Fact]
+    public void Missing_program_fails_the_test_in_CI() =>
+        Assert.Contains(Reason, Assert.IsType<TestFailed>(SkipPolicy.Apply(MissingProgram(), isCi: true)).Messages[0], StringComparison.Ordinal);
+
+    [Fact]
+    public void Skip_attribute_fails_the_test_in_CI() =>
+        Assert.IsType<TestFailed>(SkipPolicy.Apply(new TestSkipped(AnyTest(), "Later."), isCi: true));
+
+    [Fact]
+    public void Program_that_CI_does_not_install_skips_the_test_in_CI() =>
+        Assert.IsType<TestSkipped>(SkipPolicy.Apply(Failure(new InvalidOperationException(Needs.OptionalToken + Reason)), isCi: true));
+
+    [Fact]
+    public void Other_failures_are_unchanged()
+    {
+        var failure = Failure(new InvalidOperationException(Reason));
+
+        Assert.Same(failure, SkipPolicy.Apply(failure, isCi: false));
+    }
+
+    private static TestFailed MissingProgram() => Failure(Assert.Throws<InvalidOperationException>(() => Needs.Program("no-such-program")));
+
+    private static TestFailed Failure(Exception exception) => new(AnyTest(), 0, "", exception);
+
+    private static XunitTest AnyTest()
+    {
+        var assembly = new TestAssembly(Reflector.Wrap(typeof(SkipPolicyTests).Assembly));
+        var type = new TestClass(new TestCollection(assembly, null, "collection"), Reflector.Wrap(typeof(SkipPolicyTests)));
+        IMethodInfo method = Reflector.Wrap(typeof(SkipPolicyTests).GetMethod(nameof(Other_failures_are_unchanged)));
+        var testCase = new XunitTestCase(new NullMessageSink(), default, default, new TestMethod(type, method));
+        return new XunitTest(testCase, "test");
+    }
+}
