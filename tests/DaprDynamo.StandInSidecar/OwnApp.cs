@@ -38,27 +38,17 @@ internal sealed class OwnApp(SidecarOptions options, AppHealth health) : IDispos
         using var message = Relay.Request(request.Method, address, options.AppHttpVersion, body, hasBody: body.Length > 0 || request.ContentLength is not null);
         Relay.CopyHeaders(request.Headers, message);
         SetHeaders(message, callerId);
-        HttpResponseMessage? answer = null;
         try
         {
-            answer = await _http.SendAsync(message, cancellationToken);
-            if (request.Headers.Accept is not ["text/event-stream"])
+            var answer = await _http.SendAsync(message, cancellationToken);
+            if (!answer.IsSuccessStatusCode && callerId is not null && IsServerSentEvents(request))
             {
-                await answer.Content.LoadIntoBufferAsync(options.MaxBodySizeBytes, cancellationToken);
-            }
-            else if (!answer.IsSuccessStatusCode && callerId is not null)
-            {
-                // Another sidecar takes a stream, or nothing.
+                // On this path the calling sidecar gets an event stream or an error of Dapr's own, never the application's error.
                 answer.Dispose();
                 return (null, InvocationError.NoStream);
             }
 
             return (answer, null);
-        }
-        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
-        {
-            answer?.Dispose();
-            return (null, InvocationError.TooLarge);
         }
         catch (HttpRequestException failure) when (failure.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
@@ -66,7 +56,6 @@ internal sealed class OwnApp(SidecarOptions options, AppHealth health) : IDispos
         }
         catch (HttpRequestException)
         {
-            answer?.Dispose();
             return (null, InvocationError.AppFailed(request.Method, address));
         }
     }
@@ -90,6 +79,13 @@ internal sealed class OwnApp(SidecarOptions options, AppHealth health) : IDispos
             return false;
         }
     }
+
+    /// <summary>
+    /// Whether daprd takes its separate path for server-sent events: only if the first Accept header is exactly that media type.
+    /// It relays every other response as it arrives, whatever its status and length.
+    /// </summary>
+    private static bool IsServerSentEvents(HttpRequest request) =>
+        string.Equals(request.Headers.Accept.FirstOrDefault()?.Trim(), "text/event-stream", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Who calls, and by which way, is only told of calls between two sidecars.</summary>
     private void SetHeaders(HttpRequestMessage message, string? callerId)

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace DaprDynamo.StandInSidecar;
 
-/// <summary>A request or answer on its way, read whole: its parts that are passed on.</summary>
+/// <summary>Copies requests and responses. A request is buffered; a response is relayed as it arrives.</summary>
 internal static class Relay
 {
     private static readonly HashSet<string> HopByHop = new(StringComparer.OrdinalIgnoreCase)

@@ -6,6 +6,9 @@ namespace DaprDynamo.IntegrationTests.PublicApi;
 /// <summary>A stream of changes, read as a browser reads server-sent events.</summary>
 public sealed class ChangeEvents : IDisposable
 {
+    /// <summary>The documented Accept header of a watch, which also lets errors through Dapr's sidecars.</summary>
+    public const string Accept = "text/event-stream, application/problem+json";
+
     private readonly HttpResponseMessage _response;
     private readonly StreamReader _lines;
 

@@ -38,10 +38,11 @@ public sealed class KeyApi(HttpClient http, Uri address, string prefix = "")
     /// <summary>Opens a stream of changes; it has begun when this returns.</summary>
     /// <param name="query">The query, with its question mark.</param>
     /// <param name="lastEventId">From where to go on; null to begin now.</param>
-    public async Task<ChangeEvents> StreamAsync(string query, string? lastEventId = null)
+    /// <param name="accept">The Accept header.</param>
+    public async Task<ChangeEvents> StreamAsync(string query, string? lastEventId = null, string accept = ChangeEvents.Accept)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Address.GetLeftPart(UriPartial.Authority) + prefix + "/v1" + query, AsWritten));
-        request.Headers.Accept.ParseAdd("text/event-stream");
+        request.Headers.Accept.ParseAdd(accept);
         if (lastEventId is not null)
         {
             request.Headers.Add("Last-Event-ID", lastEventId);

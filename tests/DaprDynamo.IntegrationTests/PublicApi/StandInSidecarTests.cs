@@ -33,6 +33,18 @@ public sealed class StandInSidecarTests(SidecarApi api)
         Assert.Contains("no healthy services found with AppID 'nobody'", error.GetProperty("message").GetString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("text/event-stream", 500, "no response received from stream")]
+    [InlineData(ChangeEvents.Accept, 400, "'from'")]
+    public async Task Rejected_watch_keeps_its_status_only_with_the_longer_Accept_header(string accept, int status, string message)
+    {
+        Needs.Consul();
+
+        var response = await api.Api.SendAsync(HttpMethod.Get, "/v1?from=x", null, [("Accept", accept)]);
+
+        Assert.Contains(message, response.ShouldBe(status).Body, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Sidecar_reports_its_app_id()
     {

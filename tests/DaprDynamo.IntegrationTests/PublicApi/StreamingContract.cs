@@ -24,6 +24,18 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     }
 
     [Fact]
+    public async Task Stream_opens_with_the_Accept_header_of_a_browser()
+    {
+        var key = NewKey();
+        using var changes = await Api.StreamAsync($"?prefix={key}", accept: "text/event-stream");
+        await changes.BeginAsync();
+
+        var created = (await Api.PostAsync(key, "1")).ShouldBeJson(201);
+
+        Assert.Equal(("created", key, created.Tag), await changes.NextAsync());
+    }
+
+    [Fact]
     public async Task Stream_tells_that_a_value_has_ended()
     {
         var key = NewKey();
@@ -97,12 +109,12 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     [Fact]
     public async Task Bad_last_event_id_is_refused() => ShouldBeRefused(await AskAsync("", ("Last-Event-ID", "42")), "'Last-Event-ID'");
 
-    /// <summary>Whether sidecars stand between: they change paths, and do not pass on why a node begins no stream.</summary>
+    /// <summary>Whether requests go through sidecars: they normalize paths, and nodes then report a gap inside the stream.</summary>
     protected virtual bool IsThroughSidecars => false;
 
-    private void ShouldBeRefused(ApiAnswer answer, string told) =>
-        Assert.Contains(IsThroughSidecars ? "no response received from stream" : told, IsThroughSidecars ? answer.ShouldBe(500).Body : answer.ShouldBeProblem(400).Body, StringComparison.Ordinal);
+    private static void ShouldBeRefused(ApiAnswer answer, string told) =>
+        Assert.Contains(told, answer.ShouldBeProblem(400).Body, StringComparison.Ordinal);
 
     private Task<ApiAnswer> AskAsync(string query, params (string Name, string Value)[] headers) =>
-        Api.SendAsync(HttpMethod.Get, "/v1" + query, null, [("Accept", "text/event-stream"), .. headers]);
+        Api.SendAsync(HttpMethod.Get, "/v1" + query, null, [("Accept", ChangeEvents.Accept), .. headers]);
 }
