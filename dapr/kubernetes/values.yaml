@@ -1,8 +1,11 @@
+# For a parent chart that lists this one as a dependency with "condition: daprdynamo.enabled".
+enabled: true
+
 # What the names of all resources begin with. Empty: the release's name, followed by "daprdynamo" if that is not in it.
 fullnameOverride: ""
 
 image:
-  # Where the images daprdynamo-node and daprdynamo-portal are, such as registry.example/team. Empty: where the cluster looks by default.
+  # The prefix of nodes.image.repository and portal.image.repository, such as registry.example/team. Empty: no prefix.
   registry: ""
   # Empty: the chart's appVersion.
   tag: ""
@@ -10,8 +13,22 @@ image:
   # Names of existing secrets: [{name: my-registry}]
   pullSecrets: []
 
+# The service account of all pods. Nodes and portal do not call the Kubernetes API, so it needs no roles.
+serviceAccount:
+  create: false
+  # Empty: the installation's name if it is created, otherwise the namespace's default account.
+  name: ""
+  # Annotations of the created account, such as a cloud workload identity for a Dapr secret store.
+  annotations: {}
+  # Whether pods get the account's API token. Without it, the sidecars' built-in Kubernetes secret store is disabled.
+  automountToken: false
+
 nodes:
   count: 3
+  image:
+    repository: daprdynamo-node
+  # Lets "helm upgrade" start a rollout although it would stop a ready node while another node is not ready.
+  skipUpgradeCheck: false
   # How nodes reach each other: Direct, or Dapr for through their sidecars alone. Fixed when the chart is installed.
   transport: Direct
   # Settings of all nodes, as src/DaprDynamo.Node/SETTINGS.md lists them below "Dynamo:", such as {SloppyQuorum: false}.
@@ -37,6 +54,7 @@ nodes:
     seccompProfile: {type: RuntimeDefault}
   # How long a node may take to stop, in seconds.
   terminationGracePeriodSeconds: 60
+  podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []
@@ -59,6 +77,8 @@ tokens:
 
 portal:
   enabled: true
+  image:
+    repository: daprdynamo-portal
   # Settings of the portal, as src/DaprDynamo.Portal/SETTINGS.md lists them below "Portal:", such as {ReadOnly: true}.
   settings: {}
   env: []
@@ -70,6 +90,7 @@ portal:
   service:
     type: ClusterIP
     annotations: {}
+  podLabels: {}
   podAnnotations: {}
   nodeSelector: {}
   tolerations: []

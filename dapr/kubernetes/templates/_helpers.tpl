@@ -1,3 +1,8 @@
+{{/*
+"helm upgrade --reuse-values" does not add the defaults of a newer chart, so a value that chart 0.2.0 lacks may be nil.
+Read such values as (.Values.serviceAccount).name, and repeat their default here.
+*/}}
+
 {{/* What all names begin with. Node ids, app ids and names of pods come of it, and have at most 63 characters. */}}
 {{- define "daprdynamo.fullname" -}}
 {{- $name := .Values.fullnameOverride | default (contains .Chart.Name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name)) -}}
@@ -17,8 +22,33 @@ app.kubernetes.io/managed-by: {{ .root.Release.Service }}
 helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }}
 {{- end }}
 
+{{/* A pod's labels: its selector, which the user's labels may not change, and the user's. */}}
+{{- define "daprdynamo.podLabels" -}}
+{{- range $name, $_ := .users }}
+{{- if hasKey $.selector $name }}
+{{- fail (printf "podLabels cannot set %s: the chart selects pods by that label." $name) }}
+{{- end }}
+{{- end }}
+{{- merge (dict) .selector (.users | default dict) | toYaml }}
+{{- end }}
+
 {{- define "daprdynamo.image" -}}
-{{- with .root.Values.image.registry }}{{ trimSuffix "/" . }}/{{ end }}daprdynamo-{{ .component }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}
+{{- $values := eq .component "node" | ternary .root.Values.nodes .root.Values.portal }}
+{{- $repository := ($values.image).repository | default (printf "daprdynamo-%s" .component) }}
+{{- with .root.Values.image.registry }}{{ trimSuffix "/" . }}/{{ end }}{{ $repository }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}
+{{- end }}
+
+{{/* Empty for the namespace's default account. */}}
+{{- define "daprdynamo.serviceAccountName" -}}
+{{- $account := .Values.serviceAccount | default dict }}
+{{- $account.name | default (empty $account.create | ternary "" (include "daprdynamo.fullname" .)) }}
+{{- end }}
+
+{{- define "daprdynamo.podAccount" -}}
+automountServiceAccountToken: {{ (.Values.serviceAccount).automountToken | default false }}
+{{- with include "daprdynamo.serviceAccountName" . }}
+serviceAccountName: {{ . | quote }}
+{{- end }}
 {{- end }}
 
 {{- define "daprdynamo.tokens" -}}
@@ -63,10 +93,10 @@ prometheus.io/path: /metrics
 {{- end }}
 {{- end }}
 
-{{/* A sidecar that stays until its application has stopped. */}}
-{{- define "daprdynamo.sidecar" -}}
+{{/* A sidecar that stays until its application has stopped. It checks liveness: a node becomes ready through calls from its peers. */}}
+{{- define "daprdynamo.sidecarDefaults" -}}
 dapr.io/enabled: "true"
-dapr.io/app-id: {{ .appId }}
+dapr.io/app-id: {{ .appId | quote }}
 dapr.io/app-port: {{ .port | quote }}
 dapr.io/app-protocol: {{ .protocol }}
 dapr.io/enable-app-health-check: "true"
@@ -74,10 +104,22 @@ dapr.io/app-health-check-path: /healthz/live
 dapr.io/max-body-size: 64Mi
 dapr.io/read-buffer-size: 64Ki
 dapr.io/block-shutdown-duration: {{ .stopSeconds }}s
+{{- if not (.root.Values.serviceAccount).automountToken }}
+{{- /* Otherwise daprd fails at start: its built-in secret store needs the service account's token. */}}
+dapr.io/disable-builtin-k8s-secret-store: "true"
+{{- end }}
 {{- with .root.Values.dapr.config }}
-dapr.io/config: {{ . }}
+dapr.io/config: {{ . | quote }}
 {{- end }}
-{{- with .root.Values.dapr.annotations }}
-{{ toYaml . }}
 {{- end }}
+
+{{/* A pod's annotations. Merged, because a user's annotation that repeats one of the chart's would be a duplicate YAML key. */}}
+{{- define "daprdynamo.podAnnotations" -}}
+{{- $annotations := dict "kubectl.kubernetes.io/default-container" .component }}
+{{- $_ := include "daprdynamo.metrics" . | fromYaml | mergeOverwrite $annotations }}
+{{- with .sidecar }}
+{{- $defaults := include "daprdynamo.sidecarDefaults" . | fromYaml }}
+{{- $_ := mergeOverwrite $annotations $defaults (.root.Values.dapr.annotations | default dict) }}
+{{- end }}
+{{- mergeOverwrite $annotations (.users | default dict) | toYaml }}
 {{- end }}

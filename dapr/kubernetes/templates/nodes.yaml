@@ -4,6 +4,15 @@
 {{- $labels := dict "root" . "component" "node" }}
 {{- range $index := ternary (until (int .Values.nodes.count)) (list 0) $throughDapr }}
 {{- $set := ternary (printf "%s-%d" $name $index) $name $throughDapr }}
+{{- $selector := include "daprdynamo.selector" $labels | fromYaml }}
+{{- if $throughDapr }}
+{{- $_ := set $selector "node" $set }}
+{{- end }}
+{{- $sidecar := dict }}
+{{- if or $throughDapr $.Values.dapr.enabled }}
+{{- $sidecar = dict "root" $ "appId" $set "port" (ternary 6081 5081 $throughDapr) "protocol" (ternary "h2c" "http" $throughDapr) }}
+{{- $_ := set $sidecar "stopSeconds" (sub $.Values.nodes.terminationGracePeriodSeconds 10) }}
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -13,10 +22,9 @@ metadata:
 spec:
   replicas: {{ $throughDapr | ternary 1 $.Values.nodes.count }}
   serviceName: {{ $name }}-nodes
-  # A node is ready once it reaches others: none may wait for the one before it.
+  # A node is ready only once it reaches its peers, so OrderedReady would block a full restart. The field is also immutable.
+  # Many Kubernetes versions ignore minReadySeconds with Parallel: readinessProbe and preStop pace a rollout instead.
   podManagementPolicy: Parallel
-  # Time for the others to see that a node is back, before the next one stops.
-  minReadySeconds: 10
   updateStrategy:
     {{- if $throughDapr }}
     # Sets know nothing of each other, and would all restart their nodes at once.
@@ -25,27 +33,15 @@ spec:
     type: RollingUpdate
     {{- end }}
   selector:
-    matchLabels: {{- include "daprdynamo.selector" $labels | nindent 6 }}
-      {{- if $throughDapr }}
-      node: {{ $set }}
-      {{- end }}
+    matchLabels: {{- toYaml $selector | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "daprdynamo.selector" $labels | nindent 8 }}
-        {{- if $throughDapr }}
-        node: {{ $set }}
-        {{- end }}
+      labels: {{- include "daprdynamo.podLabels" (dict "selector" $selector "users" $.Values.nodes.podLabels) | nindent 8 }}
       annotations:
-        kubectl.kubernetes.io/default-container: node
-        {{- include "daprdynamo.metrics" (dict "root" $ "port" 5081) | nindent 8 }}
-        {{- if or $throughDapr $.Values.dapr.enabled }}
-        {{- include "daprdynamo.sidecar" (dict "root" $ "appId" $set "port" (ternary 6081 5081 $throughDapr) "protocol" (ternary "h2c" "http" $throughDapr) "stopSeconds" (sub $.Values.nodes.terminationGracePeriodSeconds 10)) | nindent 8 }}
-        {{- end }}
-        {{- with $.Values.nodes.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- $pod := dict "root" $ "component" "node" "port" 5081 "sidecar" $sidecar "users" $.Values.nodes.podAnnotations }}
+        {{- include "daprdynamo.podAnnotations" $pod | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "daprdynamo.podAccount" $ | nindent 6 }}
       terminationGracePeriodSeconds: {{ $.Values.nodes.terminationGracePeriodSeconds }}
       securityContext: {{- toYaml $.Values.nodes.podSecurityContext | nindent 8 }}
       {{- with $.Values.image.pullSecrets }}
@@ -116,7 +112,7 @@ spec:
             {{- if not $throughDapr }}
             - {name: peer, containerPort: 6081}
             {{- end }}
-          # Opening a large store after a crash takes a while.
+          # Opening a large store after a crash takes a while. Startup and liveness never wait for readiness: copying data may take hours.
           startupProbe:
             httpGet: {path: /healthz/live, port: http}
             periodSeconds: 2
@@ -132,13 +128,16 @@ spec:
             httpGet: {path: /healthz/live, port: http}
             {{- else }}
             httpGet: {path: /healthz/ready, port: http}
+            # A rollout stops the next node as soon as this pod is ready, so the node must have been ready for ten seconds.
+            successThreshold: 3
             {{- end }}
             periodSeconds: 5
             timeoutSeconds: 3
           lifecycle:
-            # Until clients have been told that the pod is going.
+            # The node keeps serving while the service drops it, and while its peers reconnect to the node that restarted before it:
+            # DNS may return that pod's old address for 30 seconds. At least 25 seconds remain for the node to stop.
             preStop:
-              sleep: {seconds: 5}
+              sleep: {seconds: {{ min 20 (sub $.Values.nodes.terminationGracePeriodSeconds 25) }}}
           securityContext: {{- include "daprdynamo.containerSecurity" $ | nindent 12 }}
           resources: {{- toYaml $.Values.nodes.resources | nindent 12 }}
           volumeMounts:

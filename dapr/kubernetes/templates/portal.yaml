@@ -2,6 +2,11 @@
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $throughDapr := eq .Values.nodes.transport "Dapr" }}
 {{- $labels := dict "root" . "component" "portal" }}
+{{- $selector := include "daprdynamo.selector" $labels | fromYaml }}
+{{- $sidecar := dict }}
+{{- if $throughDapr }}
+{{- $sidecar = dict "root" . "appId" (printf "%s-portal" $name) "port" 6080 "protocol" "http" "stopSeconds" 20 }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,21 +18,15 @@ spec:
   strategy:
     type: {{ .Values.portal.existingClaim | empty | ternary "RollingUpdate" "Recreate" }}
   selector:
-    matchLabels: {{- include "daprdynamo.selector" $labels | nindent 6 }}
+    matchLabels: {{- toYaml $selector | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "daprdynamo.selector" $labels | nindent 8 }}
+      labels: {{- include "daprdynamo.podLabels" (dict "selector" $selector "users" .Values.portal.podLabels) | nindent 8 }}
       annotations:
-        kubectl.kubernetes.io/default-container: portal
-        {{- include "daprdynamo.metrics" (dict "root" . "port" 5080) | nindent 8 }}
-        {{- if $throughDapr }}
-        {{- include "daprdynamo.sidecar" (dict "root" . "appId" (printf "%s-portal" $name) "port" 6080 "protocol" "http" "stopSeconds" 20) | nindent 8 }}
-        {{- end }}
-        {{- with .Values.portal.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- $pod := dict "root" . "component" "portal" "port" 5080 "sidecar" $sidecar "users" .Values.portal.podAnnotations }}
+        {{- include "daprdynamo.podAnnotations" $pod | nindent 8 }}
     spec:
-      automountServiceAccountToken: false
+      {{- include "daprdynamo.podAccount" . | nindent 6 }}
       securityContext: {{- toYaml .Values.nodes.podSecurityContext | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using DaprDynamo.Node;
+using DaprDynamo.TestKit.Processes;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Kubernetes;
@@ -8,6 +9,7 @@ namespace DaprDynamo.IntegrationTests.Kubernetes;
 public sealed class ChartTests
 {
     private const string Name = $"{RenderedChart.Release}-daprdynamo";
+    private const string DisableSecretStore = "dapr.io/disable-builtin-k8s-secret-store";
 
     [Fact]
     public async Task Chart_has_no_faults_and_the_version_of_the_product()
@@ -72,7 +74,96 @@ public sealed class ChartTests
         Assert.Contains("NodeId is no setting for this chart", output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("dapr.enabled=true", false, 1)]
+    [InlineData("nodes.transport=Dapr", false, 4)]
+    [InlineData("nodes.transport=Dapr", true, 4)]
+    public async Task Sidecar_without_an_account_token_has_no_built_in_secret_store(string mode, bool hasToken, int sidecars)
+    {
+        var chart = await RenderedChart.RenderAsync(mode, $"serviceAccount.automountToken={(hasToken ? "true" : "false")}");
+
+        var workloads = chart.All("StatefulSet").Concat(chart.All("Deployment")).Where(workload => AppIdOf(workload) is not null).ToList();
+        Assert.Equal(sidecars, workloads.Count);
+        Assert.All(workloads, workload =>
+        {
+            Assert.Equal(hasToken, (bool)PodSpecOf(workload)["automountServiceAccountToken"]!);
+            Assert.Equal(hasToken ? null : "true", (string?)MetadataOf(workload)["annotations"]![DisableSecretStore]);
+        });
+    }
+
+    [Fact]
+    public async Task Annotation_of_the_user_replaces_the_one_of_the_chart()
+    {
+        var (exitCode, output) = await RenderedChart.HelmAsync(
+            "template", RenderedChart.Release, RenderedChart.Folder, "--set", "dapr.enabled=true",
+            "--set-string", $"dapr.annotations.{DisableSecretStore.Replace(".", @"\.", StringComparison.Ordinal)}=yes");
+
+        Assert.True(exitCode == 0, output);
+        var line = Assert.Single(output.Split('\n'), line => line.Contains(DisableSecretStore, StringComparison.Ordinal));
+        Assert.Contains("yes", line, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("StatefulSet", "nodes")]
+    [InlineData("Deployment", "portal")]
+    public async Task Pods_get_the_configured_labels_repository_and_account(string kind, string section)
+    {
+        var chart = await RenderedChart.RenderAsync(
+            $"{section}.podLabels.team=shop", $"{section}.image.repository=team/store", "image.registry=registry.test", "image.tag=latest",
+            "serviceAccount.create=true", "serviceAccount.annotations.role=reader");
+
+        var workload = Assert.Single(chart.All(kind));
+        Assert.Equal("shop", (string?)MetadataOf(workload)["labels"]!["team"]);
+        Assert.Equal("registry.test/team/store:latest", (string?)PodSpecOf(workload)["containers"]![0]!["image"]);
+        var account = chart.One("ServiceAccount", (string)PodSpecOf(workload)["serviceAccountName"]!);
+        Assert.Equal("reader", (string?)account["metadata"]!["annotations"]!["role"]);
+    }
+
+    [Fact]
+    public async Task Existing_service_account_is_used_and_not_created()
+    {
+        var chart = await RenderedChart.RenderAsync("serviceAccount.name=existing");
+
+        Assert.Equal("existing", (string?)PodSpecOf(chart.One("StatefulSet", Name))["serviceAccountName"]);
+        Assert.Empty(chart.All("ServiceAccount"));
+    }
+
+    [Theory]
+    [InlineData("enabled=false", "only works in a parent chart")]
+    [InlineData("serviceAccount.annotations.role=reader", "requires serviceAccount.create=true")]
+    [InlineData(@"nodes.podLabels.app\.kubernetes\.io/name=other", "podLabels cannot set app.kubernetes.io/name")]
+    public async Task Value_that_cannot_take_effect_is_rejected(string value, string message)
+    {
+        var (exitCode, output) = await RenderedChart.HelmAsync("template", RenderedChart.Release, RenderedChart.Folder, "--set", value);
+
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains(message, output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("true", true)]
+    [InlineData("false", false)]
+    public async Task Parent_chart_includes_the_chart_on_a_condition(string enabled, bool isIncluded)
+    {
+        using var parent = new TempFolder();
+        await File.WriteAllTextAsync(Path.Combine(parent.Path, "Chart.yaml"), """
+            apiVersion: v2
+            name: shop
+            version: 1.0.0
+            dependencies: [{name: daprdynamo, version: "*", condition: daprdynamo.enabled}]
+            """);
+        var packed = await RenderedChart.HelmAsync("package", RenderedChart.Folder, "--destination", Path.Combine(parent.Path, "charts"));
+        Assert.True(packed.ExitCode == 0, packed.Output);
+
+        var (exitCode, output) = await RenderedChart.HelmAsync("template", "shop", parent.Path, "--set", $"daprdynamo.enabled={enabled}");
+
+        Assert.True(exitCode == 0, output);
+        Assert.Equal(isIncluded, output.Contains("kind: StatefulSet", StringComparison.Ordinal));
+    }
+
+    private static JsonNode MetadataOf(JsonNode workload) => workload["spec"]!["template"]!["metadata"]!;
+
     private static JsonNode PodSpecOf(JsonNode workload) => workload["spec"]!["template"]!["spec"]!;
 
-    private static string? AppIdOf(JsonNode workload) => (string?)workload["spec"]!["template"]!["metadata"]!["annotations"]!["dapr.io/app-id"];
+    private static string? AppIdOf(JsonNode workload) => (string?)MetadataOf(workload)["annotations"]!["dapr.io/app-id"];
 }

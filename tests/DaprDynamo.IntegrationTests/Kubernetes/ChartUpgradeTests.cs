@@ -1,0 +1,124 @@
+using System.Text.Json.Nodes;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Kubernetes;
+
+/// <summary>What keeps <c>helm upgrade</c> and restarts safe: probes, immutable fields, and the check before a rollout.</summary>
+public sealed class ChartUpgradeTests
+{
+    private const string Name = $"{RenderedChart.Release}-daprdynamo";
+    private const string Live = "/healthz/live";
+
+    [Theory]
+    [InlineData("Direct", Name, "/healthz/ready", "RollingUpdate")]
+    [InlineData("Dapr", $"{Name}-0", Live, "OnDelete")]
+    public async Task Peer_discovery_and_restarts_never_wait_for_readiness(string transport, string name, string readiness, string strategy)
+    {
+        var chart = await RenderedChart.RenderAsync($"nodes.transport={transport}", "dapr.enabled=true");
+        var set = chart.One("StatefulSet", name);
+        var pod = new Pod(chart, set, $"{name}-0");
+
+        Assert.True((bool)chart.One("Service", (string)set["spec"]!["serviceName"]!)["spec"]!["publishNotReadyAddresses"]!);
+        Assert.Equal(Live, (string?)pod.Annotations["dapr.io/app-health-check-path"]);
+        Assert.Equal((Live, Live), (pod.Probe("startupProbe").Path, pod.Probe("livenessProbe").Path));
+        // A rollout may only run automatically where the pod's readiness is the node's.
+        Assert.Equal((readiness, strategy), (pod.Probe("readinessProbe").Path, (string?)set["spec"]!["updateStrategy"]!["type"]));
+    }
+
+    [Fact]
+    public async Task Rollout_leaves_30_seconds_between_nodes_without_minReadySeconds()
+    {
+        var chart = await RenderedChart.RenderAsync();
+        var node = chart.One("StatefulSet", Name)["spec"]!["template"]!["spec"]!["containers"]![0]!;
+        var probe = node["readinessProbe"]!;
+
+        var untilPodIsReady = ((int)probe["successThreshold"]! - 1) * (int)probe["periodSeconds"]!;
+        var untilNextNodeStops = (int)node["lifecycle"]!["preStop"]!["sleep"]!["seconds"]!;
+
+        Assert.Equal((10, 20), (untilPodIsReady, untilNextNodeStops));
+    }
+
+    /// <summary>Kubernetes rejects an upgrade that changes one of these fields. The values are those of chart 0.2.0.</summary>
+    [Theory]
+    [InlineData("Direct", Name, "")]
+    [InlineData("Dapr", $"{Name}-1", $""", "node": "{Name}-1" """)]
+    public async Task Immutable_fields_are_those_of_the_released_chart(string transport, string name, string ownLabel)
+    {
+        var chart = await RenderedChart.RenderAsync($"nodes.transport={transport}", "nodes.podLabels.team=a", "portal.podLabels.team=a");
+        var set = chart.One("StatefulSet", name)["spec"]!;
+
+        Assert.Equal(("Parallel", $"{Name}-nodes"), ((string?)set["podManagementPolicy"], (string?)set["serviceName"]));
+        AssertJson($$"""{ {{Labels("node")}} {{ownLabel}} }""", set["selector"]!["matchLabels"]);
+        AssertJson($$"""{ {{Labels("portal")}} }""", chart.One("Deployment", $"{Name}-portal")["spec"]!["selector"]!["matchLabels"]);
+        AssertJson(
+            $$"""
+            [{
+              "metadata": { "name": "home", "labels": { {{Labels("node")}} } },
+              "spec": { "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": "8Gi" } } }
+            }]
+            """,
+            set["volumeClaimTemplates"]);
+
+        static string Labels(string component) => $"""
+            "app.kubernetes.io/name": "daprdynamo", "app.kubernetes.io/instance": "store", "app.kubernetes.io/component": "{component}"
+            """;
+    }
+
+    /// <summary>With <c>--reuse-values</c>, Helm does not add the defaults of a newer chart.</summary>
+    [Fact]
+    public async Task Values_of_the_released_chart_render_the_same_workloads()
+    {
+        string[] added =
+            ["enabled", "serviceAccount", "nodes.image", "nodes.podLabels", "nodes.skipUpgradeCheck", "portal.image", "portal.podLabels"];
+
+        var current = await RenderedChart.RenderAsync("dapr.enabled=true");
+        var reused = await RenderedChart.RenderAsync(["dapr.enabled=true", .. added.Select(value => $"{value}=null")]);
+
+        AssertJson(current.One("StatefulSet", Name).ToJsonString(), reused.One("StatefulSet", Name));
+        AssertJson(current.One("Deployment", $"{Name}-portal").ToJsonString(), reused.One("Deployment", $"{Name}-portal"));
+    }
+
+    [Theory]
+    [InlineData("URR", $"Not ready: {Name}-0. A rollout would also stop {Name}-1")]
+    [InlineData("RTR", $"Not ready: {Name}-1. A rollout would also stop {Name}-2")]
+    [InlineData("-UR", $"Not ready: {Name}-0, {Name}-1. A rollout would also stop {Name}-2")]
+    public async Task Upgrade_fails_if_it_would_stop_a_node_while_another_is_not_ready(string pods, string message)
+    {
+        var (exitCode, output) = await UpgradeAsync(pods, "nodes.count=3");
+
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains(message, output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("RRR", "nodes.count=5")]
+    [InlineData("RRU", "image.tag=corrects-a-failed-rollout")]
+    [InlineData("UUU", "image.tag=corrects-a-failed-installation")]
+    [InlineData("RRRU", "nodes.count=3")]
+    [InlineData("URR", "nodes.skipUpgradeCheck=true")]
+    public async Task Upgrade_proceeds_if_it_is_safe_or_forced(string pods, string value)
+    {
+        var (exitCode, output) = await UpgradeAsync(pods, value);
+
+        Assert.True(exitCode == 0, output);
+    }
+
+    private static async Task<(int ExitCode, string Output)> UpgradeAsync(string pods, string value)
+    {
+        await using var api = await KubernetesApi.StartAsync(pods);
+        using var folder = new TempFolder();
+        var kubeconfig = Path.Combine(folder.Path, "kubeconfig");
+        await File.WriteAllTextAsync(kubeconfig, $$$"""
+            clusters: [{name: fake, cluster: {server: "{{{api.Urls.Single()}}}"}}]
+            contexts: [{name: fake, context: {cluster: fake}}]
+            current-context: fake
+            """);
+        return await RenderedChart.HelmAsync(
+            "template", RenderedChart.Release, RenderedChart.Folder, "--namespace", RenderedChart.Namespace, "--set", value,
+            "--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--kubeconfig", kubeconfig);
+    }
+
+    private static void AssertJson(string expected, JsonNode? actual) =>
+        Assert.True(JsonNode.DeepEquals(JsonNode.Parse(expected), actual), $"Expected {expected}\nbut found {actual}");
+}
