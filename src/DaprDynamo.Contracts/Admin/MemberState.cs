@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>What a member's own record says of it.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<MemberState>))]
+[JsonConverter(typeof(TolerantEnumConverter<MemberState>))]
 public enum MemberState
 {
     /// <summary>Something that only newer releases know.</summary>
@@ -26,7 +27,7 @@ public enum MemberState
 }
 
 /// <summary>How far a member's change of the ring is.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<ChangePhase>))]
+[JsonConverter(typeof(TolerantEnumConverter<ChangePhase>))]
 public enum ChangePhase
 {
     /// <summary>Something that only newer releases know.</summary>
@@ -43,7 +44,7 @@ public enum ChangePhase
 }
 
 /// <summary>How the answering node finds a member.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<MemberHealth>))]
+[JsonConverter(typeof(TolerantEnumConverter<MemberHealth>))]
 public enum MemberHealth
 {
     /// <summary>Something that only newer releases know.</summary>

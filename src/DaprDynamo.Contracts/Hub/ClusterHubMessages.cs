@@ -11,7 +11,7 @@ namespace DaprDynamo.Contracts.Hub;
 /// In JavaScript:
 /// <code>
 /// const hub = new signalR.HubConnectionBuilder().withUrl("http://localhost:5080/hubs/cluster").build();
-/// hub.on("TracesAdded", requests => requests.forEach(({ nodeId, request }) => console.log(nodeId, request.verb, request.key, request.status)));
+/// hub.on("TracesAdded", requests => requests.forEach(({ nodeId, request }) => console.log(nodeId, request.verb, request.key, request.detailedStatus)));
 /// await hub.start();
 /// await hub.invoke("Watch", "traces");
 /// </code>

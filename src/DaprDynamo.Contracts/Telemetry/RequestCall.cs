@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
@@ -16,7 +17,7 @@ public sealed record RequestCall(
     string NodeId, RequestCallKind Kind, string? ServesId, bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null);
 
 /// <summary>What a request asks of a member.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<RequestCallKind>))]
+[JsonConverter(typeof(TolerantEnumConverter<RequestCallKind>))]
 public enum RequestCallKind
 {
     /// <summary>Something that only newer releases know.</summary>
@@ -39,7 +40,7 @@ public enum RequestCallKind
 }
 
 /// <summary>What came of a call.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<RequestCallOutcome>))]
+[JsonConverter(typeof(TolerantEnumConverter<RequestCallOutcome>))]
 public enum RequestCallOutcome
 {
     /// <summary>Something that only newer releases know.</summary>

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
 /// <summary>What came of a request.</summary>
-[JsonConverter(typeof(JsonStringEnumConverter<RequestStatus>))]
+[JsonConverter(typeof(TolerantEnumConverter<RequestStatus>))]
 public enum RequestStatus
 {
     /// <summary>Something that only newer releases know.</summary>

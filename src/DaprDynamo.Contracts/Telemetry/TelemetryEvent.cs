@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
@@ -20,8 +22,13 @@ public abstract record TelemetryEvent
 }
 
 /// <summary>An operation that the node coordinated, or passed on.</summary>
-public sealed record RequestEvent : TelemetryEvent
+public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
 {
+    private RequestStatus _status;
+
+    // Set only during deserialization: JSON may have "status" and "detailedStatus" in either order.
+    private string? _receivedDetailedStatus;
+
     /// <summary>The W3C trace id that all nodes which had a part in the request share; null when there is none.</summary>
     public string? TraceId { get; init; }
 
@@ -34,8 +41,14 @@ public sealed record RequestEvent : TelemetryEvent
     /// <summary>The key.</summary>
     public required string Key { get; init; }
 
-    /// <summary>What came of it.</summary>
-    public required RequestStatus Status { get; init; }
+    /// <summary>The result of the request.</summary>
+    /// <remarks>In JSON, <c>status</c> is the nearest status that release 0.1.0 knows, and <c>detailedStatus</c> is this one.</remarks>
+    [JsonConverter(typeof(ReleasedStatusConverter))]
+    public required RequestStatus Status { get => _status; init => _status = value; }
+
+    /// <summary>The name of <see cref="Status"/>, for serialization. Nodes before 0.3.0 omit it, and later ones may add names.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public string? DetailedStatus { get => _status.ToString(); init => _receivedDetailedStatus = value; }
 
     /// <summary>Whether the store failed its client.</summary>
     public required bool IsFailure { get; init; }
@@ -72,6 +85,14 @@ public sealed record RequestEvent : TelemetryEvent
     /// empty for the others, of which failures and slow ones are told all the same. Also of a request that was refused at the door.
     /// </summary>
     public bool HasCallsNoted { get; init; } = true;
+
+    /// <inheritdoc/>
+    void IJsonOnDeserialized.OnDeserialized()
+    {
+        var detailed = TolerantEnumConverter<RequestStatus>.Parse(_receivedDetailedStatus);
+        _status = detailed == RequestStatus.Unknown ? _status : detailed;
+        _receivedDetailedStatus = null;
+    }
 }
 
 /// <summary>The record of a member has changed: it joins, leaves, or a step of that is done.</summary>

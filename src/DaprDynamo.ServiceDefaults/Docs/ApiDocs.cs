@@ -26,7 +26,7 @@ public static class ApiDocs
     /// <param name="version">The product's version.</param>
     /// <param name="operations">Those that cannot be inferred.</param>
     public static IServiceCollection AddApiDocs(this IServiceCollection services, string title, string version, IEnumerable<ApiOperation> operations) =>
-        services.AddOpenApi(DocumentName, openApi => openApi.AddDocumentTransformer((document, _, _) =>
+        services.AddOpenApi(DocumentName, openApi => openApi.AddSchemaTransformer<EnumSchemas>().AddDocumentTransformer((document, _, _) =>
         {
             (document.Info.Title, document.Info.Version) = (title, version);
             ApiDocument.Complete(document, [.. operations, .. HealthDescription.Operations]);

@@ -1,0 +1,72 @@
+using System.Collections;
+using System.ComponentModel;
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json;
+
+namespace DaprDynamo.Tests.Snapshots;
+
+/// <summary>Creates instances of any release's contract types by reflection, so that a new property or value needs no new test data.</summary>
+internal static class ContractSamples
+{
+    /// <summary>The records of a contracts assembly.</summary>
+    internal static IEnumerable<Type> RecordsOf(Assembly contracts) =>
+        contracts.GetExportedTypes().Where(type => !type.IsAbstract && type.GetMethod("<Clone>$") is not null);
+
+    /// <summary>Instances that together hold every enum value, every derived type, and null in every nullable value.</summary>
+    internal static IEnumerable<object> Of(Type type)
+    {
+        var longestEnum = type.Assembly.GetExportedTypes().Where(other => other.IsEnum).Max(other => Enum.GetNames(other).Length);
+        return Enumerable.Range(0, longestEnum + 1).Select(variant => Create(type, variant)!);
+    }
+
+    private static object? Create(Type type, int variant) => type switch
+    {
+        _ when Nullable.GetUnderlyingType(type) is { } inner => variant == 0 ? null : Create(inner, variant),
+        { IsEnum: true } => EnumValue(type, variant),
+        { IsPrimitive: true } => Convert.ChangeType(1, type, CultureInfo.InvariantCulture),
+        _ when type == typeof(string) => "text",
+        _ when type == typeof(JsonElement) => JsonElement.Parse("[1]"),
+        { IsValueType: true } => Activator.CreateInstance(type),
+        { GenericTypeArguments: [var item] } => CreateList(item, variant),
+        { GenericTypeArguments: [var key, var value] } => CreateDictionary(key, value, variant),
+        _ => CreateRecord(type, variant),
+    };
+
+    // Readers produce 'Unknown', and nodes do not send it: see ContractWordsTests.
+    private static object EnumValue(Type type, int variant)
+    {
+        var names = Array.FindAll(Enum.GetNames(type), name => name != "Unknown");
+        return Enum.Parse(type, names[variant % names.Length]);
+    }
+
+    private static IList CreateList(Type item, int variant)
+    {
+        var list = (IList)Activator.CreateInstance(typeof(List<>).MakeGenericType(item))!;
+        foreach (var type in item is { IsAbstract: true, IsInterface: false } ? RecordsOf(item.Assembly).Where(item.IsAssignableFrom) : [item])
+        {
+            list.Add(Create(type, variant));
+        }
+
+        return list;
+    }
+
+    private static IDictionary CreateDictionary(Type key, Type value, int variant)
+    {
+        var dictionary = (IDictionary)Activator.CreateInstance(typeof(Dictionary<,>).MakeGenericType(key, value))!;
+        dictionary.Add(Create(key, variant)!, Create(value, variant));
+        return dictionary;
+    }
+
+    private static object CreateRecord(Type type, int variant)
+    {
+        var constructor = type.GetConstructors().Single();
+        var record = constructor.Invoke([.. constructor.GetParameters().Select(parameter => Create(parameter.ParameterType, variant))]);
+        foreach (var property in type.GetProperties().Where(property => property.CanWrite && !property.IsDefined(typeof(EditorBrowsableAttribute))))
+        {
+            property.SetValue(record, Create(property.PropertyType, variant));
+        }
+
+        return record;
+    }
+}

@@ -1,0 +1,80 @@
+using System.Reflection;
+using System.Text.Json;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.Hub;
+using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+
+namespace DaprDynamo.Tests.Snapshots;
+
+/// <summary>
+/// Released clients and portals read every response and hub message of today, and the reverse. If a test fails after a change to the
+/// contracts, leave existing properties and enums as they are, and put the new information into a new, optional property.
+/// </summary>
+public class ReleasedContractTests
+{
+    private static readonly Assembly Contracts = typeof(RequestEvent).Assembly;
+
+    public static TheoryData<string> Versions => [.. Release.All.Select(release => release.Version)];
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void Released_client_reads_every_value_of_today(string version)
+    {
+        var released = ReleasedPackages.Of(Release.Of(version));
+
+        Assert.Empty(FindUnreadable(Contracts, released.Contracts, AdminOptionsOf(released.Client)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public void Current_client_reads_every_value_of_a_release(string version) =>
+        Assert.Empty(FindUnreadable(ReleasedPackages.Of(Release.Of(version)).Contracts, Contracts, AdminJson.Options));
+
+    [Fact]
+    public void Check_finds_the_status_that_the_second_release_added()
+    {
+        var (first, second) = (ReleasedPackages.Of(Release.Of("0.1.0")), ReleasedPackages.Of(Release.Of("0.2.0")));
+
+        var unreadable = FindUnreadable(second.Contracts, first.Contracts, AdminOptionsOf(first.Client));
+
+        foreach (var type in (string[])[nameof(TelemetryResponse), nameof(TraceMessage)])
+        {
+            Assert.Contains(unreadable, error => error.StartsWith(type, StringComparison.Ordinal) && error.Contains("ConditionFailed", StringComparison.Ordinal));
+        }
+    }
+
+    private static List<string> FindUnreadable(Assembly writer, Assembly reader, JsonSerializerOptions adminOptions)
+    {
+        var errors = new List<string>();
+        foreach (var written in ContractSamples.RecordsOf(writer))
+        {
+            if (reader.GetType(written.FullName!) is not { } read)
+            {
+                continue;
+            }
+
+            // A SignalR client deserializes without the admin client's options.
+            var options = read.Namespace == typeof(TraceMessage).Namespace ? JsonSerializerOptions.Web : adminOptions;
+            foreach (var json in ContractSamples.Of(written).Select(sample => JsonSerializer.Serialize(sample, JsonSerializerOptions.Web)))
+            {
+                try
+                {
+                    JsonSerializer.Deserialize(json, read, options);
+                }
+                catch (JsonException error)
+                {
+                    errors.Add($"{read.Name} {error.Path}: {error.Message} {json}");
+                }
+            }
+        }
+
+        return errors;
+    }
+
+    private static JsonSerializerOptions AdminOptionsOf(Assembly client) => (JsonSerializerOptions)client
+        .GetType("DaprDynamo.Client.AdminJson", throwOnError: true)!
+        .GetProperty("Options", BindingFlags.Static | BindingFlags.NonPublic)!
+        .GetValue(null)!;
+}
