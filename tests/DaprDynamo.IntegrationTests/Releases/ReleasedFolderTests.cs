@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -7,6 +8,7 @@ using DaprDynamo.IntegrationTests.PublicApi;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -16,10 +18,13 @@ namespace DaprDynamo.IntegrationTests.Releases;
 [Trait("Speed", "Slow")]
 public sealed class ReleasedFolderTests
 {
+    // Keys that only the folders of later releases have.
+    private const string NewerKeys = "since-0.2.0/";
+
     private static readonly string[] Nodes = ["node-1", "node-2", "node-3"];
 
     /// <summary>The commits that were released, oldest first.</summary>
-    public static TheoryData<string> Releases => ["80e1483", "1b46091"];
+    public static TheoryData<string> Releases => ["80e1483", .. Release.All.Select(release => release.Commit)];
 
     // The values of each key as JSON text; none for a deleted one.
     private static Dictionary<string, string[]> Expected => new(
@@ -50,7 +55,7 @@ public sealed class ReleasedFolderTests
 
         Assert.Equal(
             Expected.SelectMany(pair => Enumerable.Repeat((pair.Key, string.Join(',', pair.Value)), 2)).OrderBy(copy => copy.Key, StringComparer.Ordinal),
-            copies.OrderBy(copy => copy.Key, StringComparer.Ordinal));
+            copies.Where(copy => !copy.Key.StartsWith(NewerKeys, StringComparison.Ordinal)).OrderBy(copy => copy.Key, StringComparer.Ordinal));
         Assert.Equal(13, hints);
 
         static (string Key, string Values) Copy(Key key, DottedVersionVectorSet versions) =>
@@ -79,6 +84,15 @@ public sealed class ReleasedFolderTests
             {
                 answer.ShouldHold(values);
             }
+        }
+
+        if (release is not ("80e1483" or "1b46091"))
+        {
+            (await api.GetAsync(NewerKeys + "expiring")).ShouldBe(404);
+            var store = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address });
+            var stored = await store.GetAsync<string>(NewerKeys + "conditional", ReadConsistency.Strong);
+            Assert.Equal("first", stored.Value);
+            Assert.True((await store.TryReplaceAsync(NewerKeys + "conditional", "second", stored.ETag!)).Replaced);
         }
 
         var members = (await cluster.Nodes[0].MembersAsync()).Members;

@@ -19,8 +19,8 @@ start() { # ID NUMBER ZONE
     nodes[$1]=$!
     until curl -fs -o "$work/answer" "http://127.0.0.1:$((port + $2))/healthz/ready"; do kill -0 "${nodes[$1]}"; sleep 0.2; done
 }
-call() { # METHOD KEY [BODY]
-    curl -fsS -X "$1" "http://127.0.0.1:$((port + 1))/v1/$2" -H 'Content-Type: application/json' ${3:+-d "$3"}
+call() { # METHOD KEY [BODY [HEADER]]
+    curl -fsS -X "$1" "http://127.0.0.1:$((port + 1))/v1/$2" -H 'Content-Type: application/json' ${3:+-d "$3"} ${4:+-H "$4"}
     echo
 }
 start node-1 1 east
@@ -32,6 +32,12 @@ for i in {0..4}; do call POST "deleted/$i" "{\"value\":$i}"; call DELETE "delete
 clock=$(call POST siblings '{"value":"old"}' | sed 's/.*"clock":"\([^"]*\)".*/\1/')
 call PUT siblings "{\"value\":\"one\",\"clock\":\"$clock\"}"
 call PUT siblings "{\"value\":\"other\",\"clock\":\"$clock\"}"
+
+# Paxos registers and expiry times exist since 0.2.0.
+if git merge-base --is-ancestor 60a1892 "$commit"; then
+    call POST since-0.2.0/conditional '{"value":"first"}' 'If-None-Match: *'
+    call POST 'since-0.2.0/expiring?ttl=60' '{"value":"gone"}'
+fi
 
 kill -TERM "${nodes[node-3]}"
 wait "${nodes[node-3]}" || true

@@ -12,11 +12,14 @@ public sealed record NodeClusterOptions
     /// <summary>For tests that read at once what was acknowledged: a replica that is slow for the machine's reasons gets no fallback, whose copy a read may rightly miss.</summary>
     public const string PatientHedges = "--Dynamo:MaxHedgeDelayMs=60000";
 
+    /// <summary>The node of this working tree, as a value of <see cref="Program"/>.</summary>
+    public static IReadOnlyList<string> CurrentNode { get; } = ["DaprDynamo.Node.dll"];
+
     /// <summary>How many nodes, named node-1 and so on.</summary>
     public int Nodes { get; init; } = 3;
 
     /// <summary>What is run as a node: a .NET program beside this one, and arguments that stand before the node's settings.</summary>
-    public IReadOnlyList<string> Program { get; init; } = ["DaprDynamo.Node.dll"];
+    public IReadOnlyList<string> Program { get; init; } = CurrentNode;
 
     /// <summary>Where they keep records: <c>sqlite</c> or <c>memory</c>.</summary>
     public string Storage { get; init; } = "sqlite";

@@ -50,8 +50,8 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>Its sidecar; null for a node that has none. Once started it outlives the node, as it would anywhere.</summary>
     public SidecarProcess? Sidecar { get; }
 
-    /// <summary>What is run: see <see cref="NodeClusterOptions.Program"/>.</summary>
-    public required IReadOnlyList<string> Program { get; init; }
+    /// <summary>What the next start runs: see <see cref="NodeClusterOptions.Program"/>. Set it to upgrade a stopped node.</summary>
+    public required IReadOnlyList<string> Program { get; set; }
 
     /// <summary>Where it keeps its records.</summary>
     public string DataDirectory { get; }

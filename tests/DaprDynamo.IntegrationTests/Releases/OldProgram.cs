@@ -1,0 +1,38 @@
+using System.Runtime.Loader;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Releases;
+
+/// <summary>Which client an old program runs with.</summary>
+public enum ClientBuild
+{
+    /// <summary>The one that it was compiled against.</summary>
+    Released,
+
+    /// <summary>Today's, without recompiling the program.</summary>
+    Current,
+}
+
+/// <summary>A program from <c>DaprDynamo.OldPrograms</c>, compiled against the packages of a release.</summary>
+internal sealed class OldProgram
+{
+    private readonly Type _scenarios;
+
+    internal OldProgram(string version, ClientBuild client)
+    {
+        // An empty context falls back to the assemblies of this process, which are today's.
+        var context = client == ClientBuild.Released ? ReleasedPackages.Of(Release.Of(version)) : new AssemblyLoadContext(version);
+        var assembly = context.LoadFromAssemblyPath(Path.Combine(AppContext.BaseDirectory, $"DaprDynamo.OldProgram.{version}.dll"));
+        _scenarios = assembly.GetType("DaprDynamo.OldProgram.Scenarios", throwOnError: true)!;
+
+        var compiledAgainst = assembly.GetReferencedAssemblies().Single(name => name.Name == "DaprDynamo.Client").Version!;
+        Assert.Equal(version, compiledAgainst.ToString(3));
+        Assert.Equal(client == ClientBuild.Released ? version : ClientVersion.Current, _scenarios.GetProperty("ClientVersion")!.GetValue(null));
+    }
+
+    /// <summary>Runs a scenario and returns what it observed.</summary>
+    internal Task<string> RunAsync(string scenario, Uri node, string? key = null) =>
+        (Task<string>)_scenarios.GetMethod(scenario)!.Invoke(null, [node, key ?? Guid.NewGuid().ToString("N")])!;
+}
