@@ -1,22 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 
 namespace DaprDynamo.TestKit.Processes;
 
 /// <summary>
 /// A .NET program run as a process of its own, with its output captured. Neither it nor what it starts outlives this process:
-/// what is not disposed of is killed at exit.
+/// what is not disposed of is killed at exit. Windows has no signals: sending one there skips the test.
 /// </summary>
 public sealed class ChildProcess : IAsyncDisposable
 {
-    private const int Interrupt = 2;
-    private const int Terminate = 15;
-
-    // Their numbers depend on the system.
-    private static readonly int Stop = OperatingSystem.IsLinux() ? 19 : 17;
-    private static readonly int Continue = OperatingSystem.IsLinux() ? 18 : 19;
-
     // What would let the environment of the machine decide how the program under test behaves.
     private static readonly string[] ForeignSettings = ["ASPNETCORE_", "DOTNET_URLS", "DYNAMO__", "DAPR_", "APP_", "CONSUL_", "OTEL_", "DOTNET_ENVIRONMENT", "URLS"];
 
@@ -90,7 +82,7 @@ public sealed class ChildProcess : IAsyncDisposable
         }
 
         // What a killed process leaves in the folder for temporary files goes away with its own folder.
-        start.Environment["TMPDIR"] = workingDirectory;
+        start.Environment[OperatingSystem.IsWindows() ? "TMP" : "TMPDIR"] = workingDirectory;
         foreach (var setting in start.Environment.Keys.Where(IsForeign).ToList())
         {
             start.Environment.Remove(setting);
@@ -105,6 +97,7 @@ public sealed class ChildProcess : IAsyncDisposable
         var child = new ChildProcess(name, process);
         process.OutputDataReceived += (_, line) => child.Output.Add(line.Data);
         process.ErrorDataReceived += (_, line) => child.Output.Add(line.Data);
+        Signals.StopIgnoringInterrupt();
         process.Start();
         Living[process.Id] = process;
         process.StandardInput.Close();
@@ -114,16 +107,16 @@ public sealed class ChildProcess : IAsyncDisposable
     }
 
     /// <summary>Asks it to end as Ctrl+C does.</summary>
-    public void SendInterrupt() => Send(Interrupt);
+    public void SendInterrupt() => Send(Signals.Interrupt);
 
     /// <summary>Asks it to end as a service manager does.</summary>
-    public void SendTerminate() => Send(Terminate);
+    public void SendTerminate() => Send(Signals.Terminate);
 
     /// <summary>Freezes it: it keeps its connections and does nothing.</summary>
-    public void Freeze() => Send(Stop);
+    public void Freeze() => Send(Signals.Stop);
 
     /// <summary>Lets it continue after <see cref="Freeze"/>.</summary>
-    public void Thaw() => Send(Continue);
+    public void Thaw() => Send(Signals.Continue);
 
     /// <summary>Kills it with SIGKILL, as a crash would, and waits until it is gone.</summary>
     public async Task KillAsync()
@@ -167,15 +160,5 @@ public sealed class ChildProcess : IAsyncDisposable
     private static bool IsForeign(string setting) =>
         ForeignSettings.Any(prefix => setting.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
 
-    private void Send(int signal)
-    {
-        if (SendSignal(_process.Id, signal) != 0)
-        {
-            throw new InvalidOperationException($"{Name} could not be sent signal {signal}: error {Marshal.GetLastPInvokeError()}.");
-        }
-    }
-
-    [DllImport("libc", EntryPoint = "kill", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int SendSignal(int processId, int signal);
+    private void Send(int signal) => Signals.Send(Name, _process.Id, signal);
 }
