@@ -7,5 +7,6 @@ if (HostCommands.TryRun(args) is { } exitCode)
     return exitCode;
 }
 
+WindowsConsole.UseUnicode();
 using var signals = new StopSignals();
 return await ToolCommands.RunAsync(args, Terminal.OfProcess(), signals.Token);

@@ -12,9 +12,6 @@ internal static class ClusterRunner
 {
     private const string ApiTokenVariable = $"{NodeOptions.Section}__{nameof(NodeOptions.ApiToken)}";
 
-    /// <summary>What clients have to show, for a shell to fill in: the token itself is not printed.</summary>
-    private static string Token => string.IsNullOrEmpty(Environment.GetEnvironmentVariable(ApiTokenVariable)) ? "" : $" -H \"Authorization: Bearer ${ApiTokenVariable}\"";
-
     /// <returns>The exit code.</returns>
     internal static async Task<int> RunAsync(LocalClusterOptions options, CancellationToken cancellationToken)
     {
@@ -47,8 +44,13 @@ internal static class ClusterRunner
         // Not through the table's writer, which breaks lines.
         Console.WriteLine("The cluster is ready. Press Ctrl-C to stop it.");
         Console.WriteLine("Create a key on one node and read it from another:");
-        Console.WriteLine($$"""  curl -X POST {{nodes[0].Address}}/v1/hello -H 'Content-Type: application/json'{{Token}} -d '{"value":"world"}'""");
-        Console.WriteLine($"  curl {nodes[^1].Address}/v1/hello{Token}");
+        var tokenVariable = string.IsNullOrEmpty(Environment.GetEnvironmentVariable(ApiTokenVariable)) ? null : ApiTokenVariable;
+        var requests = new SampleRequests(nodes[0].Address, nodes[^1].Address, tokenVariable);
+        foreach (var command in OperatingSystem.IsWindows() ? requests.ForPowerShell() : requests.ForPosixShell())
+        {
+            Console.WriteLine($"  {command}");
+        }
+
         Console.WriteLine($"To add or remove a node, run 'join' or 'leave {nodes[^1].Id}' in another terminal{(options.Port == LocalClusterOptions.PortDefault ? "" : $", with --port {options.Port}")}.");
         var table = new Table().AddColumn("Node").AddColumn("Address").AddColumn("Data");
         foreach (var node in nodes)

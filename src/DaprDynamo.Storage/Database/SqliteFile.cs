@@ -15,14 +15,15 @@ internal sealed class SqliteFile
     private const int WalPagesCheckpoint = 1000;
 
     private readonly SqliteStoreOptions _options;
+    private readonly string _folder;
     private readonly string _path;
 
     public SqliteFile(SqliteStoreOptions options)
     {
         _options = options;
-        var folder = Path.GetFullPath(options.Folder);
-        _path = Path.Combine(folder, "store.db");
-        Faults = new StoreFaults(folder, _path);
+        _folder = Path.GetFullPath(options.Folder);
+        _path = Path.Combine(_folder, "store.db");
+        Faults = new StoreFaults(_folder, _path);
     }
 
     public StoreFaults Faults { get; }
@@ -32,7 +33,7 @@ internal sealed class SqliteFile
     public long DatabaseSizeBytes => SizeBytesOf(_path);
 
     /// <summary>How much the database can still grow, in bytes; 0 when nobody knows.</summary>
-    public long FreeSizeBytes => Math.Min(_options.MaxSizeBytes - DatabaseSizeBytes, DiskSpace.FreeSizeBytes(_options.Folder) ?? 0);
+    public long FreeSizeBytes => Math.Min(_options.MaxSizeBytes - DatabaseSizeBytes, DiskSpace.FreeSizeBytes(_folder) ?? 0);
 
     /// <summary>Beyond this size SQLite's write-ahead log is emptied even if reads must be waited for.</summary>
     public long MaxWalSizeBytes => _options.MaxWalSizeBytes;

@@ -7,14 +7,18 @@ internal static class DiskErrors
     private const int Invalid = 22;
     private const int NoSpace = 28;
 
-    // As .NET puts Windows' errors ERROR_HANDLE_DISK_FULL and ERROR_DISK_FULL.
-    private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
-    private const int WindowsDiskFull = unchecked((int)0x80070070);
+    // Win32 error codes. SQLite reports them as they are, and .NET as an HRESULT with this prefix.
+    private const int Win32Prefix = unchecked((int)0x80070000);
+    private const int WindowsHandleDiskFull = 39;
+    private const int WindowsDiskFull = 112;
+    private const int WindowsQuotaExceeded = 1295;
 
     private static readonly int OverQuota = OperatingSystem.IsLinux() ? 122 : 69;
 
     /// <summary>Whether the disk has no room, or the user may take no more of it.</summary>
-    public static bool SaysFull(int error) => error is NoSpace or WindowsDiskFull or WindowsHandleDiskFull || error == OverQuota;
+    public static bool SaysFull(int error) => OperatingSystem.IsWindows()
+        ? (error & ~Win32Prefix) is WindowsDiskFull or WindowsHandleDiskFull or WindowsQuotaExceeded
+        : error == NoSpace || error == OverQuota;
 
     /// <inheritdoc cref="SaysFull(int)"/>
     public static bool SaysFull(IOException error) => SaysFull(error.HResult);

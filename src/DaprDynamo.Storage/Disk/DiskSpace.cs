@@ -1,18 +1,35 @@
+using System.Runtime.InteropServices;
+
 namespace DaprDynamo.Storage.Disk;
 
-/// <summary>What is left on the disk of a folder.</summary>
-internal static class DiskSpace
+/// <summary>The free space on the volume that holds a folder.</summary>
+internal static partial class DiskSpace
 {
-    /// <summary>How many bytes are free for this program's user; null when the system does not tell.</summary>
+    /// <summary>Returns the number of bytes available to this process's user.</summary>
+    /// <param name="folder">An existing folder, absolute or relative.</param>
+    /// <returns>Null if the system does not report it.</returns>
     public static long? FreeSizeBytes(string folder)
     {
         try
         {
-            return new DriveInfo(folder).AvailableFreeSpace;
+            var path = Path.GetFullPath(folder);
+            return OperatingSystem.IsWindows() ? FreeSizeBytesOnWindows(path) : new DriveInfo(path).AvailableFreeSpace;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
             return null;
         }
     }
+
+    // On Windows, DriveInfo accepts only a drive letter: it would measure the wrong volume if the folder is a mount point.
+    private static long? FreeSizeBytesOnWindows(string path)
+    {
+        // A UNC path must end with a separator.
+        var isKnown = GetDiskFreeSpace(Path.EndsInDirectorySeparator(path) ? path : path + Path.DirectorySeparatorChar, out var free, out _, out _);
+        return isKnown ? free : null;
+    }
+
+    [LibraryImport("kernel32.dll", EntryPoint = "GetDiskFreeSpaceExW", StringMarshalling = StringMarshalling.Utf16)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    private static partial bool GetDiskFreeSpace(string folder, out long availableBytes, out long totalBytes, out long totalFreeBytes);
 }

@@ -178,7 +178,7 @@ public sealed class LogFaultTests : IDisposable
         return other;
     }
 
-    private static IOException NoSpace() => new("No space left on device", hresult: 28);
+    private static IOException NoSpace() => new("No space left on device", OperatingSystem.IsWindows() ? unchecked((int)0x80070070) : 28);
 
     private static async Task ChangeAsync(SqliteRecordStore store, int times)
     {

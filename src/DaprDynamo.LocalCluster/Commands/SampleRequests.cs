@@ -1,0 +1,26 @@
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>The two commands that a started cluster suggests. Windows' shells would break the quotes in those for curl.</summary>
+/// <param name="Writer">The address of the node that creates a key.</param>
+/// <param name="Reader">The address of the node that reads it.</param>
+/// <param name="TokenVariable">The environment variable with the API token, which is never printed; null if nodes need none.</param>
+internal sealed record SampleRequests(string Writer, string Reader, string? TokenVariable)
+{
+    private const string Body = """'{"value":"world"}'""";
+
+    internal string[] ForPosixShell()
+    {
+        var token = TokenVariable is null ? "" : $" -H \"Authorization: Bearer ${TokenVariable}\"";
+        return [$"curl -X POST {Writer}/v1/hello -H 'Content-Type: application/json'{token} -d {Body}", $"curl {Reader}/v1/hello{token}"];
+    }
+
+    internal string[] ForPowerShell()
+    {
+        var token = TokenVariable is null ? "" : $" -Headers @{{ Authorization = \"Bearer $env:{TokenVariable}\" }}";
+        return
+        [
+            $"Invoke-RestMethod -Method Post {Writer}/v1/hello -ContentType application/json{token} -Body {Body}",
+            $"Invoke-RestMethod {Reader}/v1/hello{token}",
+        ];
+    }
+}

@@ -1,0 +1,28 @@
+using DaprDynamo.Storage.Configuration;
+using DaprDynamo.Storage.Database;
+using DaprDynamo.Storage.Disk;
+using Xunit;
+
+namespace DaprDynamo.Tests.Storage;
+
+/// <summary>A store that cannot measure its free space bypasses its log, so the default, relative data directory must be measurable.</summary>
+public class FreeSpaceTests
+{
+    [Fact]
+    public void Store_in_a_relative_folder_has_free_space()
+    {
+        using var folder = new StoreFolder();
+        var relative = Path.GetRelativePath(Environment.CurrentDirectory, folder.FullPath);
+
+        Assert.True(DiskSpace.FreeSizeBytes(relative) > 0);
+        Assert.True(new SqliteFile(new SqliteStoreOptions { Folder = relative }).FreeSizeBytes > 0);
+    }
+
+    [Fact]
+    public void Free_space_of_a_missing_folder_is_unknown()
+    {
+        using var folder = new StoreFolder();
+
+        Assert.Null(DiskSpace.FreeSizeBytes(Path.Combine(folder.FullPath, "missing")));
+    }
+}
