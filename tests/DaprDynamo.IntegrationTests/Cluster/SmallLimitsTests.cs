@@ -18,7 +18,7 @@ public sealed class SmallLimitsTests
     [Fact]
     public async Task Idle_connections_leave_a_node_the_descriptors_it_needs()
     {
-        var limiter = Programs.Find("prlimit") ?? throw new InvalidOperationException(Needs.SkipToken + "There is no 'prlimit' on the path.");
+        var limiter = Needs.Program("prlimit");
         using var folder = new TempFolder();
         await using var node = Start(folder, limiter, [string.Create(CultureInfo.InvariantCulture, $"--nofile={Descriptors}:{Descriptors}")], "Memory", out var address);
         using var http = new HttpClient { BaseAddress = address, Timeout = Patience.Max };
@@ -48,7 +48,7 @@ public sealed class SmallLimitsTests
     [Fact]
     public async Task Large_values_from_many_clients_leave_a_node_with_little_memory_alive()
     {
-        var environment = Programs.Find("env") ?? throw new InvalidOperationException(Needs.SkipToken + "There is no 'env' on the path.");
+        var environment = Needs.Program("env");
         using var folder = new TempFolder();
         // What the node's own limit, half of the memory there is, amounts to in a container of 256 MiB.
         await using var node = Start(folder, environment, ["DOTNET_GCHeapHardLimit=0x8000000"], "Sqlite", out var address);

@@ -14,6 +14,7 @@ public sealed class ContainerImageTests : IDisposable
     [Fact]
     public async Task Image_of_a_node_runs_without_root_and_keeps_its_data_in_its_home()
     {
+        Needs.Linux("it runs the files of a Linux image");
         Needs.DockerRegistry();
         await using var registry = await ImageRegistry.StartAsync(_folder.Path);
         await PublishAsync("DaprDynamo.Node", registry);

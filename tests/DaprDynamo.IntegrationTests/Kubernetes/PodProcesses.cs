@@ -29,6 +29,7 @@ internal sealed class PodProcesses : IAsyncDisposable
     /// <summary>Makes a place for pods. Skips the test, and says why, where processes cannot have their own <c>/etc/hosts</c>.</summary>
     internal static async Task<PodProcesses> PrepareAsync()
     {
+        Needs.Linux("it uses mount namespaces");
         if (Programs.Find("unshare") is null)
         {
             throw new InvalidOperationException($"{Needs.SkipToken}There is no 'unshare' on the path, which gives processes their own names of hosts.");

@@ -73,6 +73,8 @@ public sealed class LocalClusterTests(ITestOutputHelper output) : IDisposable
 
     private async Task ShouldGiveAHintThatWorksAsync(ChildProcess process)
     {
+        Needs.Unix("it pastes commands into sh");
+        Needs.Program("curl");
         await Poll.UntilAsync(() => process.Output.Contains("in another terminal"), () => process.Output.ToString());
         var lines = process.Output.ToString().Split('\n').Select(line => line.Trim()).ToList();
         var before = lines.TakeWhile(line => !line.Contains("The cluster is ready", StringComparison.Ordinal)).ToList();

@@ -9,11 +9,8 @@ internal static class Strace
     /// <summary>Skips the test, and says why, where strace is missing or may not watch a process.</summary>
     public static void Require()
     {
-        if (Programs.Find("strace") is not { } strace)
-        {
-            throw new InvalidOperationException(Needs.SkipToken + "There is no 'strace' on the path.");
-        }
-
+        Needs.Linux("it uses strace");
+        var strace = Needs.Program("strace");
         using var tried = Process.Start(new ProcessStartInfo(strace, ["-f", "-o", "/dev/null", "true"]) { RedirectStandardError = true })!;
         var error = tried.StandardError.ReadToEnd();
         tried.WaitForExit();

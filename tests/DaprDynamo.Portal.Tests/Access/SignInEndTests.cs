@@ -132,11 +132,13 @@ public sealed class SignInEndTests
     [Fact]
     public async Task Sign_in_works_on_a_read_only_disk()
     {
-        await using var portal = await PortalUnderTest.StartAsync([.. WithTokens, "--Portal:DataDirectory=/proc/nothing"]);
+        // No system lets a folder be created below a file, even for an administrator.
+        var unwritable = Path.Combine(typeof(SignInEndTests).Assembly.Location, "data");
+        await using var portal = await PortalUnderTest.StartAsync([.. WithTokens, $"--Portal:DataDirectory={unwritable}"]);
         using var signedIn = await portal.SignInAsync("operators-secret");
         using var page = await portal.Http.GetAsync("/cluster");
         Assert.Equal((HttpStatusCode.Redirect, HttpStatusCode.OK), (signedIn.StatusCode, page.StatusCode));
-        Assert.Contains("/proc/nothing/keys is not writable", portal.Output, StringComparison.Ordinal);
+        Assert.Contains($"{Path.Combine(unwritable, "keys")} is not writable", portal.Output, StringComparison.Ordinal);
     }
 
     /// <summary>A clock that a test can put forward while timers go on as ever.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -11,6 +12,7 @@ public sealed class ApiPageTests(PortalFixture portal)
     [Fact]
     public async Task Every_example_works_when_pasted()
     {
+        Needs.Unix("it pastes commands into bash");
         await using var tab = await portal.OpenAsync("/api");
         var code = tab.Page.Locator(".code-block pre");
         var shell = string.Join('\n', await code.AllTextContentsAsync());

@@ -60,6 +60,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
     [Fact]
     public async Task Dead_node_returns_or_is_replaced_with_the_shown_command()
     {
+        Needs.Unix("it pastes a command into sh");
         Needs.Chromium();
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { MoreArguments = [NodeClusterOptions.PatientRequests, "--Dynamo:DownAfterSeconds=2"] });
         await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes);

@@ -159,7 +159,10 @@ public sealed class NodeCluster : IAsyncDisposable
     /// </summary>
     private Uri NewAddress(int port)
     {
-        var host = _options.HidesNodes ? $"127.{Random.Shared.Next(1, 255)}.{Random.Shared.Next(1, 255)}.{Random.Shared.Next(2, 255)}" : "127.0.0.1";
+        // On macOS the only loopback address is 127.0.0.1.
+        var host = _options.HidesNodes && !OperatingSystem.IsMacOS()
+            ? $"127.{Random.Shared.Next(1, 255)}.{Random.Shared.Next(1, 255)}.{Random.Shared.Next(2, 255)}"
+            : "127.0.0.1";
         return new Uri($"http://{host}:{port}");
     }
 

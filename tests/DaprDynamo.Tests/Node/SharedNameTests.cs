@@ -16,6 +16,7 @@ public class SharedNameTests
     [Fact]
     public async Task Nodes_with_one_name_for_all_form_one_cluster()
     {
+        Needs.SeveralLoopbackAddresses();
         var port = LoopbackPorts.FreeRange(1);
         var nodes = new List<TestNode>();
         try

@@ -48,7 +48,7 @@ public class SidecarProcessTests
 
     private static string NewFile(string folder)
     {
-        var path = Path.Combine(Directory.CreateDirectory(folder).FullName, "daprd");
+        var path = Path.Combine(Directory.CreateDirectory(folder).FullName, Programs.FileNameOf("daprd"));
         File.WriteAllText(path, "");
         return path;
     }

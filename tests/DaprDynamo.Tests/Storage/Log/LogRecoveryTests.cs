@@ -25,8 +25,9 @@ public sealed class LogRecoveryTests : IAsyncLifetime, IDisposable
         for (var i = 0; i < Batches; i++)
         {
             await store.ChangeAsync(Key($"k{i}"), Write($"v{i}"), None);
-            // After what was written there are zeros.
-            _ends.Add((await File.ReadAllBytesAsync(LogIn(_folder))).AsSpan().LastIndexOfAnyExcept((byte)0) + 1);
+            // A copy, because Windows denies ReadAllBytes a file that is open for writing. After what was written there are zeros.
+            using var copy = _folder.CopyAfterKill();
+            _ends.Add((await File.ReadAllBytesAsync(LogIn(copy))).AsSpan().LastIndexOfAnyExcept((byte)0) + 1);
         }
 
         _killed = _folder.CopyAfterKill();
