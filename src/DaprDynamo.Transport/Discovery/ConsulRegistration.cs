@@ -82,14 +82,20 @@ public sealed class ConsulRegistration(ConsulAgent agent, ConsulNode node, Uri a
         Address = address.Host,
         address.Port,
         Meta = new Dictionary<string, string>(StringComparer.Ordinal) { [ConsulNode.ClusterMeta] = node.ClusterName, [ConsulNode.SchemeMeta] = address.Scheme },
-        Check = new
-        {
-            Name = "The node serves clients",
-            HTTP = new Uri(address, "/healthz/ready").ToString(),
-            Interval = "5s",
-            Timeout = "2s",
-            TLSSkipVerify = SkipsTlsVerification,
-            DeregisterCriticalServiceAfter = "1m",
-        },
+
+        // Only a dead node is deregistered. One that copies its data is unready for minutes, and its peers must still find it.
+        Check = DescribeCheck($"service:{ServiceId}", "The node serves clients", "/healthz/ready", deregisterAfter: null),
+        Checks = new[] { DescribeCheck($"service:{ServiceId}:live", "The node is running", "/healthz/live", deregisterAfter: "1m") },
+    };
+
+    private object DescribeCheck(string id, string name, string path, string? deregisterAfter) => new
+    {
+        CheckID = id,
+        Name = name,
+        HTTP = new Uri(address, path).ToString(),
+        Interval = "5s",
+        Timeout = "2s",
+        TLSSkipVerify = SkipsTlsVerification,
+        DeregisterCriticalServiceAfter = deregisterAfter,
     };
 }

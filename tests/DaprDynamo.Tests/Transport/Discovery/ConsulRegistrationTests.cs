@@ -37,7 +37,7 @@ public class ConsulRegistrationTests
     }
 
     [Fact]
-    public async Task Registration_has_a_check_and_an_expiry()
+    public async Task Registration_checks_readiness_but_expires_only_for_a_dead_node()
     {
         using var consul = new FakeAgent(isRegistered: true);
         using var registration = Registration(consul);
@@ -51,7 +51,10 @@ public class ConsulRegistrationTests
         Assert.Equal(["daprdynamo"], told.GetProperty("Tags").EnumerateArray().Select(tag => tag.GetString()));
         Assert.Equal("shop", told.GetProperty("Meta").GetProperty("cluster").GetString());
         Assert.Equal("http://10.0.0.1:5081/healthz/ready", told.GetProperty("Check").GetProperty("HTTP").GetString());
-        Assert.Equal("1m", told.GetProperty("Check").GetProperty("DeregisterCriticalServiceAfter").GetString());
+        Assert.Null(told.GetProperty("Check").GetProperty("DeregisterCriticalServiceAfter").GetString());
+        var liveness = Assert.Single(told.GetProperty("Checks").EnumerateArray());
+        Assert.Equal("http://10.0.0.1:5081/healthz/live", liveness.GetProperty("HTTP").GetString());
+        Assert.Equal("1m", liveness.GetProperty("DeregisterCriticalServiceAfter").GetString());
     }
 
     [Fact]
