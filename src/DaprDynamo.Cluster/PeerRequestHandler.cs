@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Gossip;
+using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
@@ -11,8 +12,17 @@ namespace DaprDynamo.Cluster;
 
 /// <summary>Gives each request of a peer to the part of the node that answers it, if the peer uses a view of the ring that it may use.</summary>
 internal sealed class PeerRequestHandler(
-    EpochGate gate, OperationRouter router, BundleResponder bundles, LocalReplica local, Acceptor acceptor, KeyLister lister, ChangeSource changes, MemberGossip gossip, RingMaintenance ring, ReplicaMaintenance replicas)
-    : IPeerRequestHandler
+    EpochGate gate,
+    OperationRouter router,
+    BundleResponder bundles,
+    LocalReplica local,
+    Acceptor acceptor,
+    KeyLister lister,
+    ChangeSource changes,
+    MemberGossip gossip,
+    RingMaintenance ring,
+    ReplicaMaintenance replicas,
+    Readiness readiness) : IPeerRequestHandler
 {
     /// <inheritdoc/>
     public Task<PeerAnswer> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
@@ -53,7 +63,7 @@ internal sealed class PeerRequestHandler(
                 ReapTombstones reap => await replicas.Tombstones.ReapAsync(reap),
 
                 // What the members agree on.
-                Ping => gossip.BackupCheck.Marking.Complete(ring.Pong, request.SenderId),
+                Ping => gossip.BackupCheck.Marking.Complete(ring.Pong with { Health = readiness.HealthFor(request.SenderId) }, request.SenderId),
                 FindCluster find => gossip.Answer(find),
                 SyncMembers sync => await gossip.Members.AnswerAsync(sync),
                 PrepareChange prepare => ring.Leases.Answer(prepare),

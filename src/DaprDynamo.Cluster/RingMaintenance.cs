@@ -12,7 +12,6 @@ internal sealed class RingMaintenance
     private readonly NodeContext _node;
     private readonly EpochTracker _views;
     private readonly TransferLedger _ledger;
-    private readonly OwnershipTransfer _transfer;
 
     internal RingMaintenance(
         NodeContext node, EpochTracker views, LocalReplica local, ReplicaClient replicas, Confirmations confirmations, MemberGossip gossip, Random random)
@@ -21,18 +20,21 @@ internal sealed class RingMaintenance
         var leaveHandoff = new LeaveHandoff(node, confirmations, handoff);
         (_node, _views, _ledger) = (node, views, local.Ledger);
         var copy = new PartitionCopy(node, local.Ledger, replicas, new PageIntake(node, local.Registers, replicas), confirmations);
-        _transfer = new OwnershipTransfer(node, local.Ledger, local.Hints, confirmations, copy, new CopyCompletion(node, local.Ledger, replicas, copy), leaveHandoff);
+        Transfer = new OwnershipTransfer(node, local.Ledger, local.Hints, confirmations, copy, new CopyCompletion(node, local.Ledger, replicas, copy), leaveHandoff);
         Source = new TransferSource(node, local.Ledger, local.Records, local.Registers);
         Leases = new ChangeLeases(node.Members, replicas.Detector, node.Time);
         var proposals = new ChangeProposals(node, replicas, confirmations, Leases);
-        var leader = new ChangeLeader(node, replicas, confirmations, _transfer, local.Hints);
+        var leader = new ChangeLeader(node, replicas, confirmations, Transfer, local.Hints);
         Changes = new RingChanges(node, replicas, Leases, proposals, leader, gossip, random);
         var orphans = new OrphanedRecords(node, local, replicas, confirmations, handoff, new OrphanedRegisters(node, local, replicas));
-        Loops = [Changes.RunAsync, gossip.BackupCheck.Before(_transfer.RunAsync), gossip.BackupCheck.Before(orphans.RunAsync)];
+        Loops = [Changes.RunAsync, gossip.BackupCheck.Before(Transfer.RunAsync), gossip.BackupCheck.Before(orphans.RunAsync)];
     }
 
     /// <summary>Joins, leaves, removals and rebalancing.</summary>
     internal RingChanges Changes { get; }
+
+    /// <summary>Copies the partitions that the node gains or has lost.</summary>
+    internal OwnershipTransfer Transfer { get; }
 
     /// <summary>What the node has promised to others who want to change the ring.</summary>
     internal ChangeLeases Leases { get; }
@@ -47,7 +49,7 @@ internal sealed class RingMaintenance
     internal Pong Pong => new(_node.Clock.Now, Status) { UtcMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds() };
 
     /// <summary>How far the node is.</summary>
-    internal MemberStatus Status => new(_node.Members.Current.Digest, _views.SettledEpoch, _transfer.CopiedEpoch, _node.Members.KeptEpoch, _transfer.Progress)
+    internal MemberStatus Status => new(_node.Members.Current.Digest, _views.SettledEpoch, Transfer.CopiedEpoch, _node.Members.KeptEpoch, Transfer.Progress)
     {
         IncompletePartitions = _ledger.IncompleteIn(_node.Members.Current, _node.SelfId).Count,
         AwaitedOwners = _ledger.AwaitedIn(_node.Members.Current, _node.SelfId),

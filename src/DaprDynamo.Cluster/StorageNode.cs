@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.AntiEntropy;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Gossip;
+using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -33,6 +34,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly MemberGossip _gossip;
     private readonly RingMaintenance _ring;
     private readonly ReplicaMaintenance _maintenance;
+    private readonly HealthMonitoring _health;
     private readonly OperationRouter _router;
     private readonly BatchOperations _batches;
     private readonly ClusterScan _scan;
@@ -60,6 +62,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _gossip = new MemberGossip(node, _replicas, transport, search, new MemberSync(node, local.Ledger, _replicas, backupCheck), backupCheck, forGossip);
         _ring = new RingMaintenance(node, views, local, _replicas, confirmations, _gossip, forChanges);
         _maintenance = new ReplicaMaintenance(node, views, local, _replicas, confirmations, backupCheck, forExchanges);
+        _health = new HealthMonitoring(node, ports.Store, local, _replicas, _gossip, _ring, _maintenance);
 
         // What clients ask for.
         _background = new BackgroundWork(node.Options.MaxBackgroundTasks, node.Logger);
@@ -73,10 +76,15 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _scan = new ClusterScan(node, views, new KeyCoverage(node, _replicas, lister), _router.ExecuteAsync);
         _changes = new ChangeTracking(node, views, local, _replicas, reads, _router, _background);
 
-        _peerRequests = new PeerRequestHandler(new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister, _changes.Source, _gossip, _ring, _maintenance);
+        _peerRequests = new PeerRequestHandler(
+            new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister, _changes.Source,
+            _gossip, _ring, _maintenance, _health.Readiness);
         var settling = new OpenProposals(node, local.Registers, proposer, _replicas.Detector);
         var heartbeats = new Heartbeats(node, _replicas, forHeartbeats);
-        _loops = new BackgroundLoops(node.Time, node.Logger, [_gossip.RunAsync, heartbeats.RunAsync, .. _ring.Loops, .. _maintenance.Loops, backupCheck.Before(settling.RunAsync), .. _changes.Loops]);
+        _loops = new BackgroundLoops(node.Time, node.Logger, [
+            _gossip.RunAsync, heartbeats.RunAsync, .. _ring.Loops, .. _maintenance.Loops, backupCheck.Before(settling.RunAsync), .. _changes.Loops,
+            backupCheck.Before(_gossip.Seeds.RunAsync), .. _health.Loops,
+        ]);
     }
 
     /// <summary>What the node has done since it started.</summary>
@@ -99,7 +107,16 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public string? Formation => _node.Members.Formation;
 
     /// <summary>Why the node serves no clients, in a sentence; null when it does.</summary>
-    public string? NotServingReason => _gossip.NotServingReason ?? (_node.Members.Own is { State: MemberState.Left } ? $"{_node.SelfId} has left the cluster." : null);
+    public string? NotServingReason => _health.Readiness.NotServingReason;
+
+    /// <summary>
+    /// Why the node is not ready; null once it has joined, has copied what its live peers hold for it, and can serve requests. A node that is not
+    /// ready may still serve clients, by forwarding their requests.
+    /// </summary>
+    public string? NotReadyReason => _health.Readiness.NotReadyReason;
+
+    /// <summary>What is wrong with the node's disk; null unless it is stalled or failing.</summary>
+    public string? DiskProblem => _node.Disk.Problem;
 
     /// <summary>What the node waits for with its own change of the ring, in a sentence; null when it waits for nothing.</summary>
     public string? ChangeWaitReason => _ring.Changes.WaitReason;
@@ -115,6 +132,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(membership);
         ArgumentNullException.ThrowIfNull(ports);
+        var disk = new DiskHealth(ports.Time);
+        ports = ports with { Store = new MonitoredStore(ports.Store, disk) };
         var (store, time) = (ports.Store, ports.Time);
         var epochs = await EpochSource.OpenAsync(store, cancellationToken);
         var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
@@ -135,7 +154,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         }
 
         // The store's own number keeps nodes apart that were given the same randomness.
-        var node = new NodeContext(members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, ports.Logger);
+        var node = new NodeContext(members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, disk, ports.Logger);
         var fences = new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Batches.TombstoneFences);
         var registers = await Registers.OpenAsync(store, records, cancellationToken);
         var local = new LocalReplica(node, ledger, records, registers, new HintStore(store, options.MaxHints, records.Recent), fences);
@@ -171,6 +190,14 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// <summary>How far a member is, as it last said; null when it does not answer.</summary>
     public MemberStatus? StatusOf(string nodeId) =>
         nodeId == _node.SelfId ? _ring.Status : _replicas.Detector.IsSuspect(nodeId) ? null : _replicas.Statuses[nodeId];
+
+    /// <summary>Returns a member's latest health report; null if it does not respond, or runs a release before 0.3.0.</summary>
+    public NodeHealth? HealthOf(string nodeId) =>
+        nodeId == _node.SelfId ? _health.Readiness.HealthFor(nodeId) : IsSuspect(nodeId) ? null : _replicas.Statuses.HealthOf(nodeId);
+
+    /// <summary>Checks whether the node can be stopped, and whether its disk can be lost, right now. Takes up to three seconds.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<StopReport> CheckStopAsync(CancellationToken cancellationToken) => _health.StopCheck.RunAsync(cancellationToken);
 
     /// <summary>Whether the node's copy of a partition holds all that a majority of its owners has ever agreed on: then the node may be one of a majority.</summary>
     public bool HasCompleteCopy(int partition) => _local.Ledger.IsComplete(_node.Members.Current, _node.SelfId, partition);

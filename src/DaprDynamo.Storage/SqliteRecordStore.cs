@@ -35,7 +35,7 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <summary>How many commits of records there were since the store was opened: changes divided by it say how well they are grouped.</summary>
     public long Commits => _parts.Records.Commits;
 
-    /// <summary>Why the store takes no more changes of records before it is opened again: the disk has failed. Null while it works.</summary>
+    /// <inheritdoc/>
     public string? Failure => _parts.Log.Failure?.Message;
 
     /// <summary>Opens the store of a data directory, or makes one where there is none.</summary>

@@ -15,7 +15,14 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// is read from both and merged into both, as a read would repair it.
 /// </summary>
 internal sealed class Exchange(
-    NodeContext node, LocalRecords records, ReplicaClient replicas, ClusterView view, string peerId, BackgroundThrottle throttle, PhantomDifferences phantoms)
+    NodeContext node,
+    LocalRecords records,
+    ReplicaClient replicas,
+    ClusterView view,
+    string peerId,
+    BackgroundThrottle throttle,
+    PhantomDifferences phantoms,
+    ComparedPartitions passes)
 {
     private const int MaxRoots = 4096;
     private const int RepairsAtOnce = 8;
@@ -27,6 +34,7 @@ internal sealed class Exchange(
     private int _repaired;
     private volatile bool _isIncomplete;
     private volatile bool _hasEnded;
+    private volatile bool _hasSkippedCorrupt;
 
     /// <summary>Compares and repairs; ends early when the peer no longer answers.</summary>
     internal async Task<ExchangeReport> RunAsync(CancellationToken stopping)
@@ -41,10 +49,21 @@ internal sealed class Exchange(
             next = Math.Max(next, last) + 1;
             _compared += roots.Count(root => root.Partition <= last) - notReady;
             _isIncomplete |= notReady > 0;
+            var compared = roots.Select(root => root.Partition).Where(partition => partition <= last).Except(answer.NotReady);
+            foreach (var partition in compared.Except(answer.Different.Select(theirs => theirs.Partition)))
+            {
+                passes.Add(peerId, partition, new(started, HadCorruptRecords: false));
+            }
+
             foreach (var theirs in answer.Different)
             {
                 _different++;
-                await RepairPartitionAsync(theirs, stopping);
+                _hasSkippedCorrupt = false;
+                var isRepaired = await RepairPartitionAsync(theirs, stopping);
+                if (isRepaired)
+                {
+                    passes.Add(peerId, theirs.Partition, new(started, _hasSkippedCorrupt));
+                }
             }
         }
 
@@ -55,30 +74,27 @@ internal sealed class Exchange(
     private ImmutableArray<PartitionRoot> OwnRoots(int first)
     {
         var roots = ImmutableArray.CreateBuilder<PartitionRoot>();
-        for (var partition = first; partition < view.Settings.Space.Count && roots.Count < MaxRoots; partition++)
+        foreach (var partition in view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first).TakeWhile(_ => roots.Count < MaxRoots))
         {
-            var primaries = view.Placement.PreferenceListOf(partition).Primaries;
-            if (primaries.Contains(node.SelfId) && primaries.Contains(peerId))
+            if (records.Trees.TreeOf(partition) is { } tree)
             {
-                if (records.Trees.TreeOf(partition) is { } tree)
-                {
-                    roots.Add(new PartitionRoot(partition, tree.Root));
-                }
-                else
-                {
-                    _isIncomplete = true;
-                }
+                roots.Add(new PartitionRoot(partition, tree.Root));
+            }
+            else
+            {
+                _isIncomplete = true;
             }
         }
 
         return roots.ToImmutable();
     }
 
-    private async Task RepairPartitionAsync(PartitionLeaves theirs, CancellationToken stopping)
+    /// <returns>Whether the pass reached the end of the partition.</returns>
+    private async Task<bool> RepairPartitionAsync(PartitionLeaves theirs, CancellationToken stopping)
     {
         if (records.Trees.TreeOf(theirs.Partition) is not { } tree)
         {
-            return;
+            return false;
         }
 
         var leaves = HashTree.Differences(tree, HashTree.FromLeaves(theirs.Leaves));
@@ -117,6 +133,8 @@ internal sealed class Exchange(
             // The trees differ and no key does: this one is wrong, or the peer's, which then finds out in the same way.
             records.Trees.Forget(theirs.Partition);
         }
+
+        return !_hasEnded;
     }
 
     private static ImmutableArray<KeyDigest> DigestsOf(IReadOnlyList<KeyValuePair<Key, StoredRecord>> page, ulong leaves) =>
@@ -170,7 +188,20 @@ internal sealed class Exchange(
     /// <summary>One damaged record keeps no other from being repaired. After any other failure the rest has to wait for the next exchange.</summary>
     private void TakeNote(PeerAnswer answer)
     {
-        _isIncomplete |= answer is PeerFailure;
-        _hasEnded |= answer is PeerFailure { IsDamaged: false };
+        // Repairs run concurrently, so a success must not write to these flags: it could undo another repair's failure.
+        if (answer is not PeerFailure failure)
+        {
+            return;
+        }
+
+        _isIncomplete = true;
+        if (failure.IsDamaged)
+        {
+            _hasSkippedCorrupt = true;
+        }
+        else
+        {
+            _hasEnded = true;
+        }
     }
 }

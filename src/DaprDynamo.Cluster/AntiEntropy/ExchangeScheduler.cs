@@ -10,35 +10,67 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <summary>Exchanges with one peer after the other, each once in the interval; sooner again with one that turned out to differ.</summary>
 internal sealed class ExchangeScheduler(NodeContext node, LocalRecords records, ReplicaClient replicas, Random random)
 {
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250);
+
     private readonly ConcurrentDictionary<string, ExchangeReport> _latest = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _expeditedAt = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Schedule> _schedules = new(StringComparer.Ordinal);
+    private readonly AsyncPulse _expedited = new(node.Time);
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private readonly PhantomDifferences _phantoms = new();
 
     /// <summary>The last exchange with each peer.</summary>
     internal IReadOnlyCollection<ExchangeReport> Latest => [.. _latest.Values];
 
+    /// <summary>The partitions that exchanges have covered.</summary>
+    internal ComparedPartitions Compared { get; } = new();
+
+    /// <summary>Brings the next exchange with a peer forward. The caller repeats this for as long as it waits for a result.</summary>
+    internal void Expedite(string peerId)
+    {
+        _expeditedAt[peerId] = node.Time.GetTimestamp();
+        _expedited.PulseAll();
+    }
+
     internal async Task RunAsync(CancellationToken stopping)
     {
-        var dueAt = new Dictionary<string, long>(StringComparer.Ordinal);
         while (true)
         {
             var view = node.Members.Current;
             var peers = view.Present.Where(nodeId => nodeId != node.SelfId && !replicas.Detector.IsSuspect(nodeId)).ToList();
-            foreach (var peerId in peers.Where(peerId => !dueAt.TryGetValue(peerId, out var due) || due <= node.Time.GetTimestamp()))
+            foreach (var peerId in peers.Where(IsDue))
             {
+                var startedAt = node.Time.GetTimestamp();
                 var differed = await ExchangeAsync(view, peerId, stopping);
-                dueAt[peerId] = node.Time.GetTimestamp() + Ticks(node.Options.ExchangeIntervalMs * (differed ? 0.1 : 0.8 + (0.4 * random.NextDouble())));
+                var endedAt = node.Time.GetTimestamp();
+                var interval = Ticks(node.Options.ExchangeIntervalMs * (differed ? 0.1 : 0.8 + (0.4 * random.NextDouble())));
+
+                // Even expedited exchanges with one peer take at most half of the time.
+                var pause = Math.Max(endedAt - startedAt, Ticks(MinPause.TotalMilliseconds));
+                _schedules[peerId] = new(endedAt, EarliestAt: endedAt + pause, DueAt: endedAt + interval);
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0)), node.Time, stopping);
+            await _expedited.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0)), stopping);
         }
+    }
+
+    private bool IsDue(string peerId)
+    {
+        if (!_schedules.TryGetValue(peerId, out var schedule))
+        {
+            return true;
+        }
+
+        var isExpedited = _expeditedAt.TryGetValue(peerId, out var expeditedAt) && expeditedAt > schedule.EndedAt;
+        var now = node.Time.GetTimestamp();
+        return now >= schedule.DueAt || (isExpedited && now >= schedule.EarliestAt);
     }
 
     private async Task<bool> ExchangeAsync(ClusterView view, string peerId, CancellationToken stopping)
     {
         try
         {
-            var report = await new Exchange(node, records, replicas, view, peerId, _throttle, _phantoms).RunAsync(stopping);
+            var report = await new Exchange(node, records, replicas, view, peerId, _throttle, _phantoms, Compared).RunAsync(stopping);
             _latest[peerId] = report;
             node.Alerts.Resolve($"exchange with {peerId}");
             node.Statistics.CountExchange(report.Compared, report.Different);
@@ -59,4 +91,7 @@ internal sealed class ExchangeScheduler(NodeContext node, LocalRecords records, 
     }
 
     private long Ticks(double ms) => (long)(ms / 1000 * node.Time.TimestampFrequency);
+
+    /// <summary>When the last exchange with a peer ended, and when the next may and must begin, as timestamps.</summary>
+    private readonly record struct Schedule(long EndedAt, long EarliestAt, long DueAt);
 }

@@ -24,6 +24,9 @@ internal sealed class MemberGossip(
     /// <summary>Compares with single members.</summary>
     internal MemberSync Members => sync;
 
+    /// <summary>Finds members that have moved.</summary>
+    internal SeedSync Seeds { get; } = new(node, replicas.Statuses, search, sync);
+
     /// <summary>Whether the data folder may be shown to others.</summary>
     internal RestoredBackupCheck BackupCheck => backupCheck;
 
@@ -141,8 +144,7 @@ internal sealed class MemberGossip(
         if (!IsSynced && others.Count > 0 && !others.Exists(sync.HasSyncedWith))
         {
             // All may have moved since: the seeds are where somebody can always be found.
-            var discovered = await node.Members.Options.Discovery.LookAsync(stopping);
-            await Task.WhenAll(discovered.Seeds.Select(seed => sync.SyncAsync(seed.Name, (request, deadline) => search.AskAsync(seed, request, deadline, stopping))));
+            await Seeds.SyncAsync(stopping);
         }
     }
 

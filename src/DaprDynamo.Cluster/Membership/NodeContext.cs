@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
@@ -12,8 +13,10 @@ namespace DaprDynamo.Cluster.Membership;
 /// <param name="time">Its time.</param>
 /// <param name="clusterTime">The time by which values end.</param>
 /// <param name="session">This life of the node: told from all others by a number drawn at its start.</param>
+/// <param name="disk">The state of its disk.</param>
 /// <param name="logger">Told what an operator should know.</param>
-internal sealed class NodeContext(MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, ILogger logger)
+internal sealed class NodeContext(
+    MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, DiskHealth disk, ILogger logger)
 {
     private long _proposerIds;
 
@@ -29,6 +32,8 @@ internal sealed class NodeContext(MemberTable members, StorageNodeOptions option
     internal TimeProvider Time => time;
 
     internal ClusterTime ClusterTime => clusterTime;
+
+    internal DiskHealth Disk => disk;
 
     internal ILogger Logger => logger;
 

@@ -28,7 +28,11 @@ public abstract record PeerAnswer
         ?? Kind(ref f, 3, m as OperationCoordinated, (ref f, m) => new(Result(ref f, m?.Result)))
         ?? Kind(ref f, 4, m as PeerFailure, (ref f, m) =>
             new(f.Choice(1, m?.Kind), f.Text(2, m?.Detail)) { IsDamaged = f.Flag(3, m?.IsDamaged) })
-        ?? Kind(ref f, 5, m as Pong, (ref f, m) => new(f.Echo(1, m?.Clock), Status(ref f, m?.Status)) { UtcMs = f.Number(14, m?.UtcMs) })
+        ?? Kind(ref f, 5, m as Pong, (ref f, m) => new(f.Echo(1, m?.Clock), Status(ref f, m?.Status))
+        {
+            UtcMs = f.Number(14, m?.UtcMs),
+            Health = f.Item(15, m?.Health, Health),
+        })
         ?? Kind(ref f, 6, m as RootsCompared, (ref f, m) => new(f.List(1, m?.Different, Tree), f.Numbers(2, m?.NotReady)))
         ?? Kind(ref f, 7, m as KeysCompared, (ref f, m) => new(f.List(1, m?.Different, Plain.Key), f.OptionalKey(2, m?.ComparedUpTo)))
         ?? Kind(ref f, 8, m as TombstonesConfirmed, (ref f, m) => new(f.Numbers(1, m?.Verdicts)) { ClosedUpTo = f.Number(2, m?.ClosedUpTo) })
@@ -90,6 +94,9 @@ public abstract record PeerAnswer
         IncompletePartitions = f.Number(12, m?.IncompletePartitions),
         AwaitedOwners = f.List(13, m?.AwaitedOwners, Plain.Text),
     };
+
+    private static NodeHealth Health(ref FieldWalk f, NodeHealth? m) =>
+        new(f.Choice(1, m?.Disk), f.Flag(2, m?.IsReady), f.Flag(3, m?.IsCatchingUp), f.Flag(4, m?.IsRefilling), f.Flag(5, m?.HasHintsForSender));
 
     private static PartitionLeaves Tree(ref FieldWalk f, PartitionLeaves m) =>
         new PartitionLeaves(f.Number(1, m.Partition), f.Hashes(2, m.Leaves)) is { Leaves.Length: HashTree.LeafCount } tree

@@ -50,6 +50,9 @@ public sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerAnswer
 {
     /// <summary>What time of day it is for the answering node, in milliseconds since 1970; 0 from earlier releases.</summary>
     public long UtcMs { get; init; }
+
+    /// <summary>The responding node's own assessment of its health; null from releases before 0.3.0.</summary>
+    public NodeHealth? Health { get; init; }
 }
 
 /// <summary>How far a node is, as it says with every heartbeat.</summary>

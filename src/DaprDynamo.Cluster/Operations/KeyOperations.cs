@@ -50,22 +50,41 @@ internal sealed class KeyOperations(NodeContext node, ReadCoordinator reads, Wri
 
     private async Task<OperationResult> ReportStoreFailuresAsync(RunningOperation operation, Func<Task<OperationResult>> change)
     {
+        var stalled = node.Disk.Stalled;
+        if (stalled.IsCancellationRequested)
+        {
+            return new OperationResult(OperationStatus.Overloaded, node.SelfId) { HasChangedNothing = true };
+        }
+
         try
         {
-            return await change();
+            // The store has no deadline, so a write to a stalled disk would never get a response.
+            return await change().WaitAsync(stalled);
+        }
+        catch (OperationCanceledException cancelled) when (cancelled.CancellationToken == stalled)
+        {
+            return OutcomeUnknown(operation);
         }
         catch (StoreException failure)
         {
-            var status = failure switch
-            {
-                StoreFullException => OperationStatus.StoreFull,
-                StoreBusyException => OperationStatus.Overloaded,
-                _ => OperationStatus.Failed,
-            };
             node.Logger.LogWarning("Storage failed for key {KeyHash}: {Reason}", operation.Key.HashText, failure.Message);
-            return new OperationResult(status, node.SelfId);
+            return failure switch
+            {
+                StoreFullException => new(OperationStatus.StoreFull, node.SelfId),
+                StoreBusyException => new(OperationStatus.Overloaded, node.SelfId),
+
+                // After an I/O error the write may be in the log all the same, and reappear when the node restarts.
+                StoreDamagedException { Key: null } => OutcomeUnknown(operation),
+                _ => new(OperationStatus.Failed, node.SelfId),
+            };
         }
     }
+
+    private OperationResult OutcomeUnknown(RunningOperation operation) => new(OperationStatus.QuorumNotReached, node.SelfId)
+    {
+        Needed = Math.Min(operation.WriteQuorum, operation.PreferenceList.Primaries.Length),
+        Replicas = operation.PreferenceList.Primaries.Length,
+    };
 
     private async Task<OperationResult> WriteAsync(RunningOperation operation, WriteKey write, CancellationToken cancellationToken)
     {

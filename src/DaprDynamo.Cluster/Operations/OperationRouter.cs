@@ -12,8 +12,8 @@ using DaprDynamo.Core.Quorum;
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>
-/// Decides where a client's operation is coordinated: reads here; writes on a replica of the key that has room on its disk and is not much
-/// slower than the others, one hop away at most (Dynamo, section 4.5), and here too when no such replica can be reached.
+/// Decides where a client's operation is coordinated: reads here; writes on a replica of the key whose disk works, has free space and is not
+/// much slower than the others, one hop away at most (Dynamo, section 4.5), and here too when no such replica can be reached.
 /// <para>From here a PUT goes to the disks and back like this:</para>
 /// <list type="number">
 /// <item>A node that keeps no replica of the key, or whose disk is slow, passes the operation on to a replica: <see cref="ForwardAsync"/>, which ends in that
@@ -33,6 +33,9 @@ namespace DaprDynamo.Cluster.Operations;
 internal sealed class OperationRouter(
     NodeContext node, EpochTracker views, MemberGossip gossip, KeyOperations operations, ReplicaClient replicas, IOperationObserver? observer)
 {
+    /// <summary>With less time left, another attempt would only turn a definite failure into an unknown outcome.</summary>
+    private static readonly TimeSpan MinTimeForAttempt = TimeSpan.FromMilliseconds(200);
+
     private readonly ForwardedOperations _forwarded = new(node.Clock);
     private readonly FullStores _full = new(node.Time);
 
@@ -52,15 +55,37 @@ internal sealed class OperationRouter(
         async Task<PeerAnswer> ExecuteOnceAsync()
         {
             var use = views.Enter();
-            if (gossip.IsSynced && use.View.IsReplica(node.SelfId, request.Operation.Key))
+            if (ReasonToReject(use.View, request.Operation) is { } reason)
             {
-                return new OperationCoordinated(await ExecuteAsync(use, request.Operation, isForwarded: true, bundler, deadline, cancellationToken));
+                use.Dispose();
+                return new PeerFailure(PeerFailureKind.Refused, reason);
             }
 
-            use.Dispose();
-            return new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");
+            return new OperationCoordinated(await ExecuteAsync(use, request.Operation, isForwarded: true, bundler, deadline, cancellationToken));
         }
     }
+
+    /// <summary>Why the sender of a forwarded operation should try another replica; null if this node can coordinate it.</summary>
+    private string? ReasonToReject(ClusterView view, KeyOperation operation) =>
+        !gossip.IsSynced || !view.IsReplica(node.SelfId, operation.Key) ? $"{node.SelfId} is not a replica of the key."
+        : node.Disk.IsFaulty ? $"The disk of {node.SelfId} is stalled or failing."
+        : null;
+
+    /// <summary>Fails before it writes anything if no quorum is reachable, so that the sender can still try another replica.</summary>
+    private Task<OperationResult> CoordinateForPeerAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+        CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, IsReachable)
+            ? operations.ExecuteAsync(operation, cancellationToken)
+            : Task.FromResult(Failure(operation, OperationStatus.QuorumNotReached) with
+            {
+                Answered = operation.Operation.IsDecided ? [] : [node.SelfId],
+                HasChangedNothing = true,
+            });
+
+    private bool IsReachable(string nodeId) => nodeId == node.SelfId || !replicas.Detector.IsSuspect(nodeId);
+
+    private bool HasFaultyDisk(string nodeId) => nodeId == node.SelfId ? node.Disk.IsFaulty : replicas.Statuses.HealthOf(nodeId) is { IsDiskFaulty: true };
+
+    private bool HasTimeForAttempt(RunningOperation operation) => operation.Deadline.Remaining(node.Time) >= MinTimeForAttempt;
 
     /// <summary>Carries an operation out by one view of the cluster, which is free when it is done, and tells the observer of it.</summary>
     private async Task<OperationResult> ExecuteAsync(
@@ -71,7 +96,7 @@ internal sealed class OperationRouter(
         var operation = new RunningOperation(use.View, wanted, deadline, trace) { Bundler = bundler };
         try
         {
-            var result = isForwarded ? await operations.ExecuteAsync(operation, cancellationToken) : await RouteAsync(operation, cancellationToken);
+            var result = isForwarded ? await CoordinateForPeerAsync(operation, cancellationToken) : await RouteAsync(operation, cancellationToken);
             trace?.Complete(result);
             return result;
         }
@@ -94,7 +119,7 @@ internal sealed class OperationRouter(
         return operation.Operation.SetsEnd && !view.AllKnow(Feature.Expiry) ? Task.FromResult(new OperationResult(OperationStatus.NotSupportedYet, node.SelfId))
             : operation.Operation.IsDecided ? DecideAsync(operation, cancellationToken)
             : operation.Operation.IsRead ? operations.ExecuteAsync(operation, cancellationToken)
-            : operation.PreferenceList.Primaries.Contains(node.SelfId) && !IsSlowest(operation) ? WriteAsync(operation, cancellationToken)
+            : operation.PreferenceList.Primaries.Contains(node.SelfId) && !node.Disk.IsFaulty && !IsSlowest(operation) ? WriteAsync(operation, cancellationToken)
             : ForwardAsync(operation, hasTried: false, cancellationToken);
     }
 
@@ -110,7 +135,7 @@ internal sealed class OperationRouter(
         }
 
         var last = Failure(operation, OperationStatus.QuorumNotReached) with { HasChangedNothing = true };
-        foreach (var nodeId in operation.PreferenceList.Primaries.Where(nodeId => nodeId == node.SelfId || !replicas.Detector.IsSuspect(nodeId)))
+        foreach (var nodeId in ProposersFor(operation))
         {
             var answer = nodeId == node.SelfId
                 ? new OperationCoordinated(await operations.ExecuteAsync(operation, cancellationToken))
@@ -118,7 +143,7 @@ internal sealed class OperationRouter(
             if (answer is OperationCoordinated { Result: var result })
             {
                 last = result;
-                if (result is { Status: OperationStatus.StoreFull or OperationStatus.Failed, HasChangedNothing: true })
+                if (CoordinatorRules.MayTryNext(operation.Operation, result) && HasTimeForAttempt(operation))
                 {
                     continue;
                 }
@@ -135,6 +160,13 @@ internal sealed class OperationRouter(
         return last;
     }
 
+    /// <summary>The reachable replicas in ring order, those with a faulty disk last.</summary>
+    private IEnumerable<string> ProposersFor(RunningOperation operation)
+    {
+        var reachable = operation.PreferenceList.Primaries.Where(IsReachable);
+        return operation.PreferenceList.Primaries.Any(HasFaultyDisk) ? reachable.OrderBy(HasFaultyDisk) : reachable;
+    }
+
     /// <summary>Whether another replica had better coordinate the write, because this one's disk is slow.</summary>
     private bool IsSlowest(RunningOperation operation)
     {
@@ -148,11 +180,11 @@ internal sealed class OperationRouter(
 
     private TimedReplica Writing(string nodeId) => new(nodeId, replicas.Detector.WriteMs(nodeId));
 
-    /// <summary>The other replicas in the order in which they are asked to coordinate a write: suspects late, and those without room last.</summary>
+    /// <summary>The other replicas in the order in which they are asked to coordinate a write: suspects late, and those with a full or faulty disk last.</summary>
     private IEnumerable<string> CoordinatorsFor(RunningOperation operation) =>
         ReplicaOrder.SlowOnesLast([.. operation.PreferenceList.Primaries.Where(nodeId => nodeId != node.SelfId).Select(Writing)])
             .Where(nodeId => !node.Options.SloppyQuorum || !replicas.Detector.IsSuspect(nodeId))
-            .OrderBy(nodeId => _full.Contains(nodeId) ? 2 : replicas.Detector.IsSuspect(nodeId) ? 1 : 0);
+            .OrderBy(nodeId => _full.Contains(nodeId) || HasFaultyDisk(nodeId) ? 2 : replicas.Detector.IsSuspect(nodeId) ? 1 : 0);
 
     private async Task<OperationResult> WriteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
@@ -169,22 +201,29 @@ internal sealed class OperationRouter(
     private async Task<OperationResult> ForwardAsync(RunningOperation operation, bool hasTried, CancellationToken cancellationToken)
     {
         var (full, overloaded) = (hasTried, false);
+        OperationResult? withoutQuorum = null;
 
         // 1. One replica after the other, until one has certainly taken it, or may have.
         foreach (var nodeId in CoordinatorsFor(operation))
         {
             node.Statistics.CountForward();
             var answer = await AskUntilSuspectAsync(operation, nodeId, cancellationToken);
-            if (answer is OperationCoordinated { Result.Status: OperationStatus.StoreFull })
+            if (answer is OperationCoordinated { Result: var result })
             {
-                _full.Add(nodeId);
-                full = true;
-                continue;
-            }
+                if (result.Status == OperationStatus.StoreFull)
+                {
+                    _full.Add(nodeId);
+                    full = true;
+                }
 
-            if (answer is OperationCoordinated coordinated)
-            {
-                return coordinated.Result;
+                overloaded |= result.Status == OperationStatus.Overloaded;
+                withoutQuorum = result.Status == OperationStatus.QuorumNotReached ? result : withoutQuorum;
+                if (CoordinatorRules.MayTryNext(operation.Operation, result) && HasTimeForAttempt(operation))
+                {
+                    continue;
+                }
+
+                return result;
             }
 
             overloaded |= answer is PeerFailure { Kind: PeerFailureKind.Overloaded };
@@ -195,7 +234,7 @@ internal sealed class OperationRouter(
             }
         }
 
-        // 2. None has: a slow replica does it itself after all.
+        // 2. None has: a replica whose disk is slow or faulty tries after all.
         if (!hasTried && operation.PreferenceList.Primaries.Contains(node.SelfId))
         {
             return await operations.ExecuteAsync(operation, cancellationToken);
@@ -204,10 +243,10 @@ internal sealed class OperationRouter(
         // 3. Any other node stands in, if it may. A member that leaves hands its hints over, and makes none.
         if (overloaded || hasTried || !node.Options.SloppyQuorum || StateIn(operation.View) == MemberState.Leaving)
         {
-            return Failure(operation, overloaded ? OperationStatus.Overloaded : full ? OperationStatus.StoreFull : OperationStatus.QuorumNotReached) with
-            {
-                HasChangedNothing = true,
-            };
+            var failure = overloaded ? Failure(operation, OperationStatus.Overloaded)
+                : full ? Failure(operation, OperationStatus.StoreFull)
+                : withoutQuorum ?? Failure(operation, OperationStatus.QuorumNotReached);
+            return failure with { HasChangedNothing = true };
         }
 
         node.Statistics.CountFallbackCoordination();

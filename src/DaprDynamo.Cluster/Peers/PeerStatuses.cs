@@ -11,6 +11,12 @@ internal sealed class PeerStatuses(TimeProvider time)
     /// <summary>How far the peer is; null when it has not been heard of.</summary>
     internal MemberStatus? this[string nodeId] => _latest.GetValueOrDefault(nodeId)?.Said.Status;
 
+    /// <summary>The peer's latest health report; null if it has not responded yet, or runs a release before 0.3.0.</summary>
+    internal NodeHealth? HealthOf(string nodeId) => _latest.GetValueOrDefault(nodeId)?.Said.Health;
+
+    /// <summary>The time since the peer last responded to a heartbeat; null if it never has.</summary>
+    internal TimeSpan? TimeSinceResponse(string nodeId) => _latest.TryGetValue(nodeId, out var report) ? time.GetElapsedTime(report.HeardAt) : null;
+
     /// <summary>Takes note of an answer, unless a heartbeat that was sent later has been answered already.</summary>
     /// <param name="nodeId">The peer.</param>
     /// <param name="answer">What it said.</param>

@@ -51,6 +51,10 @@ internal sealed class OwnershipTransfer(
         }
     }
 
+    /// <summary>Counts the partitions that the node has lost with its disk and can still copy from a live replica.</summary>
+    internal int CountPartitionsToRefill(ClusterView view) => !ledger.IsRefilling ? 0 : Enumerable.Range(0, view.Settings.Space.Count)
+        .Count(partition => view.IsReplica(node.SelfId, partition) && ledger.Lacks(partition) && !copy.HasNoLiveSource(partition));
+
     /// <summary>What a record weighs on its way, more or less.</summary>
     internal static long SizeBytesOf(Key key, DottedVersionVectorSet versions) =>
         key.Utf8.Length + versions.ValuesSizeBytes + (32L * (versions.Siblings.Length + versions.Context.Ranges.Length));

@@ -22,6 +22,7 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
 
     // A partition that has to be tried again goes on after the last page that is here.
     private readonly ConcurrentDictionary<PullSource, (Key LastKey, bool HasDamaged)> _pagesHere = [];
+    private readonly ConcurrentDictionary<int, ImmutableArray<string>> _awaitedSources = [];
     private readonly ConcurrentBag<BackgroundThrottle> _throttles = [.. Enumerable.Range(0, node.Options.MaxTransfers).Select(_ => new BackgroundThrottle(node.Time))];
 
     /// <summary>Copies a partition.</summary>
@@ -52,6 +53,8 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
 
         // All that keep it and can be had: any of them may be the one that knows of a write.
         await CopyFromAsync(keepers.RemoveAll(nodeId => pulls.ContainsKey(nodeId) || confirmations.IsDown(nodeId)));
+        var isNothingAvailable = pulls.Values.All(pull => pull == PullResult.Lacking);
+        _awaitedSources[partition] = isNothingAvailable ? keepers.RemoveAll(pulls.ContainsKey) : [];
         return IsCopied(view, partition, keepers, pulls)
             ? CopySources.Of(view.Members, owners, node.SelfId).With(pulls.Keys.Where(sourceId => pulls[sourceId] == PullResult.Whole))
             : null;
@@ -64,6 +67,10 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
             }
         }
     }
+
+    /// <summary>Whether the latest attempt found that only members that are down can hold a partition's data, and they are still down.</summary>
+    internal bool HasNoLiveSource(int partition) =>
+        _awaitedSources.TryGetValue(partition, out var sources) && !sources.IsEmpty && sources.All(confirmations.IsDown);
 
     /// <summary>Whether all is here that can be had of a partition.</summary>
     /// <param name="view">The cluster, in the middle of the change.</param>

@@ -15,13 +15,22 @@ internal sealed class HintStore(IRecordStore store, long maxHints, ChangeLog rec
 
     private int _changesUnderWay;
     private long _changes;
+    private volatile SortedDictionary<string, long>? _lastCounts;
 
     /// <summary>How many changes of hints were asked for since the start.</summary>
     internal long Changes => Interlocked.Read(ref _changes);
 
     /// <summary>How many there are for each owner, in the order of their ids.</summary>
-    internal async ValueTask<IReadOnlyDictionary<string, long>> CountAsync() =>
-        new SortedDictionary<string, long>((await store.CountHintsAsync(CancellationToken.None)).ToDictionary(StringComparer.Ordinal), StringComparer.Ordinal);
+    internal async ValueTask<IReadOnlyDictionary<string, long>> CountAsync()
+    {
+        var stored = await store.CountHintsAsync(CancellationToken.None);
+        var counts = new SortedDictionary<string, long>(stored.ToDictionary(StringComparer.Ordinal), StringComparer.Ordinal);
+        _lastCounts = counts;
+        return counts;
+    }
+
+    /// <summary>Whether the latest count found hints for a member. Heartbeats use this, because they must not wait for the store.</summary>
+    internal bool HadAnyFor(string ownerId) => _lastCounts?.ContainsKey(ownerId) == true;
 
     /// <summary>Whether one more may be taken.</summary>
     internal async ValueTask<bool> HasRoomAsync()

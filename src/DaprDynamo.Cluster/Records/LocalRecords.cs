@@ -169,6 +169,12 @@ internal sealed class LocalRecords(
             Damaged.Add(key);
             throw;
         }
+        catch (StoreBusyException)
+        {
+            // The change was rejected, so the hash tree is still right.
+            (before, after, done) = (null, null, true);
+            throw;
+        }
         finally
         {
             var isSame = done && ReferenceEquals(before, after);

@@ -9,7 +9,7 @@ namespace DaprDynamo.Simulation.Disks;
 
 /// <summary>
 /// One machine's disk: what is written to it outlives the machine's processes, until the disk itself is lost. It may be
-/// slow or full for a while, and single records on it may rot.
+/// slow, full, stalled or failing for a while, and single records on it may rot.
 /// </summary>
 internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOptions options, DiskCounts counts)
 {
@@ -31,6 +31,12 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     internal int GenerationsRenewed { get; private set; }
 
     internal bool IsFull { get; set; }
+
+    /// <summary>While set, no sync completes. Reads continue.</summary>
+    internal bool IsStalled { get; set; }
+
+    /// <summary>While set, every change fails with an I/O error. Reads continue.</summary>
+    internal bool IsFailing { get; set; }
 
     /// <summary>Added to every read and sync.</summary>
     internal TimeSpan Slowness { get; set; }

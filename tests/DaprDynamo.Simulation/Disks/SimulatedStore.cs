@@ -18,6 +18,8 @@ internal sealed class SimulatedStore(
     PlantedMistake mistake = PlantedMistake.None,
     Func<int, bool>? isOverlooked = null) : IRecordStore
 {
+    private static readonly TimeSpan StallPollInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly List<PendingChange> _waiting = [];
     private readonly EarlyAcknowledgements _lies = new(simulator, mistake == PlantedMistake.AcknowledgesBeforeSync);
     private readonly EarlyAcknowledgements _promises = new(simulator, mistake == PlantedMistake.PromisesBeforeSync);
@@ -245,7 +247,7 @@ internal sealed class SimulatedStore(
         }
 
         disk.Counts.Changes++;
-        var pending = new PendingChange<T>(apply);
+        var pending = new PendingChange<T>(() => disk.IsFailing ? throw new StoreDamagedException("The simulated disk returned an I/O error.") : apply());
         _waiting.Add(pending);
         ScheduleSync();
         disk.NextChangeWaits?.Invoke();
@@ -270,6 +272,12 @@ internal sealed class SimulatedStore(
 
     private void Sync()
     {
+        if (disk.IsStalled)
+        {
+            simulator.Schedule(StallPollInterval, process, Sync);
+            return;
+        }
+
         // One commit holds what came before it, or as much of it as the writer had taken in.
         var size = disk.Random.Chance(0.5) ? _waiting.Count : disk.Random.Next(1, _waiting.Count + 1);
         List<PendingChange> batch = [.. _waiting.Take(size)];

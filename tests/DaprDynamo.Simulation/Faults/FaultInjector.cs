@@ -14,6 +14,9 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
 
     private static readonly TimeSpan MaxClockJump = TimeSpan.FromMinutes(10);
 
+    /// <summary>About twice as long as a node takes to detect a stall.</summary>
+    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(8);
+
     private bool _healed;
     private TimeSpan _mayFreezeFrom;
 
@@ -33,6 +36,7 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
         foreach (var node in cluster.Nodes)
         {
             (node.Disk.IsFull, node.Disk.Slowness) = (false, TimeSpan.Zero);
+            (node.Disk.IsStalled, node.Disk.IsFailing) = (false, false);
             node.Disk.NextChangeWaits = null;
             node.Process?.Resume();
             node.Start();
@@ -104,6 +108,14 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
             case FaultKind.DiskSlow:
                 node.Disk.Slowness = random.BetweenMs(5, 400);
                 After(() => node.Disk.Slowness = TimeSpan.Zero);
+                return true;
+            case FaultKind.DiskStalls:
+                node.Disk.IsStalled = true;
+                simulator.Schedule(random.Between(TimeSpan.Zero, MaxStall), null, () => node.Disk.IsStalled = false);
+                return true;
+            case FaultKind.DiskFails:
+                node.Disk.IsFailing = true;
+                After(() => node.Disk.IsFailing = false);
                 return true;
             case FaultKind.CutBothWays:
             case FaultKind.CutOneWay:

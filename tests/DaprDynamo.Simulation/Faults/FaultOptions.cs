@@ -24,6 +24,12 @@ internal enum FaultKind
 
     /// <summary>A node and some of the others do not reach each other; the rest reach them all.</summary>
     CutSomeLines,
+
+    /// <summary>No write completes, for long enough that the node notices.</summary>
+    DiskStalls,
+
+    /// <summary>Every write returns an I/O error.</summary>
+    DiskFails,
 }
 
 /// <summary>Which mishaps a run has, and how often. Drawn once a run.</summary>

@@ -13,6 +13,9 @@ internal sealed class NetworkConditions
     /// <summary>Added to the run's loss probability.</summary>
     internal double ExtraLoss { get; set; }
 
+    /// <summary>A node whose own requests fail immediately, while it still receives and responds to requests; null for none.</summary>
+    internal string? WithoutOutboundLinks { get; set; }
+
     internal bool HasCuts => _cuts.Count > 0;
 
     internal bool IsCut(string from, string to) =>

@@ -19,6 +19,11 @@ internal sealed class NodeTransport(Simulator simulator, SimulatedNetwork networ
         // A seed may be known by its address alone.
         var receiver = target.Address.Host;
         network.Sending?.Invoke(nodeId, receiver, request);
+        if (network.Conditions.WithoutOutboundLinks == nodeId)
+        {
+            return Task.FromResult<PeerAnswer>(new PeerFailure(PeerFailureKind.Unreachable, $"{nodeId} has no link to {receiver}."));
+        }
+
         if (network.IsOverloaded())
         {
             return Task.FromResult<PeerAnswer>(new PeerFailure(PeerFailureKind.Overloaded, $"Too much waits for {receiver}.") { WasNeverSent = true });

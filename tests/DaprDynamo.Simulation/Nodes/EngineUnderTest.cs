@@ -8,7 +8,7 @@ namespace DaprDynamo.Simulation.Nodes;
 internal static class EngineUnderTest
 {
     /// <summary>How many timers and completions an idle node may have pending: those of its loops, and a few for each member.</summary>
-    internal static int MaxIdleEvents(int members) => 36 + (4 * members);
+    internal static int MaxIdleEvents(int members) => 40 + (4 * members);
 
     internal static Task<StorageNode> StartAsync(StorageNodeOptions options, MembershipOptions membership, NodePorts ports) =>
         StorageNode.StartAsync(options, membership, ports, CancellationToken.None);

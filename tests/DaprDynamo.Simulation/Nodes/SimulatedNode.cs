@@ -33,7 +33,13 @@ internal sealed class SimulatedNode(
     private ScheduledEvent? _start;
     private int _lives;
 
-    internal string NodeId => nodeId;
+    internal string NodeId { get; } = nodeId;
+
+    /// <summary>The host name at which the node listens. Change it only while the node is down.</summary>
+    internal string Host { get; set; } = nodeId;
+
+    /// <summary>The node's seeds from its next start on; null for those of the run.</summary>
+    internal IDiscovery? Discovery { get; set; }
 
     internal SimulatedDisk Disk => disk;
 
@@ -76,6 +82,7 @@ internal sealed class SimulatedNode(
         }
 
         var member = membership(_lives == 0);
+        member = member with { Address = new Uri($"http://{Host}"), Discovery = Discovery ?? member.Discovery };
         var ports = new NodePorts(store, TransportOf(process, clock), clock, streams.Open($"engine {NodeId} {_lives++}"), new NodeLogger(simulator, NodeId));
         (Process, Clock, _store) = (process, clock, store);
         Note("starts");
@@ -92,7 +99,7 @@ internal sealed class SimulatedNode(
             CountEngine();
             Process.Kill();
             _store!.Crash();
-            network.StopListening(NodeId);
+            network.StopListening(Host);
             (Process, Engine, Clock, _store) = (null, null, null, null);
         }
     }
@@ -139,7 +146,7 @@ internal sealed class SimulatedNode(
             var engine = await EngineUnderTest.StartAsync(options.Engine, member, ports);
             simulator.RequireInside(process, "the engine's start");
             IPeerRequestHandler answers = options.Mistake == PlantedMistake.None ? engine : new MistakenNode(engine, disk, options.Mistake);
-            network.Listen(new NetworkEndpoint(NodeId, process, ports.Time, answers));
+            network.Listen(new NetworkEndpoint(Host, process, ports.Time, answers));
             Engine = engine;
             Note("is ready");
         }

@@ -26,6 +26,11 @@ internal static class TroubleDraw
             run = run with { Faults = run.Faults with { Kinds = [.. run.Faults.Kinds, FaultKind.CutSomeLines] } };
         }
 
+        if (run.Aim is RunAim.Anything && run.Faults.Kinds.Contains(FaultKind.DiskSlow))
+        {
+            run = run with { Faults = run.Faults with { Kinds = [.. run.Faults.Kinds, FaultKind.DiskStalls, FaultKind.DiskFails] } };
+        }
+
         return WithLimits(random, isLongCut && run.SeedLists is null ? WithLongCut(random, run) : WithRunningCopies(random, run));
     }
 

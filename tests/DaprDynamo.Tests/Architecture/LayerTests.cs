@@ -14,7 +14,7 @@ public class LayerTests
         ["DaprDynamo.Cluster"] =
         [
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
-            "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Listing", "Operations",
+            "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Operations",
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Log", "Memory"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],

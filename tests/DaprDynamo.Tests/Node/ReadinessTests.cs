@@ -1,6 +1,6 @@
+using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Quorum;
-using DaprDynamo.Node.Hosting;
 using DaprDynamo.Tests.Membership;
 using Xunit;
 
@@ -20,7 +20,7 @@ public class ReadinessTests
         var records = MemberRecords.Of(members);
         var view = new ClusterView(new ClusterSettings("shop", records.Space, new QuorumSettings(3, 2, 2)), records.All);
 
-        var actual = RunningNodeHealthCheck.CutOffReason(view, nodeId => silent.Split(' ').Contains(nodeId));
+        var actual = Readiness.CutOffReason(view, nodeId => silent.Split(' ').Contains(nodeId));
 
         Assert.StartsWith(reason ?? "", actual ?? "", StringComparison.Ordinal);
         Assert.Equal(reason is null, actual is null);

@@ -95,6 +95,10 @@ internal sealed class MessageDraw(ulong seed)
         new AnswerBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], Some(Small)),
         new ReadChanges(Number(), Small() - 1L, Maybe(Key()), Small()),
         new ChangesRead(Number(), Small(), Value()) { IsMissing = Flag(), HasMore = Flag(), AgeMs = Small() },
+        new Pong(Echo(), new MemberStatus(Number(), Number(), Number(), Number(), TransferProgress.None))
+        {
+            Health = new NodeHealth(One(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()),
+        },
     ];
 
     /// <summary>So many records that they are compressed.</summary>

@@ -1,0 +1,22 @@
+using System.Collections.Concurrent;
+
+namespace DaprDynamo.Cluster.AntiEntropy;
+
+/// <summary>An anti-entropy pass over one partition that ran to its end: both replicas now hold what either held when it began.</summary>
+/// <param name="StartedAt">When the exchange began, as a timestamp.</param>
+/// <param name="HadCorruptRecords">Whether it had to skip records that one of the replicas could not read.</param>
+internal readonly record struct PartitionPass(long StartedAt, bool HadCorruptRecords);
+
+/// <summary>
+/// The latest complete pass over each partition with each peer, since this process started. It is kept per partition because an exchange under
+/// load may be cut short again and again, and still cover all partitions in the end. Thread-safe.
+/// </summary>
+internal sealed class ComparedPartitions
+{
+    private readonly ConcurrentDictionary<(string PeerId, int Partition), PartitionPass> _passes = new();
+
+    /// <returns>The pass; null if none has completed.</returns>
+    internal PartitionPass? Find(string peerId, int partition) => _passes.TryGetValue((peerId, partition), out var pass) ? pass : null;
+
+    internal void Add(string peerId, int partition, PartitionPass pass) => _passes[(peerId, partition)] = pass;
+}

@@ -1,0 +1,109 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
+
+namespace DaprDynamo.Cluster.Health;
+
+/// <summary>
+/// Detects a stalled disk and the recovery of a failing one, and logs alerts for this node's disk and for those of its peers. A periodic probe
+/// reads and writes a few bytes, so that a node without traffic notices faults too.
+/// </summary>
+internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStatuses peers)
+{
+    private const string MetadataName = "disk-probe";
+    private const int MinStallMs = 3_000;
+    private const int StallInHeartbeatTimeouts = 3;
+
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a failing disk must be free of errors before a successful probe ends the alert. Prevents flapping.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(3);
+
+    // Counted in samples rather than elapsed time, so that a process that was suspended does not blame its disk.
+    private readonly int _stallSamples =
+        Math.Max(MinStallMs, StallInHeartbeatTimeouts * node.Options.HeartbeatTimeoutMs) / (int)SampleInterval.TotalMilliseconds;
+
+    private Task _probe = Task.CompletedTask;
+    private long _probedAt = node.Time.GetTimestamp();
+
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(SampleInterval, node.Time, stopping);
+            var disk = node.Disk;
+            var samplesWithoutProgress = Math.Max(disk.Reads.Sample(), Math.Max(disk.RecordWrites.Sample(), disk.OtherWrites.Sample()));
+            disk.SetStalled(samplesWithoutProgress >= _stallSamples);
+            if (_probe.IsCompleted && IsProbeDue())
+            {
+                // Not awaited: a stalled disk never completes it.
+                _probedAt = node.Time.GetTimestamp();
+                _probe = ProbeAsync(stopping);
+            }
+
+            UpdateAlerts();
+        }
+    }
+
+    private bool IsProbeDue() => node.Time.GetElapsedTime(_probedAt) >= ProbeInterval || MayHaveRecovered(node.Disk.Failure);
+
+    private bool MayHaveRecovered(DiskHealth.Error? failure) =>
+        failure is not null && store.Failure is null && node.Time.GetElapsedTime(failure.At) >= RecoveryTime;
+
+    private async Task ProbeAsync(CancellationToken stopping)
+    {
+        var failure = node.Disk.Failure;
+        var mayHaveRecovered = MayHaveRecovered(failure);
+        try
+        {
+            await store.ReadMetadataAsync(MetadataName, stopping);
+
+            // A new value each time: a store may skip a write that changes nothing.
+            await store.WriteMetadataAsync(MetadataName, BitConverter.GetBytes(_probedAt), stopping);
+        }
+        catch (StoreFullException)
+        {
+            // The disk responds, so it is full rather than failing.
+        }
+        catch (Exception error) when (error is StoreException or OperationCanceledException)
+        {
+            // The store has recorded the error, or the node is stopping.
+            return;
+        }
+
+        if (mayHaveRecovered)
+        {
+            node.Disk.ClearFailure(failure!);
+        }
+    }
+
+    private void UpdateAlerts()
+    {
+        Report(node.SelfId, node.Disk.Problem is { } problem ? $"{node.SelfId} is not ready, and other replicas coordinate its keys. {problem}" : null);
+
+        // The faulty node may be unable to write its own log.
+        foreach (var nodeId in node.Members.Current.Present.Where(nodeId => nodeId != node.SelfId))
+        {
+            Report(nodeId, peers.HealthOf(nodeId)?.Disk switch
+            {
+                DiskState.Stalled => $"{nodeId} reports that its disk is stalled. Check the disk, or stop the node and replace it.",
+                DiskState.Failing => $"{nodeId} reports that its disk is failing. Check the disk, or stop the node and replace it.",
+                _ => null,
+            });
+        }
+    }
+
+    private void Report(string nodeId, string? alert)
+    {
+        if (alert is null)
+        {
+            node.Alerts.Resolve($"disk of {nodeId}");
+        }
+        else
+        {
+            node.Alerts.Warn($"disk of {nodeId}", alert);
+        }
+    }
+}

@@ -1,0 +1,61 @@
+using DaprDynamo.Cluster.Gossip;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Health;
+
+/// <summary>
+/// Decides whether the node is ready: it has joined, has copied what its live peers hold for it, and can serve requests. Orchestrators restart
+/// the next node once this one is ready, so a node that merely forwards requests is not ready. Nothing between nodes may wait for readiness,
+/// because a node needs its peers in order to become ready.
+/// </summary>
+internal sealed class Readiness(
+    NodeContext node, MemberGossip gossip, LocalReplica local, FailureDetector detector, OwnershipTransfer transfer, CatchUp catchUp)
+{
+    /// <summary>Why the node serves no clients; null if it does.</summary>
+    internal string? NotServingReason =>
+        gossip.NotServingReason ?? (node.Members.Own is { State: MemberState.Left } ? $"{node.SelfId} has left the cluster." : null);
+
+    /// <summary>Why the node is not ready; null if it is.</summary>
+    internal string? NotReadyReason => node.Disk.Problem ?? MembershipReason() ?? catchUp.WaitReason;
+
+    internal Task RunAsync(CancellationToken stopping) => catchUp.RunAsync(() => MembershipReason() is null, stopping);
+
+    /// <summary>Builds the report for a heartbeat response.</summary>
+    internal NodeHealth HealthFor(string senderId) => new(
+        node.Disk.State,
+        IsReady: NotReadyReason is null,
+        IsCatchingUp: catchUp.WaitReason is not null,
+        local.Ledger.IsRefilling,
+        local.Hints.HadAnyFor(senderId));
+
+    /// <summary>Explains why neither reads nor writes of any key can succeed on this node; null if some can.</summary>
+    internal static string? CutOffReason(ClusterView view, Func<string, bool> isSuspect)
+    {
+        var suspects = view.Present.Where(isSuspect).ToList();
+        var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), view.Present.Length);
+        return view.Present.Length - suspects.Count >= needed ? null
+            : $"The node cannot reach {string.Join(", ", suspects)}: requests need {needed} members. "
+                + "Start them, or check the network, and with Dapr the sidecars and their name resolution.";
+    }
+
+    private string? MembershipReason()
+    {
+        var view = node.Members.Current;
+        return NotServingReason ?? CutOffReason(view, detector.IsSuspect) ?? view.Members.GetValueOrDefault(node.SelfId) switch
+        {
+            { State: MemberState.Leaving } => "The node is leaving the cluster. Send requests to other nodes.",
+            null or { State: MemberState.New } => "The node is waiting to join the ring. /admin/members says what it is waiting for.",
+
+            // A joining node is already Ready in its last step, but its join is the only change that begins without tokens.
+            { State: MemberState.Pending } or { Phase: not ChangePhase.None, Tokens.IsEmpty: true } =>
+                "The node is joining the ring and copying its partitions.",
+            _ => transfer.CountPartitionsToRefill(view) is > 0 and var left
+                ? $"The node lost its data and has {left} partitions left to copy from the other replicas."
+                : null,
+        };
+    }
+}

@@ -1,0 +1,136 @@
+using DaprDynamo.Cluster.AntiEntropy;
+using DaprDynamo.Cluster.Gossip;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Scheduling;
+
+namespace DaprDynamo.Cluster.Health;
+
+/// <summary>
+/// Gathers the evidence for <see cref="StopRules"/>: a fresh heartbeat from every peer and, for the loss of the disk, an anti-entropy pass over
+/// every partition that began after the operator first asked. On a large store that pass outlasts one request, so repeated requests continue it.
+/// </summary>
+internal sealed class StopCheck(
+    NodeContext node, MemberGossip gossip, RingChanges changes, LocalReplica local, ReplicaClient replicas, ExchangeScheduler exchanges)
+{
+    // Together they stay below the five seconds that the admin client waits by default.
+    private static readonly TimeSpan HeartbeatTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>After a longer pause between two requests, the comparison starts over.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
+
+    private volatile Comparison? _comparison;
+
+    internal async Task<StopReport> RunAsync(CancellationToken cancellationToken)
+    {
+        var view = node.Members.Current;
+        if (StopRules.JudgeMembership(view, node.SelfId, changes.HasLeft, gossip.NotServingReason) is { } verdict)
+        {
+            return new(verdict, verdict);
+        }
+
+        var responses = await PingAllAsync(view, cancellationToken);
+        var peers = responses.ToDictionary(pair => pair.Key, pair => StopRules.Judge(view, pair.Key, pair.Value), StringComparer.Ordinal);
+        var rules = new StopRules(view, node.SelfId, peers);
+        var hints = await local.Hints.CountAsync();
+
+        // A comparison can only make the verdict worse, so it is pointless unless the verdict is safe without it.
+        var loseDisk = rules.LoseDisk(hints, static (_, _) => new(Safety.Safe));
+        if (loseDisk.Safety == Safety.Safe)
+        {
+            var since = ContinueComparison(view, responses);
+            loseDisk = await AwaitComparisonAsync(rules, since, cancellationToken);
+        }
+
+        if (loseDisk.Safety != Safety.Unknown)
+        {
+            _comparison = null;
+        }
+
+        return node.Members.Current.Epoch == view.Epoch ? new(rules.Stop(node.Options.SloppyQuorum), loseDisk) : RingHasChanged();
+    }
+
+    private static StopReport RingHasChanged()
+    {
+        var unknown = new StopVerdict(Safety.Unknown, [], ["The ring changed during the check."]);
+        return new(unknown, unknown);
+    }
+
+    /// <returns>Each peer's response; null for a peer that did not respond in time.</returns>
+    private async Task<Dictionary<string, Pong?>> PingAllAsync(ClusterView view, CancellationToken cancellationToken)
+    {
+        var pings = view.Present.Where(nodeId => nodeId != node.SelfId)
+            .ToDictionary(nodeId => nodeId, nodeId => replicas.PingAsync(view, nodeId, CancellationToken.None), StringComparer.Ordinal);
+        await Task.WhenAny(Task.WhenAll(pings.Values), Task.Delay(HeartbeatTimeout, node.Time, CancellationToken.None));
+        cancellationToken.ThrowIfCancellationRequested();
+
+        var responses = new Dictionary<string, Pong?>(StringComparer.Ordinal);
+        foreach (var (nodeId, ping) in pings)
+        {
+            responses[nodeId] = ping.IsCompleted ? await ping as Pong : null;
+        }
+
+        return responses;
+    }
+
+    /// <returns>The timestamp from which anti-entropy passes count. A restart of a peer or a change of the members invalidates earlier ones.</returns>
+    private long ContinueComparison(ClusterView view, Dictionary<string, Pong?> responses)
+    {
+        var now = node.Time.GetTimestamp();
+        var fingerprint = responses.Values.Aggregate(view.Digest, static (sum, response) => sum ^ (response?.Clock.Session ?? 0));
+        var startedAt = _comparison is { } earlier && earlier.Fingerprint == fingerprint && node.Time.GetElapsedTime(earlier.RequestedAt) <= MaxPause
+            ? earlier.StartedAt
+            : now;
+        _comparison = new(fingerprint, startedAt, RequestedAt: now);
+        return startedAt;
+    }
+
+    private async Task<StopVerdict> AwaitComparisonAsync(StopRules rules, long since, CancellationToken cancellationToken)
+    {
+        var deadline = Deadline.After(ComparisonTimeout, node.Time);
+        while (true)
+        {
+            var uncompared = new SortedSet<string>(StringComparer.Ordinal);
+            var verdict = rules.LoseDisk(await local.Hints.CountAsync(), (nodeId, partition) => Compare(nodeId, partition, since, uncompared));
+            if (verdict.Safety != Safety.Unknown || deadline.HasPassed(node.Time) || node.Disk.IsFaulty)
+            {
+                return verdict;
+            }
+
+            foreach (var nodeId in uncompared)
+            {
+                exchanges.Expedite(nodeId);
+            }
+
+            await Task.Delay(PollInterval, node.Time, cancellationToken);
+        }
+    }
+
+    /// <summary>Judges one partition of one peer, and adds the peer to <paramref name="uncompared"/> if it needs another pass.</summary>
+    private PeerSafety Compare(string nodeId, int partition, long since, SortedSet<string> uncompared)
+    {
+        if (node.Disk.IsFaulty)
+        {
+            return new(Safety.Unknown, $"The disk of {node.SelfId} is stalled or failing, so its data cannot be compared with the other replicas.");
+        }
+
+        var pass = exchanges.Compared.Find(nodeId, partition);
+        var isRecent = pass?.StartedAt >= since;
+        if (isRecent && pass is { HadCorruptRecords: false })
+        {
+            return new(Safety.Safe);
+        }
+
+        uncompared.Add(nodeId);
+        return new(Safety.Unknown, isRecent
+            ? $"{node.SelfId} or {nodeId} has corrupt records that are not repaired yet."
+            : $"{node.SelfId} is still comparing its data with {nodeId}. Repeat the check every few seconds.");
+    }
+
+    private sealed record Comparison(ulong Fingerprint, long StartedAt, long RequestedAt);
+}

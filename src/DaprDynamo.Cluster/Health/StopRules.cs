@@ -1,0 +1,143 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Health;
+
+/// <summary>Whether a peer can be relied on, and why not.</summary>
+internal readonly record struct PeerSafety(Safety Safety, string? Reason = null);
+
+/// <summary>
+/// The rules of the ok-to-stop check. Pure. A partition is safe if enough peers are known to be reliable, unsafe if there are too few even when
+/// the uncertain ones are counted, and unknown otherwise.
+/// </summary>
+/// <param name="view">The cluster.</param>
+/// <param name="selfId">The node that is to stop.</param>
+/// <param name="peers">The result of <see cref="Judge"/> for each other member.</param>
+internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictionary<string, PeerSafety> peers)
+{
+    private IEnumerable<int> Partitions => Enumerable.Range(0, view.Settings.Space.Count);
+
+    /// <summary>Judges a peer by its response to a heartbeat that was sent for this check; null if it did not respond.</summary>
+    internal static PeerSafety Judge(ClusterView view, string nodeId, Pong? response) => response switch
+    {
+        null => new(Safety.Unsafe, $"{nodeId} does not respond."),
+        { Health: null } => new(Safety.Unknown, $"{nodeId} runs a release before 0.3.0, which does not report whether it holds its data."),
+        { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
+        { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
+        { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it."),
+        { Status.IncompletePartitions: > 0 } => new(Safety.Unsafe, $"{nodeId} has incomplete copies: see /admin/members."),
+        { Health.IsReady: false } => new(Safety.Unsafe, $"{nodeId} is not ready."),
+        _ when response.Status.ViewDigest != view.Digest => new(Safety.Unknown, $"{nodeId} has a different member list."),
+        _ => new(Safety.Safe),
+    };
+
+    /// <summary>Decides what does not depend on the peers; null if they have to be asked.</summary>
+    /// <param name="view">The cluster.</param>
+    /// <param name="selfId">The node that is to stop.</param>
+    /// <param name="hasLeft">Whether the node has left, and the other members know it.</param>
+    /// <param name="notServingReason">Why the node serves no clients; null if it does.</param>
+    internal static StopVerdict? JudgeMembership(ClusterView view, string selfId, bool hasLeft, string? notServingReason)
+    {
+        var own = view.Members.GetValueOrDefault(selfId);
+        if (own is null or { State: MemberState.Left, IsRemoved: true } || hasLeft)
+        {
+            return StopVerdict.Safe;
+        }
+
+        if (own.State == MemberState.Left)
+        {
+            return new(Safety.Unsafe, [], [$"{selfId} has left, but the other members have not confirmed it yet."]);
+        }
+
+        if (notServingReason is not null)
+        {
+            return new(Safety.Unknown, [], [notServingReason]);
+        }
+
+        return view.Changing is [var changing, ..]
+            ? new(Safety.Unsafe, [.. view.Ring.Moves.Partitions.Order()], [$"The ring is changing because of {changing.NodeId}. Wait until that is complete."])
+            : null;
+    }
+
+    /// <summary>Whether every partition keeps a majority of its replicas, and its read and write quorums, without this node.</summary>
+    /// <param name="isSloppy">Whether fallbacks count towards a quorum.</param>
+    internal StopVerdict Stop(bool isSloppy) => Combine(Partitions.SelectMany(partition => RisksOfStop(partition, isSloppy)));
+
+    /// <summary>Whether the other replicas hold all of this node's data, and enough of them remain to restore what it has promised in Paxos.</summary>
+    /// <param name="hints">How many hints this node stores for each member.</param>
+    /// <param name="compare">Returns whether a peer is known to hold everything that this node holds of a partition.</param>
+    internal StopVerdict LoseDisk(IReadOnlyDictionary<string, long> hints, Func<string, int, PeerSafety> compare) =>
+        Combine(Partitions.SelectMany(partition => RisksOfDiskLoss(partition, compare)).Concat(hints.SelectMany(RisksOfHints)));
+
+    private IEnumerable<Risk> RisksOfStop(int partition, bool isSloppy)
+    {
+        var list = view.Placement.PreferenceListOf(partition);
+        var replicas = list.Primaries;
+        var quorum = Math.Min(replicas.Length, Math.Max(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum));
+        var forQuorum = (isSloppy ? list.Walk : replicas).Remove(selfId);
+        if (replicas.Contains(selfId))
+        {
+            return Require(partition, (replicas.Length / 2) + 1, replicas.Remove(selfId), PeerOf).Concat(Require(partition, quorum, forQuorum, PeerOf));
+        }
+
+        // As a fallback the node matters only where it completes the quorum.
+        var isLastFallback = isSloppy && forQuorum.Count(nodeId => PeerOf(nodeId).Safety != Safety.Unsafe) == quorum - 1;
+        return isLastFallback ? Require(partition, quorum, forQuorum, PeerOf) : [];
+    }
+
+    private IEnumerable<Risk> RisksOfDiskLoss(int partition, Func<string, int, PeerSafety> compare)
+    {
+        var replicas = view.Placement.PreferenceListOf(partition).Primaries;
+        if (!replicas.Contains(selfId))
+        {
+            return [];
+        }
+
+        // As many as a refill needs in order to be complete.
+        var needed = CopySources.Of(view.Members, replicas, selfId).Needed;
+        return needed == 0
+            ? [new(Safety.Unsafe, partition, $"{selfId} stores the only copy of its partitions.")]
+            : Require(partition, needed, replicas.Remove(selfId), nodeId => PeerOf(nodeId).Safety == Safety.Safe ? compare(nodeId, partition) : PeerOf(nodeId));
+    }
+
+    /// <summary>A hint may be the only copy of a write. Hints are not indexed by partition, so all partitions of their owner are at risk.</summary>
+    private IEnumerable<Risk> RisksOfHints(KeyValuePair<string, long> hints)
+    {
+        var reason = $"{selfId} has not delivered its hints for {hints.Key} yet.";
+        var ofOwner = Partitions.Where(partition => view.IsReplica(hints.Key, partition) && !view.IsReplica(selfId, partition));
+        return ofOwner.Select(partition => new Risk(Safety.Unsafe, partition, reason)).Append(new(Safety.Unsafe, Partition: null, reason));
+    }
+
+    private static IEnumerable<Risk> Require(int partition, int needed, ImmutableArray<string> candidates, Func<string, PeerSafety> judge)
+    {
+        if (candidates.Length < needed)
+        {
+            return [new(Safety.Unsafe, partition, $"The cluster cannot spare a node: requests need {needed} nodes, and {candidates.Length} would remain.")];
+        }
+
+        var judged = candidates.Select(judge).ToList();
+        if (judged.Count(peer => peer.Safety == Safety.Safe) >= needed)
+        {
+            return [];
+        }
+
+        var safety = judged.Count(peer => peer.Safety != Safety.Unsafe) >= needed ? Safety.Unknown : Safety.Unsafe;
+        return judged.Where(peer => peer.Safety == safety).Select(peer => new Risk(safety, partition, peer.Reason!));
+    }
+
+    private PeerSafety PeerOf(string nodeId) => peers[nodeId];
+
+    /// <summary>The worst verdict wins, and only its causes are reported.</summary>
+    private static StopVerdict Combine(IEnumerable<Risk> risks)
+    {
+        var worst = risks.GroupBy(risk => risk.Safety).MaxBy(group => group.Key);
+        return worst is null ? StopVerdict.Safe : new(
+            worst.Key,
+            [.. worst.Select(risk => risk.Partition).OfType<int>().Distinct().Order()],
+            [.. worst.Select(risk => risk.Reason).Distinct(StringComparer.Ordinal)]);
+    }
+
+    private readonly record struct Risk(Safety Safety, int? Partition, string Reason);
+}

@@ -1,0 +1,27 @@
+using DaprDynamo.Cluster.Gossip;
+using DaprDynamo.Cluster.Health;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
+
+namespace DaprDynamo.Cluster;
+
+/// <summary>The parts of a node that decide whether it can be relied on: readiness, the disk monitor and the ok-to-stop check.</summary>
+internal sealed class HealthMonitoring
+{
+    internal HealthMonitoring(
+        NodeContext node, IRecordStore store, LocalReplica local, ReplicaClient replicas, MemberGossip gossip, RingMaintenance ring, ReplicaMaintenance maintenance)
+    {
+        var catchUp = new CatchUp(node, local.Ledger, replicas.Statuses, maintenance.Exchanges);
+        Readiness = new Readiness(node, gossip, local, replicas.Detector, ring.Transfer, catchUp);
+        StopCheck = new StopCheck(node, gossip, ring.Changes, local, replicas, maintenance.Exchanges);
+        Loops = [gossip.BackupCheck.Before(Readiness.RunAsync), new DiskMonitor(node, store, replicas.Statuses).RunAsync];
+    }
+
+    internal Readiness Readiness { get; }
+
+    internal StopCheck StopCheck { get; }
+
+    /// <summary>The background loops.</summary>
+    internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
+}

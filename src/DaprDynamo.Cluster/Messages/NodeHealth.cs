@@ -1,0 +1,29 @@
+namespace DaprDynamo.Cluster.Messages;
+
+/// <summary>A node's own assessment of its health, reported in every heartbeat response.</summary>
+/// <param name="Disk">The state of its disk.</param>
+/// <param name="IsReady">Whether its readiness probe succeeds.</param>
+/// <param name="IsCatchingUp">Whether it has yet to receive the writes that it missed before it started.</param>
+/// <param name="IsRefilling">Whether it lost its data and has not copied all of its partitions again.</param>
+/// <param name="HasHintsForSender">Whether it stores hints for the node that sent the heartbeat.</param>
+public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp, bool IsRefilling, bool HasHintsForSender)
+{
+    /// <summary>Whether the disk is stalled or failing, so that other replicas should coordinate the node's keys.</summary>
+    public bool IsDiskFaulty => Disk is DiskState.Stalled or DiskState.Failing;
+}
+
+/// <summary>The state of a node's disk. The numbers are sent between nodes and must not change.</summary>
+public enum DiskState
+{
+    /// <summary>Reads and writes succeed.</summary>
+    Healthy = 0,
+
+    /// <summary>A recent write found no free space. Reads succeed.</summary>
+    Full = 1,
+
+    /// <summary>Reads or writes are waiting, and none has completed for several seconds.</summary>
+    Stalled = 2,
+
+    /// <summary>Reads or writes return errors.</summary>
+    Failing = 3,
+}

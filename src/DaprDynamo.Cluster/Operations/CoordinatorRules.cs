@@ -1,0 +1,46 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Paxos;
+
+namespace DaprDynamo.Cluster.Operations;
+
+/// <summary>Decides whether a replica should coordinate an operation, and whether another may try after it has failed. Pure.</summary>
+internal static class CoordinatorRules
+{
+    /// <summary>
+    /// Whether a coordinator reaches enough members to complete an operation. One that has just lost its links, as when its sidecar
+    /// restarts, does not, although it already receives requests again.
+    /// </summary>
+    /// <param name="view">The cluster.</param>
+    /// <param name="operation">The operation.</param>
+    /// <param name="isSloppy">Whether fallbacks count towards a write quorum.</param>
+    /// <param name="isReachable">Whether the coordinator reaches a member; true for itself.</param>
+    internal static bool ReachesQuorum(ClusterView view, KeyOperation operation, bool isSloppy, Func<string, bool> isReachable)
+    {
+        if (operation.IsDecided)
+        {
+            return Majority.IsReachedBy(view.WriteGroupsOf(operation.Key), isReachable);
+        }
+
+        var list = view.PreferenceListOf(operation.Key);
+        var missing = Math.Min(list.Primaries.Length, view.Settings.Quorum.Needed(operation.Quorum, view.Settings.Quorum.WriteQuorum));
+        var candidates = isSloppy ? list.Walk : list.Primaries;
+        for (var i = 0; i < candidates.Length && missing > 0; i++)
+        {
+            missing -= isReachable(candidates[i]) ? 1 : 0;
+        }
+
+        return missing == 0;
+    }
+
+    /// <summary>Whether a coordinator failed for a reason of its own and changed nothing, so that the next replica may succeed.</summary>
+    internal static bool MayTryNext(KeyOperation operation, OperationResult result) => result.Status switch
+    {
+        OperationStatus.StoreFull => !operation.IsDecided || result.HasChangedNothing,
+        OperationStatus.Failed or OperationStatus.QuorumNotReached => result.HasChangedNothing,
+
+        // A second proposer for a busy key would only compete with the first.
+        OperationStatus.Overloaded => !operation.IsDecided,
+        _ => false,
+    };
+}

@@ -1,0 +1,37 @@
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>
+/// Counts one kind of store call to detect a stall. A stall is a lack of progress, not high latency: a disk that works through a long
+/// queue is not stalled.
+/// </summary>
+internal sealed class DiskActivity
+{
+    private int _inFlight;
+    private long _completed;
+    private long _completedAtLastSample;
+    private int _samplesWithoutProgress;
+
+    internal void Begin() => Interlocked.Increment(ref _inFlight);
+
+    /// <param name="hasReachedDisk">False for a call that was cancelled or rejected, which is no sign of progress.</param>
+    internal void End(bool hasReachedDisk)
+    {
+        if (hasReachedDisk)
+        {
+            Interlocked.Increment(ref _completed);
+        }
+
+        Interlocked.Decrement(ref _inFlight);
+    }
+
+    /// <summary>Takes a sample. Only one caller may sample.</summary>
+    /// <returns>How many consecutive samples, this one included, found calls in flight and none completed.</returns>
+    internal int Sample()
+    {
+        var completed = Interlocked.Read(ref _completed);
+        var isStuck = Volatile.Read(ref _inFlight) > 0 && completed == _completedAtLastSample;
+        _completedAtLastSample = completed;
+        _samplesWithoutProgress = isStuck ? _samplesWithoutProgress + 1 : 0;
+        return _samplesWithoutProgress;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Diagnostics.CodeAnalysis;
+using DaprDynamo.Cluster.Messages;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>
+/// The state of the node's own disk. <see cref="MonitoredStore"/> records errors and progress here; the node's disk monitor declares stalls
+/// and recoveries. Thread-safe.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle, and callers may hold its token.")]
+internal sealed class DiskHealth(TimeProvider time)
+{
+    /// <summary>How long a disk counts as full after a write found no space.</summary>
+    private static readonly TimeSpan FullFor = TimeSpan.FromSeconds(6);
+
+    private volatile CancellationTokenSource _stall = new();
+    private Error? _failure;
+    private volatile Error? _full;
+
+    // A store may serve each kind of call on its own thread, so progress in one says nothing about the others.
+    internal DiskActivity RecordWrites { get; } = new();
+
+    internal DiskActivity OtherWrites { get; } = new();
+
+    internal DiskActivity Reads { get; } = new();
+
+    /// <summary>Cancelled when the disk stalls, and replaced when it recovers.</summary>
+    internal CancellationToken Stalled => _stall.Token;
+
+    internal bool IsStalled => _stall.IsCancellationRequested;
+
+    /// <summary>Whether the disk is stalled or failing.</summary>
+    internal bool IsFaulty => IsStalled || Failure is not null;
+
+    /// <summary>The latest I/O error; null if there was none since the disk last recovered.</summary>
+    internal Error? Failure => Volatile.Read(ref _failure);
+
+    internal DiskState State => IsStalled ? DiskState.Stalled
+        : Failure is not null ? DiskState.Failing
+        : _full is { } full && time.GetElapsedTime(full.At) < FullFor ? DiskState.Full
+        : DiskState.Healthy;
+
+    /// <summary>Describes the fault for an operator; null unless the disk is stalled or failing.</summary>
+    internal string? Problem => IsStalled ? "The disk is stalled: reads or writes have not completed for several seconds. Check the disk or its volume."
+        : Failure is { } failure ? $"The disk is failing. {failure.Message}"
+        : null;
+
+    internal void RecordFailure(string message) => Volatile.Write(ref _failure, new Error(message, time.GetTimestamp()));
+
+    internal void RecordFull(string message) => _full = new Error(message, time.GetTimestamp());
+
+    /// <summary>Ends the failing state, unless a later error has been recorded.</summary>
+    internal void ClearFailure(Error failure) => Interlocked.CompareExchange(ref _failure, null, failure);
+
+    /// <summary>Declares or ends a stall. Only one caller may do so.</summary>
+    internal void SetStalled(bool isStalled)
+    {
+        if (isStalled)
+        {
+            _stall.Cancel();
+        }
+        else if (IsStalled)
+        {
+            _stall = new();
+        }
+    }
+
+    /// <summary>An error of the store.</summary>
+    /// <param name="Message">Its message.</param>
+    /// <param name="At">When it occurred, as a timestamp.</param>
+    internal sealed record Error(string Message, long At);
+}

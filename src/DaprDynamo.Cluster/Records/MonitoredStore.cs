@@ -1,0 +1,108 @@
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>
+/// Reports the progress and the errors of every store call to <see cref="DiskHealth"/>. While the disk is stalled it rejects changes of keys
+/// immediately: otherwise each would occupy a request slot here, and a background task on its coordinator, until its deadline.
+/// </summary>
+internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRecordStore
+{
+    public ulong Generation => store.Generation;
+
+    public string? Failure => store.Failure;
+
+    public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken) =>
+        disk.IsStalled ? Reject<StoredRecord?>() : Track(store.ChangeAsync(key, change, cancellationToken), disk.RecordWrites);
+
+    public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken) =>
+        disk.IsStalled ? Reject<StoredKey>() : Track(store.ChangeRegisterAsync(key, change, cancellationToken), disk.RecordWrites);
+
+    public ValueTask<bool> ReplaceDamagedAsync(Key key, StoredRecord? record, CancellationToken cancellationToken) =>
+        disk.IsStalled ? Reject<bool>() : Track(store.ReplaceDamagedAsync(key, record, cancellationToken), disk.RecordWrites);
+
+    public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken) =>
+        disk.IsStalled ? Reject<StoredRecord?>() : Track(store.ChangeHintAsync(ownerId, key, change, cancellationToken), disk.OtherWrites);
+
+    public async ValueTask WriteMetadataAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        await Track(WithResultAsync(store.WriteMetadataAsync(name, value, cancellationToken)), disk.OtherWrites);
+
+    public async ValueTask ChangeGenerationAsync(ulong generation, CancellationToken cancellationToken) =>
+        await Track(WithResultAsync(store.ChangeGenerationAsync(generation, cancellationToken)), disk.OtherWrites);
+
+    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
+        Track(store.ReadAsync(key, cancellationToken), disk.Reads);
+
+    public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
+        Track(store.ReadRegisterAsync(key, cancellationToken), disk.Reads);
+
+    public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(
+        int partition, Key? after, int limit, CancellationToken cancellationToken) =>
+        Track(store.ReadRegistersAsync(partition, after, limit, cancellationToken), disk.Reads);
+
+    public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageAsync(
+        int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onDamaged = null) =>
+        Track(store.ReadPageAsync(partition, after, limit, cancellationToken, onDamaged), disk.Reads);
+
+    public ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken) =>
+        Track(store.ScanKeysAsync(partition, after, limit, cancellationToken), disk.Reads);
+
+    public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
+        Track(store.ReadHintAsync(ownerId, key, cancellationToken), disk.Reads);
+
+    public ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
+        Track(store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken), disk.Reads);
+
+    public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken) =>
+        Track(store.ReadMetadataAsync(name, cancellationToken), disk.Reads);
+
+    // Counts come from memory.
+    public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync(CancellationToken cancellationToken) =>
+        store.CountHintsAsync(cancellationToken);
+
+    public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) => store.ReadStatisticsAsync(cancellationToken);
+
+    /// <summary>Does nothing: the host owns the store.</summary>
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private static ValueTask<T> Reject<T>() => ValueTask.FromException<T>(new StoreBusyException("The disk is stalled."));
+
+    private static async ValueTask<bool> WithResultAsync(ValueTask call)
+    {
+        await call;
+        return true;
+    }
+
+    /// <summary>A call that has already succeeded was served from memory.</summary>
+    private ValueTask<T> Track<T>(ValueTask<T> call, DiskActivity activity) => call.IsCompletedSuccessfully ? call : AwaitAsync(call, activity);
+
+    private async ValueTask<T> AwaitAsync<T>(ValueTask<T> call, DiskActivity activity)
+    {
+        var hasReachedDisk = true;
+        activity.Begin();
+        try
+        {
+            return await call;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or StoreBusyException)
+        {
+            hasReachedDisk = false;
+            throw;
+        }
+        catch (StoreFullException full)
+        {
+            disk.RecordFull(full.Message);
+            throw;
+        }
+        catch (StoreDamagedException failure) when (failure.Key is null)
+        {
+            // A single corrupt record, which has a key, is repaired from other replicas and is no fault of the whole disk.
+            disk.RecordFailure(failure.Message);
+            throw;
+        }
+        finally
+        {
+            activity.End(hasReachedDisk);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>The disk of a key's first replica stalls or returns errors, while its process keeps responding.</summary>
+public class FaultyDiskTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(10);
+
+    [Theory]
+    [InlineData(DiskState.Stalled, 3)]
+    [InlineData(DiskState.Failing, 3)]
+    [InlineData(DiskState.Stalled, 5)]
+    [InlineData(DiskState.Failing, 5)]
+    public void Coordination_moves_within_ten_seconds_and_returns_after_recovery(DiskState fault, int nodes)
+    {
+        using var scenario = Scenario.Start(Engine, nodes);
+        var faulty = scenario.Walk[0];
+        Assert.Equal(faulty.NodeId, Overwrite(scenario, scenario.Walk[1]).Coordinator);
+
+        Inject(faulty, fault);
+        scenario.Run(DetectionTime);
+
+        Assert.Contains("The disk is", faulty.Engine!.NotReadyReason, StringComparison.Ordinal);
+        foreach (var node in scenario.Walk)
+        {
+            Assert.Equal(fault, node.Engine!.HealthOf(faulty.NodeId)!.Disk);
+            Assert.Equal(node != faulty, node.Engine.NotReadyReason is null);
+            Assert.Equal(OperationStatus.Written, Overwrite(scenario, node).Status);
+            var read = scenario.Do(node, new ReadKey(Scenario.SomeKey, null) { IsDecided = true });
+            Assert.Equal(OperationStatus.Found, read.Status);
+            Assert.Equal(OperationStatus.Written, scenario.Put(node, "unconditional", read.Seen).Status);
+        }
+
+        Inject(faulty, DiskState.Healthy);
+        scenario.Run(DetectionTime);
+
+        Assert.Null(faulty.Engine.NotReadyReason);
+        Assert.Equal(faulty.NodeId, Overwrite(scenario, scenario.Walk[1]).Coordinator);
+    }
+
+    [Theory]
+    [InlineData(DiskState.Stalled)]
+    [InlineData(DiskState.Failing)]
+    public void Write_that_discovers_the_fault_has_an_unknown_outcome_and_the_next_succeeds(DiskState fault)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var faulty = scenario.Walk[0];
+        Inject(faulty, fault);
+
+        var first = scenario.Put(faulty, "first", VersionVector.Empty);
+        var second = scenario.Put(faulty, "second", VersionVector.Empty);
+
+        Assert.Equal((OperationStatus.QuorumNotReached, false), (first.Status, first.HasChangedNothing));
+        Assert.Equal(OperationStatus.Written, second.Status);
+        Assert.NotEqual(faulty.NodeId, second.Coordinator);
+    }
+
+    [Fact]
+    public void Only_node_rejects_writes_immediately_while_its_disk_is_stalled()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var node = scenario.Walk[0];
+        scenario.Put(node, "before", VersionVector.Empty);
+        node.Disk.IsStalled = true;
+        scenario.Run(DetectionTime);
+
+        Assert.Equal(OperationStatus.Overloaded, scenario.Put(node, "after", VersionVector.Empty).Status);
+        Assert.Equal(["before"], Scenario.ValuesOf(scenario.Get(node).Versions));
+    }
+
+    [Fact]
+    public void Slow_disk_that_makes_progress_is_not_stalled()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var slow = scenario.Walk[0];
+        slow.Disk.Slowness = TimeSpan.FromSeconds(1);
+
+        for (var i = 0; i < 40; i++)
+        {
+            scenario.Put(scenario.Walk[1], "value", scenario.Get(scenario.Walk[1]).Seen);
+            scenario.Run(TimeSpan.FromMilliseconds(500));
+            Assert.Null(slow.Engine!.NotReadyReason);
+        }
+    }
+
+    private static void Inject(SimulatedNode node, DiskState fault) =>
+        (node.Disk.IsStalled, node.Disk.IsFailing) = (fault == DiskState.Stalled, fault == DiskState.Failing);
+
+    private static OperationResult Overwrite(Scenario scenario, SimulatedNode at) =>
+        scenario.Do(at, WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.None));
+}

@@ -1,0 +1,49 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>
+/// A key's first replica receives requests but cannot send any of its own, as after a restart of its sidecar. Requests to other nodes must succeed.
+/// </summary>
+public class IsolatedCoordinatorTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Operations_go_to_the_next_replica_when_the_first_cannot_reach_a_quorum(bool isSloppy)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { SloppyQuorum = isSloppy });
+        var (isolated, forwarder) = (scenario.Walk[0], scenario.Walk[4]);
+        scenario.Cluster.Network.Conditions.WithoutOutboundLinks = isolated.NodeId;
+        scenario.Run(TimeSpan.FromSeconds(1));
+
+        var written = scenario.Put(forwarder, "unconditional", VersionVector.Empty);
+
+        Assert.Equal(OperationStatus.Written, written.Status);
+        Assert.Equal(OperationStatus.Written, Overwrite(scenario, forwarder).Status);
+        Assert.Equal(OperationStatus.Found, scenario.Do(forwarder, new ReadKey(Scenario.SomeKey, null) { IsDecided = true }).Status);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Operation_that_changed_nothing_is_retried_before_the_replica_suspects_anyone(bool isConditional)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { HeartbeatIntervalMs = 20_000 });
+        var (isolated, forwarder) = (scenario.Walk[0], scenario.Walk[4]);
+        scenario.Cluster.Network.Conditions.WithoutOutboundLinks = isolated.NodeId;
+
+        var result = isConditional ? Overwrite(scenario, forwarder) : scenario.Do(forwarder, WriteKey.Create(Scenario.SomeKey, null, "1"u8.ToArray()));
+
+        Assert.True(result.HasWritten, $"{result.Status}");
+        Assert.Equal(scenario.Walk[1].NodeId, result.Coordinator);
+    }
+
+    private static OperationResult Overwrite(Scenario scenario, SimulatedNode at) =>
+        scenario.Do(at, WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.None));
+}

@@ -1,0 +1,157 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>A node is ready once it has joined and copied what its live peers hold for it.</summary>
+public class NodeReadinessTests
+{
+    private static readonly StorageNodeOptions Engine = new() { ExchangeIntervalMs = 3_600_000 };
+    private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(60);
+
+    [Fact]
+    public void Replacing_each_disk_as_soon_as_all_nodes_are_ready_loses_nothing()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.LoseDisk();
+            node.Start();
+            scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+            Assert.Empty(MissingAt(scenario, node));
+        }
+    }
+
+    [Fact]
+    public void New_nodes_are_ready_only_after_they_have_joined()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        ManyKeys.WriteAll(scenario, Keys);
+        var joiners = Enumerable.Range(0, 4).Select(_ => scenario.Join()).ToList();
+
+        while (joiners.Count > 0)
+        {
+            scenario.RunUntil(() => joiners.Exists(IsReady), "another node is ready");
+            var ready = joiners.Find(IsReady)!;
+            var own = ready.Engine!.Membership.Current.Members[ready.NodeId];
+            Assert.Equal((MemberState.Ready, ChangePhase.None), (own.State, own.Phase));
+            joiners.Remove(ready);
+        }
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Restarted_node_is_ready_only_with_the_writes_that_it_missed(int nodes)
+    {
+        using var scenario = Scenario.Start(Engine, nodes);
+        var (restarted, other) = (scenario.Walk[0], scenario.Walk[1]);
+        restarted.Crash();
+        scenario.Run(TimeSpan.FromSeconds(3));
+        Write(scenario, at: other);
+
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, restarted));
+        Assert.All(scenario.Cluster.Nodes, node => Assert.Equal(0, Scenario.HintsAt(node)));
+    }
+
+    [Fact]
+    public void Dead_peer_makes_no_other_node_unready()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        scenario.Walk[2].Crash();
+
+        for (var second = 0; second < 30; second++)
+        {
+            scenario.Run(TimeSpan.FromSeconds(1));
+            Assert.All(scenario.Walk.Take(2), node => Assert.Null(node.Engine!.NotReadyReason));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Node_becomes_ready_with_what_one_live_peer_holds(bool losesDisk)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (restarted, live, dead) = (scenario.Walk[0], scenario.Walk[1], scenario.Walk[2]);
+        (losesDisk ? restarted.LoseDisk : (Action)restarted.Crash)();
+        Write(scenario, at: live);
+        dead.Crash();
+
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, restarted));
+    }
+
+    [Fact]
+    public void Nodes_whose_only_source_is_dead_are_ready_until_it_returns()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        var (empty, dead) = (scenario.Walk.Take(2).ToList(), scenario.Walk[2]);
+        dead.Crash();
+        empty.ForEach(node => node.LoseDisk());
+        empty.ForEach(node => node.Start());
+        scenario.RunUntil(() => empty.TrueForAll(IsReady), "the empty nodes have copied what the live node holds");
+
+        dead.Start();
+        scenario.RunUntil(() => !empty.TrueForAll(IsReady), "they notice the returned node");
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+
+        Assert.All(empty, node => Assert.Empty(MissingAt(scenario, node)));
+    }
+
+    [Fact]
+    public void Full_restart_comes_up_even_if_comparing_the_stores_takes_long()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.Crash();
+            // Building the hash trees of 16 partitions then takes half a minute.
+            node.Disk.Slowness = TimeSpan.FromSeconds(2);
+            node.Start();
+        }
+
+        scenario.RunUntil(() => scenario.Cluster.Nodes.Count(IsReady) >= 2, "most nodes are ready");
+
+        Assert.Contains(scenario.Cluster.Nodes, node => node.Engine!.HashTreeRoots.Contains(null));
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+    }
+
+    [Fact]
+    public void Peer_with_a_full_disk_does_not_keep_a_restarted_node_unready()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (restarted, full) = (scenario.Walk[0], scenario.Walk[1]);
+        full.Disk.IsFull = true;
+        Write(scenario, at: restarted);
+
+        restarted.Crash();
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Null(full.Engine!.NotReadyReason);
+    }
+
+    private static bool IsReady(SimulatedNode node) => node.Engine is { NotReadyReason: null };
+
+    private static void Write(Scenario scenario, SimulatedNode at) => Assert.All(Keys, key =>
+        Assert.Equal(OperationStatus.Written, scenario.Do(at, WriteKey.Put(key, null, "1"u8.ToArray(), VersionVector.Empty)).Status));
+
+    private static IEnumerable<Key> MissingAt(Scenario scenario, SimulatedNode node) =>
+        Keys.Where(key => scenario.Cluster.View.IsReplica(node.NodeId, key) && StoredPages.RecordOf(node.Disk.Durable, key) is null);
+}

@@ -1,0 +1,171 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Health;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>Whether a node can be stopped, or its disk be lost.</summary>
+public class OkToStopTests
+{
+    private static readonly StorageNodeOptions Engine = new() { ExchangeIntervalMs = 3_600_000 };
+
+    [Theory]
+    [InlineData(1, 2, Safety.Unsafe, Safety.Unsafe)]
+    [InlineData(2, 2, Safety.Unsafe, Safety.Safe)]
+    [InlineData(3, 2, Safety.Safe, Safety.Safe)]
+    [InlineData(5, 2, Safety.Safe, Safety.Safe)]
+    [InlineData(3, 3, Safety.Unsafe, Safety.Safe)]
+    [InlineData(4, 3, Safety.Safe, Safety.Safe)]
+    public void Verdicts_of_a_healthy_cluster_follow_its_size_and_write_quorum(int nodes, int writeQuorum, Safety stop, Safety loseDisk)
+    {
+        using var scenario = Scenario.Start(Engine, nodes, quorum: new QuorumSettings(3, 2, writeQuorum));
+        ManyKeys.WriteAll(scenario, ManyKeys.Of(20));
+
+        var report = Check(scenario, scenario.Walk[0]);
+
+        Assert.Equal((stop, loseDisk), (report.Stop.Safety, report.LoseDisk.Safety));
+        Assert.Equal(stop == Safety.Safe, report.Stop.Reasons.IsEmpty);
+    }
+
+    [Fact]
+    public void Peer_that_died_a_moment_ago_puts_exactly_the_shared_partitions_at_risk()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var (asked, dead) = (scenario.Walk[0], scenario.Walk[1]);
+        var shared = scenario.Cluster.View.PartitionsSharedBy(asked.NodeId, dead.NodeId).ToList();
+        dead.Crash();
+
+        var report = Check(scenario, asked);
+
+        Assert.InRange(shared.Count, 1, 15);
+        Assert.All([report.Stop, report.LoseDisk], verdict =>
+        {
+            Assert.Equal(Safety.Unsafe, verdict.Safety);
+            Assert.Equal(shared, verdict.PartitionsAtRisk);
+            Assert.Equal($"{dead.NodeId} does not respond.", Assert.Single(verdict.Reasons));
+        });
+    }
+
+    [Fact]
+    public void Disk_is_not_safe_to_lose_until_a_peer_has_refilled_its_own()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (asked, emptied) = (scenario.Walk[0], scenario.Walk[1]);
+        scenario.Put(asked, "kept", VersionVector.Empty, quorum: 3);
+        emptied.LoseDisk();
+        emptied.Start();
+        scenario.RunUntil(() => emptied.Engine is { NotServingReason: null }, "the emptied node serves");
+
+        Assert.Equal($"{emptied.NodeId} lost its data and is still copying it.", Assert.Single(Check(scenario, asked).LoseDisk.Reasons));
+
+        WaitUntilDiskIsSafe(scenario, asked);
+        Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(emptied)));
+    }
+
+    [Fact]
+    public void Write_that_only_this_node_holds_is_copied_before_its_disk_is_safe_to_lose()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var asked = scenario.Walk[0];
+        Assert.Equal(Safety.Safe, Check(scenario, asked).LoseDisk.Safety);
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string>(StringComparer.Ordinal) { asked.NodeId });
+        Assert.Equal(OperationStatus.Written, scenario.Put(asked, "only here", VersionVector.Empty, quorum: 1).Status);
+        scenario.Cluster.Network.Conditions.Isolate(null);
+
+        WaitUntilDiskIsSafe(scenario, asked);
+
+        Assert.All(scenario.Walk, node => Assert.Equal(["only here"], Scenario.ValuesOf(Scenario.StoredAt(node))));
+    }
+
+    [Fact]
+    public void Slow_comparison_is_unknown_and_repeated_checks_complete_it()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var asked = scenario.Walk[0];
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string>(StringComparer.Ordinal) { asked.NodeId });
+        Assert.All(ManyKeys.Of(30), key => Assert.True(scenario.Do(asked, WriteKey.Put(key, 1, "1"u8.ToArray(), VersionVector.Empty)).HasWritten));
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        asked.Disk.Slowness = TimeSpan.FromMilliseconds(200);
+
+        var first = Check(scenario, asked);
+
+        Assert.Equal((Safety.Safe, Safety.Unknown), (first.Stop.Safety, first.LoseDisk.Safety));
+        Assert.NotEmpty(first.LoseDisk.PartitionsAtRisk);
+        WaitUntilDiskIsSafe(scenario, asked);
+    }
+
+    [Fact]
+    public void Undelivered_hint_makes_the_disk_unsafe_to_lose()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        scenario.Walk[0].Crash();
+        scenario.Run(TimeSpan.FromSeconds(3));
+        scenario.Put(scenario.Walk[1], "hinted", VersionVector.Empty, quorum: 3);
+        var holder = scenario.Cluster.Nodes.Single(node => Scenario.HintsAt(node) > 0);
+
+        var verdict = Check(scenario, holder).LoseDisk;
+
+        Assert.Contains($"{holder.NodeId} has not delivered its hints for {scenario.Walk[0].NodeId} yet.", verdict.Reasons);
+        Assert.Contains(scenario.Cluster.Settings.Space.PartitionOf(Scenario.SomeKey), verdict.PartitionsAtRisk);
+    }
+
+    [Fact]
+    public void Node_with_a_failing_disk_may_stop_but_its_peers_may_not()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        scenario.Walk[0].Disk.IsFailing = true;
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        var (faulty, peer) = (Check(scenario, scenario.Walk[0]), Check(scenario, scenario.Walk[1]));
+
+        Assert.Equal((Safety.Safe, Safety.Unknown), (faulty.Stop.Safety, faulty.LoseDisk.Safety));
+        Assert.Equal((Safety.Unsafe, Safety.Unsafe), (peer.Stop.Safety, peer.LoseDisk.Safety));
+    }
+
+    [Fact]
+    public void Leaving_node_is_safe_only_once_it_has_left()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        var (leaver, other) = (scenario.Walk[0], scenario.Walk[1]);
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => !other.Engine!.Membership.Current.Changing.IsEmpty, "the leave begins");
+
+        Assert.All([leaver, other], node => Assert.Equal(Safety.Unsafe, Check(scenario, node).Stop.Safety));
+
+        scenario.RunUntil(() => leaver.Engine!.HasLeft, "the node has left");
+        Assert.Equal(new StopReport(StopVerdict.Safe, StopVerdict.Safe), Check(scenario, leaver));
+    }
+
+    [Fact]
+    public void Peer_of_an_older_release_makes_both_verdicts_unknown()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var view = scenario.Cluster.View;
+        var withoutHealth = new Pong(default, new MemberStatus(view.Digest, 0, 0, 0, TransferProgress.None));
+        var rules = new StopRules(view, "node-1", new Dictionary<string, PeerSafety>(StringComparer.Ordinal)
+        {
+            ["node-2"] = new(Safety.Safe),
+            ["node-3"] = StopRules.Judge(view, "node-3", withoutHealth),
+        });
+
+        Assert.Equal(Safety.Unknown, rules.Stop(isSloppy: true).Safety);
+        Assert.Equal(Safety.Unknown, rules.LoseDisk(new Dictionary<string, long>(), static (_, _) => new(Safety.Safe)).Safety);
+    }
+
+    private static StopReport Check(Scenario scenario, SimulatedNode node) =>
+        scenario.Ask(node, asked => asked.Engine!.CheckStopAsync(CancellationToken.None));
+
+    private static void WaitUntilDiskIsSafe(Scenario scenario, SimulatedNode node)
+    {
+        for (var attempt = 0; Check(scenario, node).LoseDisk is { Safety: not Safety.Safe } verdict; attempt++)
+        {
+            Assert.True(attempt < 200, string.Join(' ', verdict.Reasons));
+            scenario.Run(TimeSpan.FromSeconds(1));
+        }
+    }
+}
