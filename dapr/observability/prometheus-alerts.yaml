@@ -17,6 +17,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A member has not answered for five minutes. Start it again, or remove it.
+      - alert: DynamoDiskFaulty
+        expr: dynamo_disk_faulty > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.instance }} is stalled or failing. Repair it, or replace the node's volume.
       - alert: DynamoHintsGrow
         expr: sum(dynamo_hints_pending) > 10000 and deriv(sum(dynamo_hints_pending)[10m:]) > 0
         for: 10m

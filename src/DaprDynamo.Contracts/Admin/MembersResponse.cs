@@ -18,6 +18,9 @@ public sealed record MembersResponse
     /// <summary>Why the answering node serves no clients, in a sentence; null when it does.</summary>
     public string? Trouble { get; init; }
 
+    /// <summary>Why the responding node is not ready; null if it is, or if it runs a release before 0.3.0.</summary>
+    public string? NotReadyReason { get; init; }
+
     /// <summary>What the answering node waits for with a change of the ring that it leads or wants, an even ring included, in a sentence; null when it waits for nothing.</summary>
     public string? ChangeWaitsFor { get; init; }
 }
@@ -54,6 +57,15 @@ public sealed record MemberResponse
 
     /// <summary>How the answering node finds it, which changes no ring.</summary>
     public required MemberHealth Health { get; init; }
+
+    /// <summary>
+    /// Whether it has joined, has copied what its live peers hold for it, and can serve requests. Null if it does not respond, or if it or the
+    /// responding node runs a release before 0.3.0.
+    /// </summary>
+    public bool? IsReady { get; init; }
+
+    /// <summary>The state of its disk. Null in the same cases as <see cref="IsReady"/>.</summary>
+    public MemberDisk? Disk { get; init; }
 
     /// <summary>Whether it is the answering node itself.</summary>
     public required bool IsSelf { get; init; }

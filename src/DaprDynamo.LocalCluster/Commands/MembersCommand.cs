@@ -25,7 +25,7 @@ internal static class MembersCommand
                 run.Terminal.Write(TableOf(members));
             }
 
-            foreach (var trouble in new[] { answer.Trouble, answer.ChangeWaitsFor }.OfType<string>())
+            foreach (var trouble in new[] { answer.NotReadyReason ?? answer.Trouble, answer.ChangeWaitsFor }.OfType<string>())
             {
                 await run.Terminal.SayAsync(trouble);
             }
@@ -50,6 +50,10 @@ internal static class MembersCommand
         { IsRemoved: true } => "[grey]Removed[/]",
         { State: MemberState.Left } => "[grey]Left[/]",
         { Health: MemberHealth.Suspect } => "[red]Does not answer[/]",
+        { Disk: MemberDisk.Stalled } => "[red]Disk stalled[/]",
+        { Disk: MemberDisk.Failing } => "[red]Disk failing[/]",
+        { Disk: MemberDisk.Full } => "[red]Disk full[/]",
+        { State: MemberState.Ready, Transfer: null, IsReady: false } => "[yellow]Not ready[/]",
         { State: MemberState.Ready, Transfer: null } => "[green]Ready[/]",
         { Transfer: { } transfer } => $"[yellow]{member.State}, {transfer.PartitionsDone} of {transfer.PartitionsTotal} partitions copied[/]",
         _ => $"[yellow]{member.State}[/]",
@@ -57,9 +61,10 @@ internal static class MembersCommand
 
     private static Text Cell(string text) => new(PlainText.Of(text));
 
-    private sealed record MemberLine(string Node, string State, bool Answers, string Zone, string Address, bool Removed)
+    private sealed record MemberLine(string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk)
     {
-        internal static MemberLine Of(MemberResponse member) =>
-            new(member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'), member.IsRemoved);
+        internal static MemberLine Of(MemberResponse member) => new(
+            member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'), member.IsRemoved,
+            member.IsReady, member.Disk?.ToString());
     }
 }

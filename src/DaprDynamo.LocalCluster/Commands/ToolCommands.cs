@@ -62,6 +62,7 @@ internal static class ToolCommands
             ListCommand.Create(set),
             WatchCommand.Create(set),
             MembersCommand.Create(set),
+            OkToStopCommand.Create(set),
             JoinCommand.Create(set),
             LeaveCommand.Create(set),
             RemoveCommand.Create(set),

@@ -27,6 +27,12 @@ internal static class ExitCodes
     /// <summary>The token is missing or wrong.</summary>
     internal const int Unauthorized = 7;
 
+    /// <summary>The node must not be stopped, or must not lose its disk.</summary>
+    internal const int Unsafe = 8;
+
+    /// <summary>The node cannot determine whether it is safe to stop.</summary>
+    internal const int SafetyUnknown = 9;
+
     /// <summary>Ended by Ctrl-C, as shells have it.</summary>
     internal const int Interrupted = 130;
 
@@ -41,6 +47,8 @@ internal static class ExitCodes
         (Unavailable, "The cluster did not answer or is too busy; nothing was changed"),
         (OutcomeUnknown, "The outcome is unknown: a write may have taken effect"),
         (Unauthorized, "The token is missing or wrong"),
+        (Unsafe, "ok-to-stop: it is not safe"),
+        (SafetyUnknown, "ok-to-stop: the node cannot determine whether it is safe"),
         (Interrupted, "Interrupted with Ctrl-C"),
     ];
 }

@@ -21,13 +21,15 @@ internal static class MembersReport
             ViewDigest = view.Digest.ToString("x16", CultureInfo.InvariantCulture),
             Epoch = view.Epoch,
             Trouble = running.Node.NotServingReason,
+            NotReadyReason = running.Node.NotReadyReason,
             ChangeWaitsFor = running.Node.ChangeWaitReason ?? rebalancing.WaitReason,
         };
     }
 
-    private static MemberResponse Of(RunningNode running, MemberRecord member) => Of(running, member, running.Node.StatusOf(member.NodeId));
+    private static MemberResponse Of(RunningNode running, MemberRecord member) =>
+        Of(running, member, running.Node.StatusOf(member.NodeId), member.IsPresent ? running.Node.HealthOf(member.NodeId) : null);
 
-    private static MemberResponse Of(RunningNode running, MemberRecord member, MemberStatus? status) => new()
+    private static MemberResponse Of(RunningNode running, MemberRecord member, MemberStatus? status, NodeHealth? health) => new()
     {
         NodeId = member.NodeId,
         Address = member.Address.ToString(),
@@ -39,6 +41,8 @@ internal static class MembersReport
         Incarnation = member.Incarnation,
         Version = member.Version,
         Health = running.Node.IsSuspect(member.NodeId) ? MemberHealth.Suspect : MemberHealth.Up,
+        IsReady = health?.IsReady,
+        Disk = health is null ? null : ContractWords<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
         IsSelf = member.NodeId == running.Membership.SelfId,
         Transfer = status is { Transfer: { PartitionsTotal: > 0 } transfer } ? Of(transfer) : null,
         IncompleteCopies = status is { IncompletePartitions: > 0 } ? new(status.IncompletePartitions, status.AwaitedOwners) : null,

@@ -55,8 +55,10 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
 
         // A dead one that is being removed has its copies in the ring until others have made theirs.
         var removed = members.Members.Where(member => member is { IsRemoved: true, State: not MemberState.Left }).Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
+        var impaired = present.Where(member => !silent.Contains(member.NodeId) && member.Impairment() is not null).ToList();
+        var unusable = silent.Concat(removed).Concat(impaired.Select(member => member.NodeId)).ToHashSet(StringComparer.Ordinal);
         var reasons = new List<HealthReason>();
-        var minCopies = ring.PreferenceLists.Count == 0 ? 0 : ring.PreferenceLists.Min(owners => owners.Count(owner => !silent.Contains(owner) && !removed.Contains(owner)));
+        var minCopies = ring.PreferenceLists.Count == 0 ? 0 : ring.PreferenceLists.Min(owners => owners.Count(owner => !unusable.Contains(owner)));
         if (ring.Members.Count < ring.Replicas)
         {
             reasons.Add(new($"Every key has {CopiesOf(ring.Members.Count)}, fewer than N = {ring.Replicas}", ClusterPage));
@@ -68,6 +70,8 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             reasons.Add(new($"Some keys have {CopiesOf(minCopies)} that can be reached", ClusterPage));
         }
 
+        reasons.AddRange(impaired.Select(member =>
+            new HealthReason($"{member.NodeId}: {member.Impairment()}", $"{ClusterPage}/{Uri.EscapeDataString(member.NodeId)}")));
         reasons.AddRange(removed.Select(nodeId => new HealthReason($"{nodeId} is being removed: others are copying its data", $"{ClusterPage}/{Uri.EscapeDataString(nodeId)}")));
         reasons.AddRange(present.Where(IsChanging).Select(member => new HealthReason($"{member.NodeId} {ChangeOf(member)}", $"{ClusterPage}/{Uri.EscapeDataString(member.NodeId)}")));
         AddWork(reasons, cluster, failuresLastMinute);

@@ -25,6 +25,14 @@ public sealed class ClusterHealthTests
     public void Cluster_is_degraded_during_a_change(MemberState state, ChangePhase phase, MemberHealth health, string reasons) => Assert.Equal(
         (HealthLevel.Degraded, reasons), Judge(Clusters.Of(5).With("node-2", member => member with { State = state, Phase = phase, Health = health })));
 
+    [Theory]
+    [InlineData(MemberDisk.Stalled, false, "node-2: disk stalled")]
+    [InlineData(MemberDisk.Failing, false, "node-2: disk failing")]
+    [InlineData(MemberDisk.Full, true, "node-2: disk full")]
+    [InlineData(MemberDisk.Healthy, false, "node-2: not ready")]
+    public void Cluster_is_degraded_while_a_responding_member_is_impaired(MemberDisk disk, bool isReady, string reason) => Assert.Equal(
+        (HealthLevel.Degraded, reason), Judge(Clusters.Of(5).With("node-2", member => member with { Disk = disk, IsReady = isReady })));
+
     [Fact]
     public void Cluster_is_degraded_until_removed_data_is_copied() => Assert.Equal(
         (HealthLevel.Degraded, "node-2 is being removed: others are copying its data"), Judge(Clusters.Of(5).With("node-2", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, IsRemoved = true })));

@@ -1,0 +1,24 @@
+using System.Text.Json.Serialization;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Contracts.Admin;
+
+/// <summary>The state of a member's disk, as the member reports it.</summary>
+[JsonConverter(typeof(TolerantEnumConverter<MemberDisk>))]
+public enum MemberDisk
+{
+    /// <summary>A state that only later releases know.</summary>
+    Unknown = -1,
+
+    /// <summary>Reads and writes succeed.</summary>
+    Healthy,
+
+    /// <summary>A recent write found no free space. Reads succeed.</summary>
+    Full,
+
+    /// <summary>Reads or writes have not completed for several seconds. Other replicas coordinate the member's keys.</summary>
+    Stalled,
+
+    /// <summary>Reads or writes return errors. Other replicas coordinate the member's keys.</summary>
+    Failing,
+}

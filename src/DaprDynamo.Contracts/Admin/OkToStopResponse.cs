@@ -1,0 +1,44 @@
+using System.Text.Json.Serialization;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Contracts.Admin;
+
+/// <summary>Whether a node can be taken out of service right now: the response of <c>GET /admin/ok-to-stop</c>.</summary>
+public sealed record OkToStopResponse
+{
+    /// <summary>The node that responded. The verdicts apply to this node only.</summary>
+    public required string NodeId { get; init; }
+
+    /// <summary>Whether every key keeps its read and write quorums, and a majority of its replicas, if the node stops.</summary>
+    public required SafetyResponse Stop { get; init; }
+
+    /// <summary>Whether the other replicas hold all of the node's data, so that its disk can be erased or replaced.</summary>
+    public required SafetyResponse LoseDisk { get; init; }
+}
+
+/// <summary>One verdict of <see cref="OkToStopResponse"/>.</summary>
+public sealed record SafetyResponse
+{
+    /// <summary>The verdict.</summary>
+    public required SafetyVerdict Verdict { get; init; }
+
+    /// <summary>The partitions that the verdict is due to, in ascending order. Empty if it is safe, or if the cause is not specific to partitions.</summary>
+    public required IReadOnlyList<int> PartitionsAtRisk { get; init; }
+
+    /// <summary>One message for each cause. Empty if the verdict is safe.</summary>
+    public required IReadOnlyList<string> Reasons { get; init; }
+}
+
+/// <summary>Whether an action is safe.</summary>
+[JsonConverter(typeof(TolerantEnumConverter<SafetyVerdict>))]
+public enum SafetyVerdict
+{
+    /// <summary>The node lacks the information to decide. Treat the action as unsafe.</summary>
+    Unknown = -1,
+
+    /// <summary>The action would make keys unavailable, or could lose data.</summary>
+    Unsafe,
+
+    /// <summary>The action is safe.</summary>
+    Safe,
+}

@@ -1,0 +1,79 @@
+using System.CommandLine;
+using System.Globalization;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.LocalCluster.Changes;
+using DaprDynamo.LocalCluster.Output;
+
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>Checks whether a node can be stopped, or its disk be lost.</summary>
+internal static class OkToStopCommand
+{
+    private const int DefaultTimeoutSeconds = 3_600;
+    private const int MaxTimeoutSeconds = 7 * 24 * 3_600;
+    private const int MaxPartitionsShown = 20;
+
+    internal static Command Create(CommandSet set)
+    {
+        var node = new Argument<string?>("node") { Description = "Id of the node. Default: the node at --address.", Arity = ArgumentArity.ZeroOrOne };
+        var disk = new Option<bool>("--disk") { Description = "Base the exit code on whether the node's disk can be lost, rather than on stopping it." };
+        var wait = new Option<bool>("--wait") { Description = "Repeat the check until it is safe." };
+        var timeout = CommandSet.Limit(
+            new Option<int>("--timeout") { Description = "Longest time for --wait, in seconds.", DefaultValueFactory = _ => DefaultTimeoutSeconds },
+            1,
+            MaxTimeoutSeconds);
+        var command = new Command("ok-to-stop", "Checks whether a node can be stopped, and whether its disk can be lost, right now.") { node, disk, wait, timeout };
+        return set.ForMembers(command, isChange: false, async run =>
+        {
+            if (run.Parsed.GetResult(timeout) is { Implicit: false } && !run.ValueOf(wait))
+            {
+                throw new ToolException("--timeout applies only to --wait.", ExitCodes.BadArguments);
+            }
+
+            if (run.ValueOf(node) is null && run.Choice.Value.Address is null)
+            {
+                throw new ToolException("Name the node to check, such as node-1, or set --address.", ExitCodes.BadArguments);
+            }
+
+            SafetyResponse Select(OkToStopResponse response) => run.ValueOf(disk) ? response.LoseDisk : response.Stop;
+            using var cluster = await run.ConnectAsync();
+            var checks = new StopChecks(cluster, run.ValueOf(node), Select);
+            var limit = run.ValueOf(wait) ? TimeSpan.FromSeconds(run.ValueOf(timeout)) : TimeSpan.Zero;
+            var result = await run.Terminal.ShowProgressAsync("Checking", show => checks.RunAsync(limit, show, run.Stopping));
+            await PrintAsync(run, result);
+            return Select(result).Verdict switch
+            {
+                SafetyVerdict.Safe => ExitCodes.Done,
+                SafetyVerdict.Unsafe => ExitCodes.Unsafe,
+                _ => ExitCodes.SafetyUnknown,
+            };
+        });
+    }
+
+    private static async Task PrintAsync(Invocation run, OkToStopResponse result)
+    {
+        string[] lines = run.IsJson
+            ? [JsonOutput.Of(result)]
+            : [.. Describe($"Stop {result.NodeId}", result.Stop), .. Describe($"Lose the disk of {result.NodeId}", result.LoseDisk)];
+        foreach (var line in lines)
+        {
+            await run.Terminal.Out.WriteLineAsync(PlainText.Of(line));
+        }
+    }
+
+    private static IEnumerable<string> Describe(string action, SafetyResponse safety)
+    {
+        yield return $"{action}: {safety.Verdict switch { SafetyVerdict.Safe => "safe", SafetyVerdict.Unsafe => "NOT safe", _ => "unknown" }}";
+        foreach (var reason in safety.Reasons)
+        {
+            yield return $"  {reason}";
+        }
+
+        if (safety.PartitionsAtRisk.Count > 0)
+        {
+            var rest = safety.PartitionsAtRisk.Count > MaxPartitionsShown ? ", ... (--json lists all)" : "";
+            var shown = string.Join(", ", safety.PartitionsAtRisk.Take(MaxPartitionsShown));
+            yield return string.Create(CultureInfo.InvariantCulture, $"  Partitions at risk ({safety.PartitionsAtRisk.Count}): {shown}{rest}");
+        }
+    }
+}

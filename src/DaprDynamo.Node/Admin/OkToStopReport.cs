@@ -1,0 +1,23 @@
+using DaprDynamo.Cluster.Health;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.Node.Telemetry;
+
+namespace DaprDynamo.Node.Admin;
+
+/// <summary>Maps the engine's ok-to-stop check to the contract.</summary>
+internal static class OkToStopReport
+{
+    internal static async Task<OkToStopResponse> ReadAsync(RunningNode running, CancellationToken cancellationToken)
+    {
+        var report = await running.Node.CheckStopAsync(cancellationToken);
+        return new OkToStopResponse { NodeId = running.Membership.SelfId, Stop = Of(report.Stop), LoseDisk = Of(report.LoseDisk) };
+    }
+
+    private static SafetyResponse Of(StopVerdict verdict) => new()
+    {
+        Verdict = ContractWords<Safety, SafetyVerdict>.Of(verdict.Safety, SafetyVerdict.Unknown),
+        PartitionsAtRisk = verdict.PartitionsAtRisk,
+        Reasons = verdict.Reasons,
+    };
+}

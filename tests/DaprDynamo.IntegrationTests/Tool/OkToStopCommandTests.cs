@@ -1,0 +1,45 @@
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Tool;
+
+/// <summary>The command <c>ok-to-stop</c>, against nodes in this process.</summary>
+public sealed class OkToStopCommandTests
+{
+    [Fact]
+    public async Task Exit_code_follows_the_verdict_and_wait_ends_when_it_is_safe()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        using var tool = new ToolRun((ClusterChoice.AddressVariable, cluster[1].Address.ToString()));
+        var safe = await tool.RunAsync("ok-to-stop", "node-2", "--disk", "--wait").WithinPatienceAsync(() => cluster.Output(20));
+        Assert.Equal("Stop node-2: safe\nLose the disk of node-2: safe\n", safe.ShouldSucceed().Output.ReplaceLineEndings("\n"));
+
+        await cluster.StopAsync("node-3");
+        var notSafe = (await tool.RunAsync("ok-to-stop", "--json")).ShouldEndWith(ExitCodes.Unsafe).Json;
+        Assert.Equal("node-1", notSafe.GetProperty("nodeId").GetString());
+        Assert.Equal("Unsafe", notSafe.GetProperty("loseDisk").GetProperty("verdict").GetString());
+        Assert.Equal(256, notSafe.GetProperty("stop").GetProperty("partitionsAtRisk").GetArrayLength());
+        var timedOut = (await tool.RunAsync("ok-to-stop", "--wait", "--timeout", "1")).ShouldEndWith(ExitCodes.Unsafe);
+        Assert.Contains("node-3 does not respond.", timedOut.Output, StringComparison.Ordinal);
+        (await tool.RunAsync("ok-to-stop", "node-3")).ShouldEndWith(ExitCodes.Unavailable);
+
+        var waiting = tool.RunAsync("ok-to-stop", "node-3", "--wait");
+        await cluster.StartAgainAsync("node-3");
+        (await waiting.WithinPatienceAsync(() => cluster.Output(20))).ShouldSucceed();
+    }
+
+    [Fact]
+    public async Task Only_node_is_never_safe_and_wrong_arguments_are_rejected()
+    {
+        await using var node = await TestNode.StartAsync();
+        using var tool = new ToolRun((ClusterChoice.AddressVariable, node.Address.ToString()));
+
+        var only = (await tool.RunAsync("ok-to-stop", "--disk")).ShouldEndWith(ExitCodes.Unsafe);
+
+        Assert.Contains("node-1 stores the only copy", only.Output, StringComparison.Ordinal);
+        (await tool.RunAsync("ok-to-stop", "node-9")).ShouldEndWith(ExitCodes.NotFound);
+        (await tool.RunAsync("ok-to-stop", "--timeout", "5")).ShouldEndWith(ExitCodes.BadArguments);
+    }
+}
