@@ -1,0 +1,84 @@
+using DaprDynamo.IntegrationTests.Tool;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Cluster;
+
+/// <summary>
+/// Runs the commands of one section of the manual's procedures on a node process. The tool's commands run as written, and the system's commands
+/// are translated. Any other line fails the test, so the manual cannot change unnoticed.
+/// </summary>
+internal sealed class DocumentedProcedure(string heading)
+{
+    private readonly string[] _commands =
+    [
+        .. File.ReadLines(Path.Combine(Programs.RepositoryRoot, "src", "docs", "procedures.md"))
+            .SkipWhile(line => line != $"## {heading}").SkipWhile(line => line != "```sh").Skip(1).TakeWhile(line => line != "```"),
+    ];
+
+    /// <summary>Whether to skip <c>ok-to-stop</c>, as an orchestrator does that knows only readiness.</summary>
+    internal bool ReliesOnReadinessAlone { get; init; }
+
+    /// <param name="node">The node that takes the place of the manual's <c>node-2</c>.</param>
+    /// <param name="contact">The node whose address the tool is configured with.</param>
+    internal async Task RunAsync(NodeProcess node, NodeProcess contact)
+    {
+        Assert.NotEmpty(_commands);
+        using var tool = new ToolRun((ClusterChoice.AddressVariable, contact.Address.ToString()));
+        foreach (var command in _commands)
+        {
+            await RunAsync(command.Replace("node-2", node.Id, StringComparison.Ordinal).Split(' '), node, tool);
+        }
+    }
+
+    private async Task RunAsync(string[] command, NodeProcess node, ToolRun tool)
+    {
+        switch (command)
+        {
+            case ["daprdynamo", "ok-to-stop", ..] when ReliesOnReadinessAlone:
+                break;
+            case ["daprdynamo", "members"]:
+                await WaitUntilAllShowReadyAsync(tool);
+                break;
+            case ["daprdynamo", .. var arguments]:
+                (await tool.RunAsync(arguments).WithinPatienceAsync(() => node.Output(40))).ShouldSucceed();
+                break;
+            case ["systemctl", "stop", _]:
+                Assert.Equal(0, await node.StopAsync());
+                break;
+            case ["systemctl", "start", _]:
+                node.Start();
+                break;
+            case ["systemctl", "restart", _]:
+                Assert.Equal(0, await node.StopAsync());
+                node.Start();
+                break;
+            case ["dotnet", "tool", "update", ..]:
+                node.Program = NodeClusterOptions.CurrentNode;
+                break;
+            case ["rm", "-r", _]:
+                Directory.Delete(node.DataDirectory, recursive: true);
+                break;
+            case ["until", "curl", "-fs", "http://localhost:5081/healthz/ready;", ..]:
+                await node.WaitUntilReadyAsync();
+                break;
+            default:
+                Assert.Fail($"The test does not know how to run '{string.Join(' ', command)}'.");
+                break;
+        }
+    }
+
+    private static async Task WaitUntilAllShowReadyAsync(ToolRun tool)
+    {
+        var table = "";
+        await Poll.UntilAsync(
+            async () =>
+            {
+                table = (await tool.RunAsync("members")).ShouldSucceed().Output;
+                var rows = table.Split('\n').Where(row => row.Contains("node-", StringComparison.Ordinal)).ToList();
+                return rows.Count > 0 && rows.TrueForAll(row => row.Contains(" Ready ", StringComparison.Ordinal));
+            },
+            () => table);
+    }
+}

@@ -1,0 +1,83 @@
+using DaprDynamo.IntegrationTests.PublicApi;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace DaprDynamo.IntegrationTests.Cluster;
+
+/// <summary>Follows each procedure of the manual under load. No read may fail or be stale, and no acknowledged write may be lost.</summary>
+[Trait("Check", "Release")]
+public sealed class ProcedureTests(ITestOutputHelper output)
+{
+    private const int KeyCount = 2_000;
+
+    // A replica that is slow on a busy machine must not be mistaken for a fault of the procedure.
+    private static readonly NodeClusterOptions ThreeNodes = new() { MoreArguments = [NodeClusterOptions.PatientRequests, NodeClusterOptions.PatientHedges] };
+
+    [Theory]
+    [InlineData("Restart a node", false)]
+    [InlineData("Restart a node", true)]
+    [InlineData("Replace a volume", false)]
+    [InlineData("Replace a volume", true)]
+    public async Task Procedure_on_every_node_in_turn_loses_nothing(string heading, bool reliesOnReadinessAlone)
+    {
+        await using var cluster = await NodeCluster.StartAsync(ThreeNodes);
+
+        await RunUnderLoadAsync(cluster, new DocumentedProcedure(heading) { ReliesOnReadinessAlone = reliesOnReadinessAlone }, cluster.Nodes);
+    }
+
+    [Fact]
+    public async Task Upgrade_from_the_last_release_loses_nothing()
+    {
+        await using var cluster = await NodeCluster.StartAsync(ThreeNodes with { Program = await ReleasedNode.GetAsync(Release.Latest) });
+
+        await RunUnderLoadAsync(cluster, new DocumentedProcedure("Upgrade from a release before 0.3.0"), cluster.Nodes);
+
+        Assert.All((await cluster.Nodes[0].MembersAsync()).Members, member => Assert.NotNull(member.Disk));
+    }
+
+    [Fact]
+    public async Task Scaling_down_from_five_nodes_to_three_loses_nothing()
+    {
+        await using var cluster = await NodeCluster.StartAsync(ThreeNodes with { Nodes = 5 });
+
+        await RunUnderLoadAsync(cluster, new DocumentedProcedure("Scale down"), [cluster.Node("node-5"), cluster.Node("node-4")]);
+
+        Assert.Equal(3, cluster.Nodes.Count(node => node.IsRunning));
+    }
+
+    private async Task RunUnderLoadAsync(NodeCluster cluster, DocumentedProcedure procedure, IReadOnlyList<NodeProcess> nodes)
+    {
+        var keys = Enumerable.Range(0, KeyCount).Select(number => $"key-{number}").ToList();
+        var load = new SteadyLoad(node => new KeyApi(cluster.Http, node.Address), keys, writers: 8, readers: 4);
+        load.Enter("loading", cluster.Nodes);
+        await load.LoadAsync();
+        using var stop = new CancellationTokenSource();
+        var running = load.RunAsync(stop.Token);
+        try
+        {
+            foreach (var node in nodes)
+            {
+                List<NodeProcess> others = [.. cluster.Nodes.Where(other => other != node && other.IsRunning)];
+                load.Enter(node.Id, others, passing: node);
+
+                // Requests that chose the node while it was in service must end before it stops.
+                await load.WaitForMoreAsync(8);
+                await procedure.RunAsync(node, contact: others[0]);
+            }
+
+            load.Enter("afterwards", [.. cluster.Nodes.Where(node => node.IsRunning)]);
+            await load.WaitForMoreAsync(20);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await running;
+            output.WriteLine($"{load.Report()}\n{cluster.Output(linesOfEach: 20)}");
+        }
+
+        Assert.Empty(load.FailedReads);
+        Assert.Empty(await load.MissingAsync());
+    }
+}
