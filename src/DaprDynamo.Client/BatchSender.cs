@@ -26,17 +26,23 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             {
                 foreach (var (part, result) in parts.Zip(await SendAsync(parts, cancellationToken).ConfigureAwait(false)))
                 {
+                    var verdict = result.Verdict;
+                    var isInDoubtNow = verdict.Kind != VerdictKind.Result
+                        && (part.Doubt is not null || verdict.Outcome == OperationOutcome.Unknown);
                     if (result.IsLeftOut)
                     {
                         again.Add(part);
                     }
-                    else if (part.IsRepeatable && !result.TellsOutcome && (part.Doubt is not null || !result.SaysNothingWasDone) && repeats < MaxRepeats)
+                    else if (part.IsRepeatable && isInDoubtNow && repeats < MaxRepeats)
                     {
                         part.Doubt ??= result.Failure();
+
+                        // Stands unless the retry gets a result.
+                        part.Operation.Fail(part.Doubt);
                         again.Add(part);
                         isInDoubt = true;
                     }
-                    else if (part.Doubt is { } doubt && !result.TellsOutcome)
+                    else if (part.Doubt is { } doubt && isInDoubtNow)
                     {
                         // That a later try did nothing says nothing of the one before.
                         part.Operation.Fail(doubt);
@@ -71,7 +77,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         {
             foreach (var part in parts)
             {
-                part.Operation.Fail(failure);
+                part.Operation.Fail(part.Doubt ?? failure);
             }
 
             throw;

@@ -1,13 +1,20 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
 namespace DaprDynamo.Client;
 
-/// <summary>What clients of one cluster know together.</summary>
-/// <param name="Nodes">The nodes.</param>
-/// <param name="Search">Keeps them fresh.</param>
-internal sealed record Cluster(KnownNodes Nodes, NodeSearch Search)
+/// <summary>The state that all clients of one registration share: the nodes, their health, and their latency. Thread-safe.</summary>
+internal sealed class Cluster : INodeObserver
 {
-    /// <summary>Begins with the nodes that the options name.</summary>
+    // A node gets this fraction of a request's timeout before the next node is asked.
+    private const double NodeTimeoutShare = 0.25;
+
+    private readonly KnownNodes _nodes;
+    private readonly NodeSearch _search;
+
+    /// <summary>Starts with the nodes that the options name.</summary>
     /// <exception cref="ArgumentException">They name none.</exception>
-    internal static Cluster Of(Func<HttpClient> http, DaprDynamoClientOptions options, TimeProvider time)
+    internal Cluster(Func<HttpClient> http, DaprDynamoClientOptions options, TimeProvider time, ILogger? logger)
     {
         ArgumentNullException.ThrowIfNull(options);
         if (options.NamedNodes.IsEmpty)
@@ -15,7 +22,32 @@ internal sealed record Cluster(KnownNodes Nodes, NodeSearch Search)
             throw new ArgumentException($"Set {nameof(options.Nodes)} or {nameof(options.BaseAddress)}.", nameof(options));
         }
 
-        var nodes = new KnownNodes(options.NamedNodes, time);
-        return new Cluster(nodes, new NodeSearch(nodes, http, options));
+        Log = new ClientLog(logger ?? NullLogger.Instance, time);
+        Failover = new Failover(TimeSpan.FromMilliseconds(options.TimeoutMs * NodeTimeoutShare), time, this);
+        _nodes = new KnownNodes(options.NamedNodes, time);
+        _search = new NodeSearch(_nodes, http, options, Log, time);
+    }
+
+    internal ClientLog Log { get; }
+
+    internal Failover Failover { get; }
+
+    public void OnResponse(NodeAddress node, TimeSpan retryAfter) => _nodes.MarkResponsive(node, retryAfter);
+
+    public void OnFailure(NodeAddress node) => _nodes.MarkFailed(node);
+
+    public void OnSlow(NodeAddress node)
+    {
+        _nodes.MarkSlow(node);
+        _search.StartIfDue();
+    }
+
+    /// <summary>Returns the nodes for a request, best first, and starts discovery and probes in the background if they are due.</summary>
+    /// <param name="key">The key; empty if any node will do.</param>
+    internal IReadOnlyList<NodeAddress> Route(string key)
+    {
+        var order = _nodes.OrderFor(key);
+        _search.StartIfDue();
+        return order;
     }
 }

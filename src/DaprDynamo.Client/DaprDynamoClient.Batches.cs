@@ -19,7 +19,10 @@ public sealed partial class DaprDynamoClient
     /// </example>
     /// <param name="batch">The operations. They hold their results afterwards.</param>
     /// <param name="cancellationToken">Cancels the wait; writes may still take effect.</param>
-    /// <exception cref="DaprDynamoException">A request as a whole failed: its operations have this <see cref="BatchOperation.Failure"/>, and later ones are not sent.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request as a whole failed: its operations have a <see cref="BatchOperation.Failure"/>, and later ones are not sent. The
+    /// exception's <see cref="DaprDynamoException.Outcome"/> covers that request only; operations of earlier requests keep their results.
+    /// </exception>
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);

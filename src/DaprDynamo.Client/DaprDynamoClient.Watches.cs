@@ -31,6 +31,9 @@ public sealed partial class DaprDynamoClient
     /// <param name="from">A <see cref="ChangedKey.Position"/>, or what <see cref="GetWatchPositionAsync"/> returned, to go on from there; null to begin now.</param>
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <exception cref="ChangesForgottenException">The store no longer remembers all changes: list the keys again.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// The store or a proxy refuses the watch, for example because of a wrong token or position. Outages are logged and retried instead.
+    /// </exception>
     public IAsyncEnumerable<ChangedKey> WatchAsync(string prefix = "", string? from = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
@@ -39,6 +42,9 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>Says where the changes are now. A watch from there tells all that a read or a list after this may have missed.</summary>
     /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="DaprDynamoException">
+    /// The request was refused, or failed until <see cref="DaprDynamoClientOptions.TimeoutMs"/>.
+    /// </exception>
     public Task<string> GetWatchPositionAsync(CancellationToken cancellationToken = default) => _watches.ReadPositionAsync(cancellationToken);
 
     /// <summary>Waits until a key holds something else than what was read, and returns that.</summary>
@@ -71,9 +77,10 @@ public sealed partial class DaprDynamoClient
                     return answer.FoundOrNothing<T>(Json);
                 }
             }
-            catch (DaprDynamoException failure) when (failure is DaprDynamoUnavailableException or DaprDynamoOverloadedException)
+            catch (DaprDynamoException failure) when (failure.IsTransient)
             {
                 // Cut on the way, or the node has stopped: waits are repeated for as long as the caller wants.
+                _store.Log.WatchRetries(failure);
             }
 
             // A node of an older release says at once that nothing is new, and would be asked without a pause.

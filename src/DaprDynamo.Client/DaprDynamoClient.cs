@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Client;
 
@@ -21,11 +22,10 @@ namespace DaprDynamo.Client;
 /// </remarks>
 public sealed partial class DaprDynamoClient
 {
-    private const int MaxUpdateTriesDefault = 100;
-
     private readonly KeyConnection _store;
     private readonly KeyWatches _watches;
     private readonly TimeProvider _time;
+    private readonly UpdateMode _updateMode;
 
     /// <summary>Makes a client.</summary>
     /// <param name="http">
@@ -35,16 +35,29 @@ public sealed partial class DaprDynamoClient
     /// <param name="options">Where to, and how.</param>
     /// <param name="time">The clock of the waits between tries; null for the system's.</param>
     public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time = null)
-        : this(http, options, time ?? TimeProvider.System, Cluster.Of(() => http, options, time ?? TimeProvider.System))
+        : this(http, options, time, logger: null)
+    {
+    }
+
+    /// <summary>Creates a client that logs warnings, such as a refused node discovery or an update that is not atomic.</summary>
+    /// <param name="http">
+    /// Sends the requests: see <see cref="DaprDynamoClient(HttpClient, DaprDynamoClientOptions, TimeProvider)"/>.
+    /// </param>
+    /// <param name="options">The nodes, the token and the timeout.</param>
+    /// <param name="time">The clock of the delays between tries; null for the system's.</param>
+    /// <param name="logger">Receives the warnings; null to discard them.</param>
+    public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time, ILogger? logger)
+        : this(http, options, new Cluster(() => http, options, time ?? TimeProvider.System, logger), time ?? TimeProvider.System)
     {
     }
 
     /// <summary>Makes a client that shares what is known of the nodes with others.</summary>
-    internal DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider time, Cluster cluster)
+    internal DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, Cluster cluster, TimeProvider time)
     {
         ArgumentNullException.ThrowIfNull(http);
         _time = time;
-        _store = new(http, options, cluster.Nodes, cluster.Search, _time);
+        _store = new(http, options, cluster, _time);
+        _updateMode = options.UpdateMode;
         _watches = new(_store, options, _time);
         Json = options.Json ?? ApiJson.Options;
     }
@@ -202,59 +215,6 @@ public sealed partial class DaprDynamoClient
         var overwrite = new KeyRequest(HttpMethod.Put, key, quorum) { Body = KeyRequest.BodyOf(value, Json), IsOverwrite = true, TimeToLive = TimeToLive.Of(ttl) };
         using var answer = await _store.SendUntilKnownAsync(overwrite, cancellationToken).ConfigureAwait(false);
         return answer.Overwritten(value);
-    }
-
-    /// <summary>
-    /// Reads a key, lets the caller make one value of what is there, and writes it in place of exactly that. When another writer came in
-    /// between, nothing is written, and the caller is asked again with what is there then: no update is lost, and a deleted key stays deleted
-    /// unless the caller makes a value of none. The new value ends when the old one would have.
-    /// </summary>
-    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="resolve">Makes one value of those that are there; they are none when the key has no value. May be called several times.</param>
-    /// <param name="maxTries">
-    /// So many writes at most, 1 or more. Each waits longer than the one before, up to a second; the default lets dozens of clients update one key.
-    /// </param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; a write may still take effect.</param>
-    /// <returns>The value as it was written.</returns>
-    /// <exception cref="DaprDynamoException">The value was not written, or may not have been.</exception>
-    public async Task<Versioned<T>> UpdateAsync<T>(
-        string key, Func<IReadOnlyList<T>, T> resolve, int maxTries = MaxUpdateTriesDefault, int? quorum = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(resolve);
-        ArgumentOutOfRangeException.ThrowIfLessThan(maxTries, 1);
-        for (var tries = 1; ; tries++)
-        {
-            // What a refusal has shown is out of date after the wait, when many write.
-            var read = KeyRequest.Read(key, tries == 1 ? ReadConsistency.Eventual : ReadConsistency.Strong, quorum);
-            using var answer = await _store.SendUntilKnownAsync(read, cancellationToken).ConfigureAwait(false);
-            var current = answer.FoundOrNothing<T>(Json);
-            var value = resolve(current.Siblings);
-            if (!current.Exists)
-            {
-                var created = await TryCreateAsync(key, value, quorum, ttl: null, cancellationToken).ConfigureAwait(false);
-                if (created.Created)
-                {
-                    return created.Current;
-                }
-            }
-            else
-            {
-                var tag = current.ETag ?? throw new DaprDynamoException("The store knows no conditional writes: its nodes run an older release.");
-                var replaced = await TryReplaceAsync(key, value, tag, quorum, ttl: null, cancellationToken).ConfigureAwait(false);
-                if (replaced.Replaced)
-                {
-                    return replaced.Current;
-                }
-            }
-
-            if (tries == maxTries)
-            {
-                throw new DaprDynamoException($"Update failed: in {maxTries} tries somebody else always wrote the key first.");
-            }
-
-            await Task.Delay(Backoff.After(tries), _time, cancellationToken).ConfigureAwait(false);
-        }
     }
 
     private async Task<CreateResult<T>> CreateAsync<T>(KeyRequest create, T value, CancellationToken cancellationToken)

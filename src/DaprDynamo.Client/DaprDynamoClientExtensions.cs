@@ -1,6 +1,7 @@
 using Dapr.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Client;
@@ -19,7 +20,10 @@ public static class DaprDynamoClientExtensions
     /// further handlers; leave retries out, as the client says itself which requests are safe to repeat. Those that the application has for
     /// all its HTTP clients are left out.
     /// </summary>
-    /// <exception cref="InvalidOperationException">There is one already.</exception>
+    /// <remarks>
+    /// A second call reconfigures the client, as test hosts do: options that it does not set keep their values, and handlers stay. If it
+    /// sets another address, the earlier address and the earlier <see cref="DaprDynamoClientOptions.BearerToken"/> are dropped.
+    /// </remarks>
     public static IHttpClientBuilder AddDaprDynamoClient(this IServiceCollection services, Action<DaprDynamoClientOptions> configure) =>
         Add(services, key: null, configure);
 
@@ -34,24 +38,48 @@ public static class DaprDynamoClientExtensions
         return Add(services, key, configure);
     }
 
+    /// <summary>Whether a client was added under this key; null for the default client.</summary>
+    internal static bool HasClient(this IServiceCollection services, string? key) => services.Has<Cluster>(key);
+
+    private static bool Has<T>(this IServiceCollection services, string? key) =>
+        services.Any(service => service.ServiceType == typeof(T) && Equals(service.ServiceKey, key));
+
     private static IHttpClientBuilder Add(IServiceCollection services, string? key, Action<DaprDynamoClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (services.Any(service => service.ServiceType == typeof(DaprDynamoClient) && Equals(service.ServiceKey, key)))
+        ArgumentNullException.ThrowIfNull(configure);
+        if (key is not null && services.Has<DaprDynamoClient>(key))
         {
             throw new InvalidOperationException(
-                (key is null ? "A DaprDynamoClient is registered already." : $"A DaprDynamoClient is registered already under the key '{key}'.")
-                + $" For another cluster, call {nameof(AddKeyedDaprDynamoClient)} with a key of its own.");
+                $"A DaprDynamoClient is already registered under the key '{key}'. Use another key for another cluster.");
         }
 
         var optionsName = key ?? Options.DefaultName;
         var httpName = key is null ? nameof(DaprDynamoClient) : $"{nameof(DaprDynamoClient)}:{key}";
+        var client = ServiceDescriptor.KeyedTransient(key, (provider, _) => new DaprDynamoClient(
+            HttpOf(provider, httpName),
+            OptionsOf(provider, optionsName),
+            provider.GetRequiredKeyedService<Cluster>(key),
+            provider.GetRequiredService<TimeProvider>()));
+        if (services.HasClient(key))
+        {
+            services.Configure<DaprDynamoClientOptions>(optionsName, options => Reconfiguration.Apply(options, configure));
+
+            // A test host may have removed the client. The handlers stay as they are: a second one for Dapr would rewrite each address
+            // twice.
+            services.TryAdd(client);
+            return services.AddHttpClient(httpName);
+        }
+
         services.AddOptions<DaprDynamoClientOptions>(optionsName).Configure(configure).ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<DaprDynamoClientOptions>, OptionsValidator>());
         services.TryAddSingleton(TimeProvider.System);
-        services.AddKeyedSingleton(key, (provider, _) => Cluster.Of(() => HttpOf(provider, httpName), OptionsOf(provider, optionsName), provider.GetRequiredService<TimeProvider>()));
-        services.AddKeyedTransient(key, (provider, _) => new DaprDynamoClient(
-            HttpOf(provider, httpName), OptionsOf(provider, optionsName), provider.GetRequiredService<TimeProvider>(), provider.GetRequiredKeyedService<Cluster>(key)));
+        services.AddKeyedSingleton(key, (provider, _) => new Cluster(
+            () => HttpOf(provider, httpName),
+            OptionsOf(provider, optionsName),
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<ILogger<DaprDynamoClient>>()));
+        services.Add(client);
         return services.AddHttpClient(httpName)
             .ConfigureHttpClient(static http => http.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(static (handler, _) =>

@@ -10,7 +10,8 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// <summary>
     /// Some of the cluster's nodes, one at least: <c>http://host:port</c>, or the Dapr app ids of nodes, which are called through the application's sidecar.
     /// The client finds the others by itself, sends each request to a node that keeps its key, and goes on to another when one fails. An address may
-    /// also be that of the portal, or a name that the application's service discovery resolves.
+    /// also be that of the portal, or a name that the application's service discovery resolves. Discovered nodes are called in the
+    /// namespace of the first app id, such as <c>store</c> for <c>node-1.store</c>.
     /// </summary>
     public IList<string> Nodes { get; set; } = [];
 
@@ -18,7 +19,7 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     public Uri? BaseAddress { get; set; }
 
     /// <summary>The Dapr app id that is called through the application's sidecar; null when <see cref="BaseAddress"/> is called itself.</summary>
-    public string? DaprAppId { get; private set; }
+    public string? DaprAppId { get; internal set; }
 
     /// <summary>Shown as <c>Authorization: Bearer</c>; null to show none.</summary>
     public string? BearerToken { get; set; }
@@ -32,6 +33,12 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// trimmed or compiled ahead of time gives those of its source-generated context.
     /// </summary>
     public JsonSerializerOptions? Json { get; set; }
+
+    /// <summary>
+    /// Whether <see cref="DaprDynamoClient.UpdateAsync"/> is atomic or writable without a majority, and whether it may fall back while
+    /// nodes are being upgraded. The default is <see cref="UpdateMode.PreferAtomic"/>.
+    /// </summary>
+    public UpdateMode UpdateMode { get; set; }
 
     /// <summary>Whether the nodes are called by their app ids, through a sidecar.</summary>
     internal bool IsThroughDapr => DaprAppId is not null || (Nodes.Count > 0 && NodeNames.IsAppId(Nodes[0]));
@@ -72,16 +79,25 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
             yield return new ValidationResult($"'{text}' is neither an http or https URL nor a Dapr app id.", [nameof(Nodes)]);
         }
 
+        if (!Enum.IsDefined(UpdateMode))
+        {
+            yield return new ValidationResult($"'{UpdateMode}' is not an update mode.", [nameof(UpdateMode)]);
+        }
+
         if (Nodes.Select(NodeNames.IsAppId).Distinct().Count() > 1)
         {
             yield return new ValidationResult("Nodes are either all named by URLs or all by Dapr app ids.", [nameof(Nodes)]);
         }
     }
 
+    /// <summary>Whether these options name the node's address.</summary>
+    internal bool Names(NodeAddress node) => NamedNodes.Any(named => named.Uri == node.Uri);
+
     /// <summary>Where this client reaches a member; null when it may not. Its token goes nowhere less protected than where it is sent already.</summary>
     /// <param name="nodeId">The member's id, which is its app id too.</param>
     /// <param name="address">Where the others reach it.</param>
-    internal Uri? AddressOf(string nodeId, string address) => IsThroughDapr ? NodeNames.AddressOfApp(nodeId)
+    internal Uri? AddressOf(string nodeId, string address) =>
+        IsThroughDapr ? NodeNames.AddressOfApp(nodeId + NodeNames.NamespaceOf(DaprAppId ?? Nodes[0]))
         : Uri.TryCreate(address, UriKind.Absolute, out var uri)
             && (uri.Scheme == Uri.UriSchemeHttps || (uri.Scheme == Uri.UriSchemeHttp && !NamedNodes.All(static node => node.Uri.Scheme == Uri.UriSchemeHttps))) ? uri
         : null;

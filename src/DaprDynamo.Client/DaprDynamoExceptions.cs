@@ -5,6 +5,9 @@ namespace DaprDynamo.Client;
 /// <summary>A request that the store did not carry out, or may not have.</summary>
 public class DaprDynamoException : Exception
 {
+    private OperationOutcome? _outcome;
+    private string? _message;
+
     /// <summary>Makes the exception.</summary>
     public DaprDynamoException(string message, HttpStatusCode? status = null, Exception? cause = null)
         : base(message, cause) => Status = status;
@@ -17,6 +20,30 @@ public class DaprDynamoException : Exception
 
     /// <summary>Under which the store's logs tell more; null when it did not say.</summary>
     public string? TraceId { get; init; }
+
+    /// <summary>Whether the failed call changed the store, over all its attempts. A read that extends no expiry never does.</summary>
+    public OperationOutcome Outcome
+    {
+        get => _outcome ?? this switch
+        {
+            DaprDynamoRequestException or DaprDynamoUnauthorizedException or DaprDynamoOverloadedException => OperationOutcome.NotApplied,
+            DaprDynamoUnavailableException { WasNeverSent: true } => OperationOutcome.NotApplied,
+            _ => Verdict.Of(InnerException).Outcome,
+        };
+        internal set => _outcome = value;
+    }
+
+    /// <inheritdoc/>
+    public override string Message => _message ?? base.Message;
+
+    /// <summary>Whether a watch should try again. An ingress responds with 404 while its route is being replaced.</summary>
+    internal bool IsTransient => this is DaprDynamoOverloadedException or DaprDynamoUnavailableException
+    {
+        Status: null or HttpStatusCode.NotFound or HttpStatusCode.RequestTimeout or >= HttpStatusCode.InternalServerError,
+    };
+
+    /// <summary>Replaces the message and keeps the type, which callers catch.</summary>
+    internal void Reword(string message) => _message = message;
 }
 
 /// <summary>The request is wrong and will be refused again as it is: a bad clock, a bad key, a value that is too large.</summary>

@@ -1,149 +1,139 @@
-using System.Net;
-using System.Text;
-
 namespace DaprDynamo.Client;
 
-/// <summary>How often a request may reach the store.</summary>
-internal enum Repeats
+/// <summary>A request as <see cref="Failover"/> sees it.</summary>
+/// <param name="Nodes">The nodes that may receive it, best first; at least one.</param>
+/// <param name="Safety">Whether it may be sent again while its outcome is unknown.</param>
+/// <param name="Send">Sends it to one node.</param>
+internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySafety Safety, SendToNode Send)
 {
-    /// <summary>It changes nothing.</summary>
-    Read,
+    /// <summary>How long a node may wait for a change before it responds; zero unless the request is a long poll.</summary>
+    internal TimeSpan Wait { get; init; }
 
-    /// <summary>Nodes know it again, and carry it out once however often it comes.</summary>
-    KnownAgain,
+    /// <summary>
+    /// Whether the request is for one key. Lists and batches are too expensive to hedge, and their latency varies too much.
+    /// </summary>
+    internal bool IsSingleKey { get; init; }
 
-    /// <summary>It would be carried out each time it comes.</summary>
-    Never,
+    /// <summary>Whether a second node is asked as soon as the first one is slower than usual.</summary>
+    internal bool IsHedged => Safety == RetrySafety.ReadOnly && IsSingleKey && Wait == TimeSpan.Zero;
 }
 
-/// <summary>What came of a request that several nodes could get.</summary>
-/// <param name="Response">The answer; null when there is none.</param>
-/// <param name="IsLost">Whether a node may have carried it out although none has answered.</param>
-/// <param name="Failure">Why the last node did not answer; null when it did.</param>
-internal readonly record struct FailoverResult(HttpResponseMessage? Response, bool IsLost, Exception? Failure);
-
 /// <summary>
-/// Sends a request to one node after the other until one answers: a read always, a write only as long as it cannot have been applied, or nodes
-/// would know it again.
+/// Sends a request to the best node, and to the next when that one fails or is slow. A slow attempt stays in flight, and the first usable
+/// response wins. A write that is not idempotent goes to the next node only if it was certainly not applied. Thread-safe.
 /// </summary>
-/// <param name="patience">How long a node may take before a request that can be repeated goes to the next.</param>
-/// <param name="isThroughSidecar">Whether the nodes are called through a Dapr sidecar, which has failures of its own.</param>
-internal sealed class Failover(TimeSpan patience, bool isThroughSidecar)
+/// <param name="nodeTimeout">
+/// How long a node may take before the next is asked. Hedged reads ask sooner: see <see cref="HedgeDelay"/>.
+/// </param>
+/// <param name="time">The clock of these delays.</param>
+/// <param name="observer">Receives the health of the nodes; null if the caller monitors them itself.</param>
+internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObserver? observer = null)
 {
-    private const int MaxTries = 6;
-    private const int MaxSidecarMessageSizeBytes = 16 * 1024;
-    private const string ProblemType = "application/problem+json";
+    private const int MaxAttempts = 6;
 
-    private enum Outcome
+    private readonly HedgeDelay _hedgeDelay = new();
+
+    /// <summary>Sends the request, at most once to each node.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="deadline">Cancelled when time is up, and with <paramref name="cancellationToken"/>.</param>
+    /// <param name="cancellationToken">Cancelled by the caller.</param>
+    /// <returns>The result of all attempts together.</returns>
+    /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
+    internal async Task<SendResult> SendAsync(FailoverRequest request, CancellationToken deadline, CancellationToken cancellationToken)
     {
-        /// <summary>There is an answer for whoever asked.</summary>
-        Answered,
-
-        /// <summary>The node did nothing, or never got the request.</summary>
-        NotApplied,
-
-        /// <summary>The node may have carried the request out.</summary>
-        Unknown,
-    }
-
-    /// <summary>Sends the request.</summary>
-    /// <param name="nodes">Where it may go, best first; one at least.</param>
-    /// <param name="repeats">How often it may arrive.</param>
-    /// <param name="wait">How long a node may wait for something new before it answers.</param>
-    /// <param name="send">Sends it to one node.</param>
-    /// <param name="report">Hears how each node did: its answer, or null for none.</param>
-    /// <param name="limit">The time is up.</param>
-    /// <param name="cancelled">Whoever asked has gone.</param>
-    /// <exception cref="OperationCanceledException">Whoever asked has gone.</exception>
-    internal async Task<FailoverResult> SendAsync(
-        IReadOnlyList<NodeAddress> nodes,
-        Repeats repeats,
-        TimeSpan wait,
-        Func<NodeAddress, CancellationToken, Task<HttpResponseMessage>> send,
-        Action<NodeAddress, HttpResponseMessage?>? report,
-        CancellationToken limit,
-        CancellationToken cancelled)
-    {
-        var (isLost, lastFailure) = (false, (Exception?)null);
-        var tries = Math.Min(nodes.Count, MaxTries);
-        for (var i = 0; i < tries && !limit.IsCancellationRequested; i++)
+        using var attempts = new Attempts(request, MaxAttempts, time, deadline);
+        attempts.StartNext();
+        var delay = DelayAfter(request, attempts.Started);
+        while (attempts.InFlight.Count > 0)
         {
-            var isLast = i == tries - 1;
-            var (outcome, response, failure) = await TryAsync(nodes[i], repeats == Repeats.Never || isLast ? null : patience + wait, send, limit, cancelled).ConfigureAwait(false);
-            report?.Invoke(nodes[i], response);
-
-            // That a node did nothing does not tell what became of a write that was lost before.
-            if (outcome == Outcome.Answered || (response is not null && isLast && (repeats == Repeats.Read || !isLost)))
+            var completed = await attempts.WaitAsync(delay).ConfigureAwait(false);
+            if (cancellationToken.IsCancellationRequested)
             {
-                return new FailoverResult(response, IsLost: false, Failure: null);
+                // Otherwise callers with short deadlines would be sent to a frozen node forever.
+                ReportSlow(attempts);
+                cancellationToken.ThrowIfCancellationRequested();
             }
 
-            response?.Dispose();
-            isLost |= outcome == Outcome.Unknown;
-            lastFailure = failure ?? lastFailure;
-            if (isLost && repeats == Repeats.Never)
+            if (completed is null)
             {
-                break;
-            }
-        }
-
-        return new FailoverResult(Response: null, isLost, lastFailure);
-    }
-
-    private async Task<(Outcome Outcome, HttpResponseMessage? Response, Exception? Failure)> TryAsync(
-        NodeAddress node, TimeSpan? atMost, Func<NodeAddress, CancellationToken, Task<HttpResponseMessage>> send, CancellationToken limit, CancellationToken cancelled)
-    {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(limit);
-        if (atMost is { } time)
-        {
-            silence.CancelAfter(time);
-        }
-
-        try
-        {
-            var response = await send(node, silence.Token).ConfigureAwait(false);
-            if (isThroughSidecar && IsSidecarsOwnFailure(response))
-            {
-                using (response)
+                ReportSlow(attempts);
+                if (!attempts.CanStartNext && attempts.AreOvertakenByRejection)
                 {
-                    var message = await ReadAsync(response, silence.Token).ConfigureAwait(false);
-                    var isDelivered = response.StatusCode != HttpStatusCode.InternalServerError || SidecarFailure.MayHaveBeenDelivered(message);
-                    return (isDelivered ? Outcome.Unknown : Outcome.NotApplied, null, new HttpRequestException($"The Dapr sidecar failed: {message}", null, response.StatusCode));
+                    // Waiting longer for a frozen node would use up the time in which the caller can retry or fall back.
+                    break;
+                }
+            }
+            else
+            {
+                var overtaken = attempts.InFlight.TakeWhile(attempt => attempt != completed).ToList();
+                var result = await attempts.TakeAsync(completed).ConfigureAwait(false);
+                Report(request, completed, result);
+                if (result.Verdict.Kind is VerdictKind.Result or VerdictKind.Error)
+                {
+                    ReportFailed(overtaken);
+                    return attempts.Conclude();
                 }
             }
 
-            return (SaysNothingWasDone(response) ? Outcome.NotApplied : Outcome.Answered, response, null);
+            if (attempts.CanStartNext)
+            {
+                attempts.StartNext();
+                delay = DelayAfter(request, attempts.Started);
+            }
+            else
+            {
+                delay = completed is null ? Timeout.InfiniteTimeSpan : nodeTimeout + request.Wait;
+            }
         }
-        catch (HttpRequestException failure) when (
-            failure.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError)
+
+        cancellationToken.ThrowIfCancellationRequested();
+        ReportFailed(attempts.InFlight);
+        return attempts.Conclude();
+    }
+
+    /// <summary>
+    /// How long to wait for the attempts in flight. The hedge delay doubles, so that a slow cluster gets few extra reads.
+    /// </summary>
+    private TimeSpan DelayAfter(FailoverRequest request, int started)
+    {
+        if (!request.IsHedged)
         {
-            return (Outcome.NotApplied, null, failure);
+            return nodeTimeout + request.Wait;
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+
+        var delay = _hedgeDelay.Current * Math.Pow(2, started - 1);
+        return delay < nodeTimeout ? delay : nodeTimeout;
+    }
+
+    private void Report(FailoverRequest request, Attempt attempt, SendResult result)
+    {
+        if (result.Response is not { } response)
         {
-            return (Outcome.Unknown, null, failure);
+            observer?.OnFailure(attempt.Node);
+            return;
         }
-        catch (OperationCanceledException failure) when (!cancelled.IsCancellationRequested)
+
+        var retryAfter = result.Verdict.Kind == VerdictKind.Rejected ? response.Headers.RetryAfter?.Delta : null;
+        observer?.OnResponse(attempt.Node, retryAfter ?? TimeSpan.Zero);
+        if (request.IsHedged && result.Verdict.Kind == VerdictKind.Result)
         {
-            // The handler's own limit for opening a connection, after which nothing was sent, or ours.
-            return (failure.InnerException is TimeoutException && !silence.IsCancellationRequested ? Outcome.NotApplied : Outcome.Unknown, null, failure);
+            _hedgeDelay.Record(time.GetElapsedTime(attempt.StartedAt));
         }
     }
 
-    /// <summary>A node that serves nobody yet, or has too much to do.</summary>
-    private static bool SaysNothingWasDone(HttpResponseMessage response) =>
-        response.StatusCode == HttpStatusCode.ServiceUnavailable && response.Headers.RetryAfter is not null && IsProblem(response);
-
-    /// <summary>A node's own failures are problem details.</summary>
-    private static bool IsSidecarsOwnFailure(HttpResponseMessage response) => response.StatusCode >= HttpStatusCode.InternalServerError && !IsProblem(response);
-
-    private static bool IsProblem(HttpResponseMessage response) => response.Content.Headers.ContentType?.MediaType == ProblemType;
-
-    private static async Task<string> ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    private void ReportSlow(Attempts attempts)
     {
-        var buffer = new byte[MaxSidecarMessageSizeBytes];
-        var stream = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        var count = await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false);
-        return Encoding.UTF8.GetString(buffer, 0, count);
+        foreach (var attempt in attempts.InFlight)
+        {
+            observer?.OnSlow(attempt.Node);
+        }
+    }
+
+    private void ReportFailed(IEnumerable<Attempt> attempts)
+    {
+        foreach (var attempt in attempts)
+        {
+            observer?.OnFailure(attempt.Node);
+        }
     }
 }

@@ -40,6 +40,20 @@ internal static class KeyAddress
         Utf8Of(key);
     }
 
+    /// <summary>Encodes a key of any length as UTF-8.</summary>
+    /// <exception cref="ArgumentException">The key holds an unpaired surrogate.</exception>
+    internal static byte[] Encode(string key)
+    {
+        try
+        {
+            return StrictUtf8.GetBytes(key);
+        }
+        catch (EncoderFallbackException malformed)
+        {
+            throw new ArgumentException("A key cannot contain an unpaired surrogate.", nameof(key), malformed);
+        }
+    }
+
     /// <summary>
     /// Whether a path carries the key as it is. Sidecars and proxies decode and clean paths, so a key with anything in it
     /// that they could touch travels in base64url.
@@ -49,16 +63,7 @@ internal static class KeyAddress
 
     private static byte[] Utf8Of(string key)
     {
-        byte[] utf8;
-        try
-        {
-            utf8 = StrictUtf8.GetBytes(key);
-        }
-        catch (EncoderFallbackException malformed)
-        {
-            throw new ArgumentException("A key cannot contain an unpaired surrogate.", nameof(key), malformed);
-        }
-
+        var utf8 = Encode(key);
         return utf8.Length is > 0 and <= KeyApi.MaxKeySizeBytes
             ? utf8
             : throw new ArgumentException($"A key must be 1 to {KeyApi.MaxKeySizeBytes} bytes of UTF-8, not {utf8.Length}.", nameof(key));

@@ -8,7 +8,8 @@ namespace DaprDynamo.Client;
 /// <summary>What came back on a request of the key API, from the store or from something on the way.</summary>
 /// <param name="response">The answer.</param>
 /// <param name="body">Its body; null when it has none that is JSON.</param>
-internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body) : IDisposable
+/// <param name="isReadOnly">Whether the request could not change anything.</param>
+internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body, bool isReadOnly = false) : IDisposable
 {
     internal HttpStatusCode Status => response.StatusCode;
 
@@ -21,11 +22,11 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body)
     /// <summary>Whether the key has no value. A path that is wrong is a 404 too; only the store itself can say this.</summary>
     internal bool IsAbsence => IsProblem(HttpStatusCode.NotFound, ProblemTypes.NotFound);
 
-    /// <summary>Whether it tells what became of a write, also of one that was sent before under the same idempotency key.</summary>
-    internal bool TellsOutcome => response.IsSuccessStatusCode || IsAbsence || Status is HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed or HttpStatusCode.NotModified;
+    /// <summary>The response's classification.</summary>
+    internal Verdict Verdict => Verdict.Of(response, body);
 
-    /// <summary>Whether the request that it answers was not carried out, and never will be.</summary>
-    internal bool SaysNothingWasDone => Status is < HttpStatusCode.InternalServerError or HttpStatusCode.ServiceUnavailable;
+    /// <summary>One of <see cref="ProblemTypes"/>; null unless the response is an error of the store.</summary>
+    internal string? ProblemType => Problems.TypeOf(body);
 
     /// <summary>When to try again; null when the store did not say.</summary>
     internal TimeSpan? RetryAfter => response.Headers.RetryAfter?.Delta;
@@ -38,6 +39,10 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body)
         Status == HttpStatusCode.OK && body is { ValueKind: JsonValueKind.Object } answer && answer.TryGetProperty("results", out var results)
             ? [.. results.EnumerateArray().Select(ResultOf)]
             : throw Failure();
+
+    /// <summary>Parses a response whose body is already buffered.</summary>
+    internal static async Task<KeyAnswer> ReadAsync(HttpResponseMessage response, bool isReadOnly, CancellationToken cancellationToken) =>
+        new(response, Problems.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false)), isReadOnly);
 
     /// <summary>What the key holds, as the answer shows it.</summary>
     internal Versioned<T> Read<T>(JsonSerializerOptions json) =>
@@ -60,7 +65,16 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body)
     internal Versioned<T> Nothing<T>() => new([], null, Coordinator);
 
     /// <summary>The exception that it calls for.</summary>
-    internal DaprDynamoException Failure() => Problems.From(response, body);
+    internal DaprDynamoException Failure()
+    {
+        var failure = Problems.From(response, body);
+        if (isReadOnly)
+        {
+            failure.Outcome = OperationOutcome.NotApplied;
+        }
+
+        return failure;
+    }
 
     /// <inheritdoc/>
     public void Dispose() => response.Dispose();
@@ -95,6 +109,5 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body)
 
     private static DateTimeOffset? EndIn(JsonElement state) => state.TryGetProperty("expiresAt", out var end) ? end.GetDateTimeOffset() : null;
 
-    private bool IsProblem(HttpStatusCode status, string type) => Status == status
-        && body is { ValueKind: JsonValueKind.Object } problem && problem.TryGetProperty("type", out var given) && given.ValueEquals(type);
+    private bool IsProblem(HttpStatusCode status, string type) => Status == status && ProblemType == type;
 }

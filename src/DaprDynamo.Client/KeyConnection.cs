@@ -1,129 +1,210 @@
+using System.Net;
+
 namespace DaprDynamo.Client;
 
-/// <summary>Carries requests of the key API to the store: to one node after the other, and again while that is safe and there is time.</summary>
-/// <param name="http">Sends them.</param>
-/// <param name="options">Where to, and for how long.</param>
-/// <param name="nodes">The nodes.</param>
-/// <param name="search">Keeps the nodes fresh.</param>
-/// <param name="time">The clock of the waits between tries.</param>
-internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions options, KnownNodes nodes, NodeSearch search, TimeProvider time)
+/// <summary>Sends requests of the key API with <see cref="Failover"/>, and retries them while that is safe and time is left.</summary>
+/// <param name="http">Sends the messages.</param>
+/// <param name="options">The token and the timeout.</param>
+/// <param name="cluster">The nodes.</param>
+/// <param name="time">The clock of the delays between retries.</param>
+internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions options, Cluster cluster, TimeProvider time)
 {
-    private const int MaxTries = 20;
+    private const int MaxRounds = 20;
 
-    // So many times no node at all is reached before a request fails: a store that was never started should not take the whole time.
-    private const int MaxTriesUnreached = 5;
+    // A request to a store that was never started should fail before its timeout.
+    private const int MaxRoundsUndelivered = 5;
 
-    // Of the time that a request has, a node gets this part before the next is asked.
-    private const int NodesInTime = 4;
+    internal ClientLog Log => cluster.Log;
 
-    private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.TimeoutMs / (double)NodesInTime), options is { LearnsNodes: true, IsThroughDapr: true });
-
-    /// <summary>Sends a request that is carried out at most once. What changes nothing, or did nothing, is sent again where there are several nodes.</summary>
-    /// <exception cref="DaprDynamoUnavailableException">No answer came in time.</exception>
-    internal Task<KeyAnswer> SendOnceAsync(KeyRequest request, CancellationToken cancellationToken) =>
-        SendAsync(request, options.LearnsNodes && request.Method == HttpMethod.Get ? Repeats.Read : Repeats.Never, cancellationToken);
-
-    /// <summary>
-    /// Sends a read or a conditional write, and again as long as nobody knows what became of it: the idempotency key lets a write take effect once.
-    /// All tries together take no longer than one request may.
-    /// </summary>
-    /// <exception cref="DaprDynamoException">It is still not known: a write may have taken effect, or may yet.</exception>
-    internal Task<KeyAnswer> SendUntilKnownAsync(KeyRequest request, CancellationToken cancellationToken) => request.Method == HttpMethod.Get
-        ? SendAsync(request, Repeats.Read, cancellationToken)
-        : SendAsync(request with { IdempotencyKey = request.IdempotencyKey ?? Guid.NewGuid().ToString("N") }, Repeats.KnownAgain, cancellationToken);
-
-    /// <summary>Opens a stream at any node; null when none answers.</summary>
-    internal async Task<HttpResponseMessage?> OpenStreamAsync(Func<Uri, HttpRequestMessage> request, CancellationToken limit, CancellationToken cancellationToken)
+    /// <summary>Sends a request that is applied at most once. With several nodes, reads and rejected requests are retried.</summary>
+    /// <exception cref="DaprDynamoUnavailableException">No response arrived in time.</exception>
+    internal Task<KeyAnswer> SendOnceAsync(KeyRequest request, CancellationToken cancellationToken)
     {
-        search.StartIfDue();
-        var result = await _failover.SendAsync(
-            nodes.OrderFor(""),
-            Repeats.Read,
-            TimeSpan.Zero,
-            async (node, token) =>
-            {
-                using var message = request(node.Uri);
-                return await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, token).ConfigureAwait(false);
-            },
-            nodes.Report,
-            limit,
-            cancellationToken).ConfigureAwait(false);
-        return result.Response;
+        var safety = options.LearnsNodes && request.Method == HttpMethod.Get ? RetrySafety.ReadOnly : RetrySafety.NotIdempotent;
+        return SendAsync(request, safety, cancellationToken);
     }
 
-    private async Task<KeyAnswer> SendAsync(KeyRequest request, Repeats repeats, CancellationToken cancellationToken)
+    /// <summary>
+    /// Sends a read or a conditional write, and retries while its outcome is unknown: the idempotency key makes a write take effect once.
+    /// The timeout covers all attempts together. A response that says "not applied" is returned only if that holds for all of them.
+    /// </summary>
+    /// <exception cref="DaprDynamoException">The request failed; <see cref="DaprDynamoException.Outcome"/> may be unknown.</exception>
+    internal Task<KeyAnswer> SendUntilKnownAsync(KeyRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Method == HttpMethod.Get)
+        {
+            return SendAsync(request, RetrySafety.ReadOnly, cancellationToken);
+        }
+
+        var write = request with { IdempotencyKey = request.IdempotencyKey ?? Guid.NewGuid().ToString("N") };
+        return SendAsync(write, RetrySafety.Idempotent, cancellationToken);
+    }
+
+    /// <summary>Opens a stream at any node.</summary>
+    /// <param name="request">Creates the message for a node's address.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A response with status 200 whose body has not been read.</returns>
+    /// <exception cref="DaprDynamoException">No node opened the stream in time.</exception>
+    internal async Task<HttpResponseMessage> OpenStreamAsync(Func<Uri, HttpRequestMessage> request, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(options.TimeoutMs);
+        var order = cluster.Route("");
+        var open = new FailoverRequest(order, RetrySafety.ReadOnly, OpenAsync);
+        var result = await cluster.Failover.SendAsync(open, deadline.Token, cancellationToken).ConfigureAwait(false);
+        if (result.Response is not { } response)
+        {
+            throw Unavailable(order, result, isReadOnly: true);
+        }
+
+        if (response.StatusCode == HttpStatusCode.OK)
+        {
+            return response;
+        }
+
+        using var refusal = await KeyAnswer.ReadAsync(response, isReadOnly: true, cancellationToken).ConfigureAwait(false);
+        throw refusal.Failure();
+
+        async Task<HttpResponseMessage> OpenAsync(NodeAddress node, CancellationToken token)
+        {
+            using var message = request(node.Uri);
+            var opened = await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, token).ConfigureAwait(false);
+            try
+            {
+                if (opened.StatusCode != HttpStatusCode.OK)
+                {
+                    // Buffers the error as part of the attempt: a body that breaks off is then a failure of the node like any other.
+                    await opened.Content.ReadAsByteArrayAsync(token).ConfigureAwait(false);
+                }
+
+                return opened;
+            }
+            catch
+            {
+                opened.Dispose();
+                throw;
+            }
+        }
+    }
+
+    private async Task<KeyAnswer> SendAsync(KeyRequest request, RetrySafety safety, CancellationToken cancellationToken)
     {
         var timeout = TimeSpan.FromMilliseconds(options.TimeoutMs) + TimeSpan.FromSeconds(request.WaitSeconds);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(timeout);
         var startedAt = time.GetTimestamp();
-        DaprDynamoException? lost = null;
-        for (var tries = 1; ; tries++)
+        DaprDynamoException? unknown = null;
+        for (var rounds = 1; ; rounds++)
         {
-            var sent = await TryAsync(request, repeats, limit.Token, cancellationToken).ConfigureAwait(false);
-            if (sent.End == End.Known || (sent.End == End.Unknown && repeats == Repeats.Never) || (sent.End == End.NothingDone && lost is null && !IsWorthAnother(sent, tries)))
+            var round = await SendRoundAsync(request, safety, deadline.Token, cancellationToken).ConfigureAwait(false);
+            if (IsFinal(round, request, safety, rounds, isAfterUnknown: unknown is not null))
             {
-                return sent.Answer ?? throw sent.Failure!;
+                return round.Answer ?? throw round.Failure!;
             }
 
-            using (sent.Answer)
+            using (round.Answer)
             {
-                var failure = sent.Failure ?? sent.Answer!.Failure();
+                var failure = round.Failure ?? round.Answer!.Failure();
 
-                // That a later try did nothing says nothing of the one before.
-                lost ??= sent.End == End.Unknown ? failure : null;
-                var wait = sent.Answer?.RetryAfter ?? Backoff.After(tries);
-                if (tries == MaxTries || time.GetElapsedTime(startedAt) + wait >= timeout || !await WaitAsync(wait, limit.Token, cancellationToken).ConfigureAwait(false))
+                // That a later round was not applied says nothing about an earlier one.
+                unknown ??= round.Verdict.Outcome == OperationOutcome.Unknown ? failure : null;
+                var delay = round.Answer?.RetryAfter ?? Backoff.After(rounds);
+                if (rounds == MaxRounds || time.GetElapsedTime(startedAt) + delay >= timeout)
                 {
-                    throw lost ?? failure;
+                    throw unknown ?? failure;
+                }
+
+                await Task.Delay(delay, time, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                cancellationToken.ThrowIfCancellationRequested();
+                if (deadline.IsCancellationRequested)
+                {
+                    throw unknown ?? failure;
                 }
             }
         }
     }
 
-    /// <summary>Whether to send a request again that did nothing: where there are several nodes, one may be back soon, or have time.</summary>
-    private bool IsWorthAnother(Sent sent, int tries) => options.LearnsNodes && (sent.Answer is { } answer ? answer.RetryAfter is not null : tries < MaxTriesUnreached);
-
-    /// <summary>Waits; false when the time is over.</summary>
-    private async Task<bool> WaitAsync(TimeSpan wait, CancellationToken limit, CancellationToken cancellationToken)
+    /// <summary>Whether the result of a round goes to the caller instead of being retried.</summary>
+    private bool IsFinal(Round round, KeyRequest request, RetrySafety safety, int rounds, bool isAfterUnknown)
     {
-        try
+        if (round.Verdict.Kind == VerdictKind.Result)
         {
-            await Task.Delay(wait, time, limit).ConfigureAwait(false);
             return true;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+
+        if (isAfterUnknown && safety == RetrySafety.Idempotent)
         {
             return false;
         }
-    }
 
-    /// <summary>Sends a request to one node after the other, once to each.</summary>
-    private async Task<Sent> TryAsync(KeyRequest request, Repeats repeats, CancellationToken limit, CancellationToken cancellationToken)
-    {
-        search.StartIfDue();
-        var order = nodes.OrderFor(request.Key);
-        var result = await _failover.SendAsync(
-            order, repeats, TimeSpan.FromSeconds(request.WaitSeconds), (node, token) => SendToAsync(request, node, token), nodes.Report, limit, cancellationToken).ConfigureAwait(false);
-        cancellationToken.ThrowIfCancellationRequested();
-        if (result.Response is { } response)
+        if (round.Answer?.ProblemType is { } type && request.HandledProblems.Contains(type))
         {
-            // All of it is here already: what carries it reads it before it returns.
-            var answer = new KeyAnswer(response, Problems.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false)));
-            return new Sent(answer.TellsOutcome ? End.Known : answer.SaysNothingWasDone ? End.NothingDone : End.Unknown, answer, Failure: null);
+            return true;
         }
 
-        var failure = new DaprDynamoUnavailableException(Describe(order, result), cause: result.Failure) { WasNeverSent = !result.IsLost };
-        return new Sent(result.IsLost ? End.Unknown : End.NothingDone, Answer: null, failure);
+        if (round.Verdict.Outcome == OperationOutcome.Unknown)
+        {
+            return safety == RetrySafety.NotIdempotent;
+        }
+
+        if (round.Answer is { } answer)
+        {
+            return answer.RetryAfter is null || !(options.LearnsNodes || isAfterUnknown);
+        }
+
+        if (isAfterUnknown)
+        {
+            return false;
+        }
+
+        if (options.LearnsNodes)
+        {
+            return rounds >= MaxRoundsUndelivered;
+        }
+
+        // With UseDapr there is one app id, behind which the sidecar may find another instance at the next attempt.
+        var isSidecarError = round.Failure!.Status is not null;
+        return !isSidecarError || safety == RetrySafety.NotIdempotent;
     }
 
-    private string Describe(IReadOnlyList<NodeAddress> order, FailoverResult result)
+    /// <summary>Sends a request at most once to each node.</summary>
+    private async Task<Round> SendRoundAsync(
+        KeyRequest request, RetrySafety safety, CancellationToken deadline, CancellationToken cancellationToken)
     {
-        // Of the client's own limit and of ours nobody needs to know more than how long it was.
-        var isSilence = result.Failure is null or OperationCanceledException || result.Failure.InnerException is OperationCanceledException;
-        var waitedMs = result.Failure is HttpRequestException ? (int)http.Timeout.TotalMilliseconds : options.TimeoutMs;
-        var did = isSilence ? $"within {waitedMs} ms." : $"{(result.IsLost ? "and the connection was lost" : "and cannot be reached")}: {result.Failure!.Message}";
-        return order.Count == 1 ? $"{order[0].Name} did not answer {did}" : $"{order.Count} nodes, {order[0].Name} first, did not answer {did}";
+        var order = cluster.Route(request.Key);
+        var send = new FailoverRequest(order, safety, (node, token) => SendToAsync(request, node, token))
+        {
+            Wait = TimeSpan.FromSeconds(request.WaitSeconds),
+            IsSingleKey = request.Address is null,
+        };
+        var result = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
+        if (result.Response is not { } response)
+        {
+            return new Round(result.Verdict, Answer: null, Unavailable(order, result, request.IsReadOnly));
+        }
+
+        var answer = await KeyAnswer.ReadAsync(response, request.IsReadOnly, cancellationToken).ConfigureAwait(false);
+        return new Round(answer.Verdict, answer, Failure: null);
+    }
+
+    private DaprDynamoUnavailableException Unavailable(IReadOnlyList<NodeAddress> order, SendResult result, bool isReadOnly)
+    {
+        var wasNeverSent = result.Verdict.Outcome == OperationOutcome.NotApplied;
+        var status = (result.Failure as HttpRequestException)?.StatusCode;
+        var isTimeout = result.Failure is null or OperationCanceledException || result.Failure.InnerException is OperationCanceledException;
+        var timeoutMs = result.Failure is HttpRequestException ? (int)http.Timeout.TotalMilliseconds : options.TimeoutMs;
+        var connectTimeout = wasNeverSent ? result.Failure?.InnerException as TimeoutException : null;
+        var reason = connectTimeout is not null ? $"and cannot be reached: {connectTimeout.Message}"
+            : isTimeout ? $"within {timeoutMs} ms."
+            : status is not null ? $"but a proxy or sidecar did. {result.Failure!.Message}"
+            : wasNeverSent ? $"and cannot be reached: {result.Failure!.Message}"
+            : $"and the connection was lost: {result.Failure!.Message}";
+        var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes, {order[0].Name} first,";
+        return new DaprDynamoUnavailableException($"{nodes} did not answer {reason}", status, result.Failure)
+        {
+            WasNeverSent = wasNeverSent,
+            Outcome = isReadOnly ? OperationOutcome.NotApplied : result.Verdict.Outcome,
+        };
     }
 
     private async Task<HttpResponseMessage> SendToAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
@@ -134,28 +215,16 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         {
             return await http.SendAsync(message, cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException silence) when (!cancellationToken.IsCancellationRequested && http.Timeout > TimeSpan.Zero && time.GetElapsedTime(sentAt) >= http.Timeout * 0.9)
+        catch (OperationCanceledException timeout) when (
+            !cancellationToken.IsCancellationRequested && http.Timeout > TimeSpan.Zero && time.GetElapsedTime(sentAt) >= http.Timeout * 0.9)
         {
-            // The client's own limit looks like that for opening a connection, after which nothing was sent.
-            throw new HttpRequestException(HttpRequestError.ResponseEnded, silence.Message, silence);
+            // HttpClient.Timeout throws the same exception as a connect timeout, but the request may have been sent.
+            throw new HttpRequestException(HttpRequestError.ResponseEnded, timeout.Message, timeout);
         }
     }
 
-    /// <summary>What is known of a request after it was sent.</summary>
-    private enum End
-    {
-        /// <summary>Its outcome.</summary>
-        Known,
-
-        /// <summary>That it was not carried out, and never will be.</summary>
-        NothingDone,
-
-        /// <summary>Nothing: it may take effect.</summary>
-        Unknown,
-    }
-
-    /// <param name="End">What is known.</param>
-    /// <param name="Answer">The answer; null when there is none.</param>
-    /// <param name="Failure">Why there is none.</param>
-    private readonly record struct Sent(End End, KeyAnswer? Answer, DaprDynamoException? Failure);
+    /// <param name="Verdict">The classification of all attempts of the round together.</param>
+    /// <param name="Answer">The response; null if there is none.</param>
+    /// <param name="Failure">Why there is no response; null if there is one.</param>
+    private readonly record struct Round(Verdict Verdict, KeyAnswer? Answer, DaprDynamoException? Failure);
 }

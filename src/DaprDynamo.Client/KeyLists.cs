@@ -58,11 +58,23 @@ internal sealed class KeyLists(KeyConnection store)
         var count = 0L;
         for (string? next = ""; next is not null;)
         {
-            using var answer = await store.SendOnceAsync(
-                Request(HttpMethod.Delete, (KeyApi.PrefixParameter, prefix), (KeyApi.AfterParameter, next), (KeyApi.DryRunParameter, isDryRun ? "true" : "")),
-                cancellationToken).ConfigureAwait(false);
-            count += MemberOf(answer, "count").GetInt64();
-            next = MemberOf(answer, "next").GetString();
+            var request = Request(
+                HttpMethod.Delete,
+                (KeyApi.PrefixParameter, prefix),
+                (KeyApi.AfterParameter, next),
+                (KeyApi.DryRunParameter, isDryRun ? "true" : ""));
+            try
+            {
+                using var answer = await store.SendOnceAsync(request with { IsDryRun = isDryRun }, cancellationToken).ConfigureAwait(false);
+                count += MemberOf(answer, "count").GetInt64();
+                next = MemberOf(answer, "next").GetString();
+            }
+            catch (DaprDynamoException failure) when (count > 0 && !isDryRun)
+            {
+                failure.Outcome = OperationOutcome.Unknown;
+                failure.Reword($"{count} keys were deleted, then the request for the remaining keys failed: {failure.Message}");
+                throw;
+            }
         }
 
         return count;

@@ -44,6 +44,15 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>By which the store knows a write that comes again; null for requests that are sent once.</summary>
     internal string? IdempotencyKey { get; init; }
 
+    /// <summary>The problem types for which the caller has a fallback. They are returned at once instead of being retried.</summary>
+    internal IReadOnlyList<string> HandledProblems { get; init; } = [];
+
+    /// <summary>Whether a delete by prefix only counts the keys.</summary>
+    internal bool IsDryRun { get; init; }
+
+    /// <summary>Whether the request cannot change anything. A read with a TTL extends the expiry.</summary>
+    internal bool IsReadOnly => IsDryRun || (Method == HttpMethod.Get && TimeToLive is null);
+
     /// <summary>A read.</summary>
     internal static KeyRequest Read(string key, ReadConsistency consistency, int? quorum) =>
         new(HttpMethod.Get, key, quorum) { IsStrong = consistency == ReadConsistency.Strong };
@@ -77,6 +86,12 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         return body.WrittenMemory;
     }
 
+    /// <summary>
+    /// The same read with <c>If-Match: *</c>, which changes nothing at current nodes. Nodes of release 0.1.0 reject it with
+    /// <see cref="ProblemTypes.UnknownPrecondition"/>, whereas they would silently ignore a request for a strong read.
+    /// </summary>
+    internal KeyRequest RejectedByOldNodes() => this with { IfMatch = EntityTagHeaderValue.Any };
+
     /// <summary>Makes the message, which can be sent once.</summary>
     /// <param name="store">The store's address.</param>
     /// <param name="bearerToken">The token to show; null for none.</param>
@@ -96,11 +111,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
                 : Method == HttpMethod.Get ? null
                 : Requests.EmptyBody(),
         };
-        if (bearerToken is not null)
-        {
-            message.Headers.Authorization = new AuthenticationHeaderValue("Bearer", bearerToken);
-        }
-
+        message.Identify(bearerToken);
         if (IfMatch is not null)
         {
             message.Headers.IfMatch.Add(IfMatch);

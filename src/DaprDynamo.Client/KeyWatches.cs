@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Http.Headers;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -13,25 +11,36 @@ namespace DaprDynamo.Client;
 /// <param name="time">The clock of the waits between tries.</param>
 internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions options, TimeProvider time)
 {
-    private const string StreamType = "text/event-stream";
-
     /// <summary>A node says every 10 seconds that it is there.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(35);
 
     /// <summary>Tells where the store is now: the first id of a stream.</summary>
+    /// <exception cref="DaprDynamoException">The request was refused, or no node sent a position within the timeout.</exception>
     internal async Task<string> ReadPositionAsync(CancellationToken cancellationToken)
     {
-        for (var tries = 1; ; tries++)
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(options.TimeoutMs);
+        DaprDynamoException? lastFailure = null;
+        try
         {
-            await foreach (var told in OpenAsync("", from: null, cancellationToken).ConfigureAwait(false))
+            for (var tries = 1; ; tries++)
             {
-                if (told.Id is { } id)
+                var events = OpenAsync("", from: null, failure => lastFailure = failure, deadline.Token);
+                await foreach (var told in events.ConfigureAwait(false))
                 {
-                    return id;
+                    if (told.Id is { } id)
+                    {
+                        return id;
+                    }
                 }
-            }
 
-            await Task.Delay(Backoff.After(tries), time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Backoff.After(tries), time, deadline.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException timeout) when (!cancellationToken.IsCancellationRequested)
+        {
+            var message = $"No node sent a watch position within {options.TimeoutMs} ms.";
+            throw lastFailure ?? new DaprDynamoUnavailableException(message, cause: timeout) { Outcome = OperationOutcome.NotApplied };
         }
     }
 
@@ -42,7 +51,7 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
         var position = from;
         for (var tries = 1; ; tries++)
         {
-            await foreach (var told in OpenAsync(prefix, position, cancellationToken).ConfigureAwait(false))
+            await foreach (var told in OpenAsync(prefix, position, store.Log.WatchRetries, cancellationToken).ConfigureAwait(false))
             {
                 (position, tries) = (told.Id ?? position, 0);
                 if (Parse(told) is { } change)
@@ -64,44 +73,78 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
             return null;
         }
 
-        var data = JsonElement.Parse(told.Data);
         return told.Name switch
         {
             "created" => Changed(KeyChangeKind.Created),
             "updated" => Changed(KeyChangeKind.Updated),
             "deleted" => Changed(KeyChangeKind.Deleted),
             "expired" => Changed(KeyChangeKind.Expired),
-            "gap" => throw new ChangesForgottenException(data.GetProperty("detail").GetString()!) { ProblemType = ProblemTypes.ChangesForgotten },
+            "gap" => throw new ChangesForgottenException(JsonElement.Parse(told.Data).GetProperty("detail").GetString()!)
+            {
+                ProblemType = ProblemTypes.ChangesForgotten,
+                Outcome = OperationOutcome.NotApplied,
+            },
 
-            // From a later release.
+            // An event of a later release, whose data need not be JSON.
             _ => null,
         };
 
-        ChangedKey Changed(KeyChangeKind kind) => new(data.GetProperty("key").GetString()!, kind, data.TryGetProperty("etag", out var tag) ? tag.GetString() : null);
+        ChangedKey Changed(KeyChangeKind kind)
+        {
+            var data = JsonElement.Parse(told.Data);
+            return new(data.GetProperty("key").GetString()!, kind, Problems.Text(data, "etag"));
+        }
     }
 
-    /// <summary>Tells the events of one stream until it ends or is cut.</summary>
-    private async IAsyncEnumerable<StreamEvent> OpenAsync(string prefix, string? from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <summary>Opens a stream.</summary>
+    /// <returns>The response; null after a transient failure, which is passed to <paramref name="onTransient"/>.</returns>
+    private async Task<HttpResponseMessage?> ConnectAsync(
+        string prefix, string? from, Action<DaprDynamoException> onTransient, CancellationToken cancellationToken)
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        silence.CancelAfter(options.TimeoutMs);
-        using var response = await store.OpenStreamAsync(node => RequestTo(node, prefix, from), silence.Token, cancellationToken).ConfigureAwait(false);
+        HttpResponseMessage response;
+        try
+        {
+            response = await store.OpenStreamAsync(node => RequestTo(node, prefix, from), cancellationToken).ConfigureAwait(false);
+        }
+        catch (DaprDynamoException failure) when (failure.IsTransient)
+        {
+            onTransient(failure);
+            return null;
+        }
+        catch (DaprDynamoException failure) when (failure.ProblemType == ProblemTypes.ChangesForgotten)
+        {
+            throw new ChangesForgottenException(failure.Message)
+            {
+                ProblemType = failure.ProblemType,
+                TraceId = failure.TraceId,
+                Outcome = failure.Outcome,
+            };
+        }
+
+        // A proxy's sign-in page would otherwise look like a stream that ends at once, and be requested forever.
+        if (response.Content.Headers.ContentType?.MediaType is { } type && type != Requests.StreamMediaType)
+        {
+            response.Dispose();
+            throw new DaprDynamoUnavailableException($"Expected a stream of changes, but received '{type}'.", response.StatusCode)
+            {
+                Outcome = OperationOutcome.NotApplied,
+            };
+        }
+
+        return response;
+    }
+
+    /// <summary>Returns the events of one stream until it ends or is disconnected.</summary>
+    private async IAsyncEnumerable<StreamEvent> OpenAsync(
+        string prefix, string? from, Action<DaprDynamoException> onTransient, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var response = await ConnectAsync(prefix, from, onTransient, cancellationToken).ConfigureAwait(false);
         if (response is null)
         {
             yield break;
         }
 
-        if (response.StatusCode != HttpStatusCode.OK)
-        {
-            var failure = Problems.From(response, Problems.Parse(await response.Content.ReadAsByteArrayAsync(silence.Token).ConfigureAwait(false)));
-            if (failure is DaprDynamoOverloadedException or DaprDynamoUnavailableException)
-            {
-                yield break;
-            }
-
-            throw failure.ProblemType == ProblemTypes.ChangesForgotten ? new ChangesForgottenException(failure.Message) { ProblemType = failure.ProblemType, TraceId = failure.TraceId } : failure;
-        }
-
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false), Encoding.UTF8);
         var next = new StreamEvent("", "", null);
         while (await ReadLineAsync(lines, silence, cancellationToken).ConfigureAwait(false) is { } line)
@@ -129,8 +172,8 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
     {
         var question = prefix.Length == 0 ? "" : $"?{KeyApi.PrefixParameter}={Uri.EscapeDataString(prefix)}";
         var request = new HttpRequestMessage(HttpMethod.Get, node.Below(KeyApi.Path + question));
-        request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue(StreamType));
-        request.Headers.Authorization = options.BearerToken is { } token ? new AuthenticationHeaderValue("Bearer", token) : null;
+        request.Headers.TryAddWithoutValidation("Accept", Requests.StreamAccept);
+        request.Identify(options.BearerToken);
         if (from is not null)
         {
             request.Headers.TryAddWithoutValidation(KeyApi.LastEventIdHeader, from);

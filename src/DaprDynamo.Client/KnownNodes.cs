@@ -1,5 +1,3 @@
-using System.Net;
-
 namespace DaprDynamo.Client;
 
 /// <summary>
@@ -16,6 +14,7 @@ internal sealed class KnownNodes(IReadOnlyList<NodeAddress> named, TimeProvider 
 
     private static readonly TimeSpan LearnEvery = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FirstCheckAfter = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MinProbeInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(60);
 
     private readonly object _lock = new();
@@ -55,46 +54,34 @@ internal sealed class KnownNodes(IReadOnlyList<NodeAddress> named, TimeProvider 
         return key.Length == 0 ? picture.Nodes : picture.OrderOf(picture.Map.PartitionOf(key));
     }
 
-    /// <summary>Takes note of how a node did: what it answered, or null for nothing.</summary>
-    internal void Report(NodeAddress node, HttpResponseMessage? response)
+    /// <summary>Records that a node responded to a request, and for how long it wants no more.</summary>
+    internal void MarkResponsive(NodeAddress node, TimeSpan retryAfter)
     {
-        var pause = response is { StatusCode: HttpStatusCode.ServiceUnavailable, Headers.RetryAfter.Delta: { } delta } ? delta : TimeSpan.Zero;
-        if (response is not null && pause == TimeSpan.Zero && _picture.IsGood(node))
+        if (retryAfter > TimeSpan.Zero || !_picture.IsGood(node))
         {
-            return;
-        }
-
-        lock (_lock)
-        {
-            if (_standings.TryGetValue(node, out var standing))
-            {
-                _standings[node] = response is null ? Failed(standing) : new Standing(IsConfirmed: true) { BusyUntil = Now + pause };
-                Draw();
-            }
+            Change(node, _ => new Standing(IsConfirmed: true) { BusyUntil = Now + retryAfter });
         }
     }
+
+    /// <summary>Moves a node to the end of the order until a probe or a request succeeds.</summary>
+    // Only probes extend the backoff: one short pause of a node fails many concurrent requests, and must not exclude it for a minute.
+    internal void MarkFailed(NodeAddress node) => Change(node, standing => standing.Failures > 0 ? standing : Failed(standing));
+
+    /// <summary>Schedules a probe of a node, which keeps its position in the order unless the probe fails.</summary>
+    internal void MarkSlow(NodeAddress node) => Change(node, static standing => standing with { IsSlow = true });
 
     /// <summary>The nodes of which it is time to find out whether they are there.</summary>
     internal IReadOnlyList<NodeAddress> FindDue()
     {
         lock (_lock)
         {
-            return [.. _standings.Where(node => (!node.Value.IsConfirmed || node.Value.Failures > 0) && node.Value.CheckAt <= Now).Select(static node => node.Key)];
+            return [.. _standings.Where(node => node.Value.NeedsProbe && node.Value.CheckAt <= Now).Select(static node => node.Key)];
         }
     }
 
     /// <summary>Takes note of whether a node is there and belongs to the cluster.</summary>
-    internal void Check(NodeAddress node, bool isThere)
-    {
-        lock (_lock)
-        {
-            if (_standings.TryGetValue(node, out var standing))
-            {
-                _standings[node] = isThere ? new Standing(IsConfirmed: true) : Failed(standing);
-                Draw();
-            }
-        }
-    }
+    internal void Check(NodeAddress node, bool isThere) =>
+        Change(node, standing => isThere ? new Standing(IsConfirmed: true) { CheckAt = Now + MinProbeInterval } : Failed(standing));
 
     /// <summary>Takes in how the cluster stands, or null when no node has told anything new.</summary>
     internal void Learn(ClusterMap? map)
@@ -123,6 +110,24 @@ internal sealed class KnownNodes(IReadOnlyList<NodeAddress> named, TimeProvider 
         }
     }
 
+    private void Change(NodeAddress node, Func<Standing, Standing> change)
+    {
+        lock (_lock)
+        {
+            if (!_standings.TryGetValue(node, out var before))
+            {
+                return;
+            }
+
+            var after = change(before);
+            if (after != before)
+            {
+                _standings[node] = after;
+                Draw();
+            }
+        }
+    }
+
     private Standing Failed(Standing standing)
     {
         var failures = standing.Failures + 1;
@@ -138,11 +143,14 @@ internal sealed class KnownNodes(IReadOnlyList<NodeAddress> named, TimeProvider 
         var silence = usable.ToDictionary(
             static node => node.Key, node => node.Value.Failures > 0 ? IsSilent : node.Value.BusyUntil > now ? IsBusy : Answers);
         var busy = usable.Where(node => silence[node.Key] == IsBusy).Select(static node => node.Value.BusyUntil).DefaultIfEmpty(TimeSpan.MaxValue).Min();
-        var checks = _standings.Values.Where(static node => !node.IsConfirmed || node.Failures > 0).Select(static node => node.CheckAt).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        var checks = _standings.Values.Where(static node => node.NeedsProbe).Select(static node => node.CheckAt)
+            .DefaultIfEmpty(TimeSpan.MaxValue).Min();
         _searchAt = checks < _learnAt ? checks : _learnAt;
 
-        // Members before the named ones, which may be a proxy that stands before them.
-        var nodes = usable.Select(static node => node.Key).OrderBy(node => _map.Nodes.Contains(node) ? 0 : 1);
+        // Members before the named ones, which may be a proxy that stands before them. A named node at a member's address is that
+        // member: listed twice, it would get the hedge of its own read.
+        var nodes = usable.Select(static node => node.Key).OrderBy(node => _map.Nodes.Contains(node) ? 0 : 1)
+            .DistinctBy(static node => node.Uri);
         return _picture = new Picture(_map, [.. nodes], busy) { Silence = silence };
     }
 
@@ -151,6 +159,11 @@ internal sealed class KnownNodes(IReadOnlyList<NodeAddress> named, TimeProvider 
     {
         /// <summary>How many times in a row it did not answer.</summary>
         internal int Failures { get; init; }
+
+        /// <summary>Whether a request found it slow since its last probe.</summary>
+        internal bool IsSlow { get; init; }
+
+        internal bool NeedsProbe => !IsConfirmed || Failures > 0 || IsSlow;
 
         /// <summary>When to find out whether it is there.</summary>
         internal TimeSpan CheckAt { get; init; }

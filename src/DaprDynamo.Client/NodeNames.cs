@@ -12,6 +12,12 @@ internal static class NodeNames
     /// <summary>The address under which Dapr's SDK invokes an application.</summary>
     internal static Uri AddressOfApp(string appId) => new UriBuilder(Uri.UriSchemeHttp, appId).Uri;
 
+    /// <summary>
+    /// The namespace of an app id with its leading dot, such as <c>.store</c> of <c>node-1.store</c>; empty if it has none.
+    /// </summary>
+    internal static string NamespaceOf(string appId) =>
+        appId.IndexOf('.', StringComparison.Ordinal) is >= 0 and var dot ? appId[dot..] : "";
+
     /// <summary>The address that a name stands for; null when it is neither an address nor an app id.</summary>
     internal static NodeAddress? Parse(string text) =>
         IsAppId(text) ? new NodeAddress(text, AddressOfApp(text))

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Http.Headers;
+using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
@@ -11,11 +11,13 @@ namespace DaprDynamo.Client;
 /// <param name="nodes">What is known.</param>
 /// <param name="http">Gives what carries the questions.</param>
 /// <param name="options">How nodes are named, and the token.</param>
-internal sealed class NodeSearch(KnownNodes nodes, Func<HttpClient> http, DaprDynamoClientOptions options)
+/// <param name="log">Receives refusals.</param>
+/// <param name="time">The clock of the probes' timeout.</param>
+internal sealed class NodeSearch(KnownNodes nodes, Func<HttpClient> http, DaprDynamoClientOptions options, ClientLog log, TimeProvider time)
 {
     private const int MaxAsked = 4;
     private const int ChecksAtOnce = 8;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     private int _isRunning;
 
@@ -63,7 +65,7 @@ internal sealed class NodeSearch(KnownNodes nodes, Func<HttpClient> http, DaprDy
             nodes.Check(node, isThere);
 
             // Where a member was, one of another cluster may be by now. The nodes that the options name are believed.
-            if (isSame || (map is not null && (map.Formation == nodes.Map.Formation || options.NamedNodes.Contains(node))))
+            if (isSame || (map is not null && (map.Formation == nodes.Map.Formation || options.Names(node))))
             {
                 return map;
             }
@@ -75,16 +77,22 @@ internal sealed class NodeSearch(KnownNodes nodes, Func<HttpClient> http, DaprDy
     private async Task CheckAsync(HttpClient client, NodeAddress node)
     {
         var (isThere, isSame, map) = await AskAsync(client, node).ConfigureAwait(false);
-        nodes.Check(node, isThere && (isSame || map?.Formation == nodes.Map.Formation || options.NamedNodes.Contains(node)));
+        nodes.Check(node, isThere && (isSame || map?.Formation == nodes.Map.Formation || options.Names(node)));
     }
+
+    /// <summary>
+    /// Whether a token, a proxy or a sidecar blocks discovery. The portal and nodes of release 0.1.0 do not have the path.
+    /// </summary>
+    private static bool IsRefusal(HttpStatusCode status, JsonElement? body) =>
+        status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError && Problems.TypeOf(body) != ProblemTypes.NoSuchPath;
 
     /// <summary>Asks a node for the members.</summary>
     /// <returns>Whether it answers at all; whether nothing is new; and what it tells, null when it tells nothing.</returns>
     private async Task<(bool IsThere, bool IsSame, ClusterMap? Map)> AskAsync(HttpClient client, NodeAddress node)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(ProbeTimeout, time);
         using var request = new HttpRequestMessage(HttpMethod.Get, node.Uri.Below(KeyApi.NodesPath));
-        request.Headers.Authorization = options.BearerToken is { } token ? new AuthenticationHeaderValue("Bearer", token) : null;
+        request.Identify(options.BearerToken);
         if (nodes.Map.Tag is { } tag)
         {
             request.Headers.TryAddWithoutValidation("If-None-Match", tag);
@@ -93,8 +101,14 @@ internal sealed class NodeSearch(KnownNodes nodes, Func<HttpClient> http, DaprDy
         try
         {
             using var response = await client.SendAsync(request, limit.Token).ConfigureAwait(false);
+            var body = Problems.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false));
+            if (IsRefusal(response.StatusCode, body))
+            {
+                log.DiscoveryRefused(node, (int)response.StatusCode, Problems.Text(body, "detail") ?? Problems.Text(body, "message") ?? "");
+            }
+
             var map = response.StatusCode == HttpStatusCode.OK
-                ? ClusterMap.Read(response.Headers.ETag?.Tag, Problems.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false)), options.AddressOf)
+                ? ClusterMap.Read(response.Headers.ETag?.Tag, body, options.AddressOf)
                 : null;
             return (response.StatusCode < HttpStatusCode.InternalServerError, response.StatusCode == HttpStatusCode.NotModified, map);
         }

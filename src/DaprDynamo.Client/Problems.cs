@@ -7,7 +7,10 @@ namespace DaprDynamo.Client;
 /// <summary>Makes the exception that an answer of failure calls for, whoever on the way gave it.</summary>
 internal static class Problems
 {
-    private const int MaxQuotedLength = 200;
+    /// <summary>The media type of problem details (RFC 9457).</summary>
+    internal const string MediaType = "application/problem+json";
+
+    private const int MaxQuotedLength = 500;
 
     /// <summary>The body of an answer; null when it has none that is JSON.</summary>
     internal static JsonElement? Parse(byte[] body)
@@ -28,17 +31,29 @@ internal static class Problems
     /// <param name="otherwise">What to say when the answer says nothing for people to read; null to quote it.</param>
     internal static DaprDynamoException From(HttpResponseMessage response, JsonElement? body, string? otherwise = null)
     {
+        var failure = Create(response, body, Text(body, "detail") ?? otherwise ?? DescribeUnexpected(response, body));
+
+        // A success that the caller cannot parse may be a proxy's page as well as the store's response.
+        failure.Outcome = response.IsSuccessStatusCode ? OperationOutcome.Unknown : Verdict.Of(response, body).Outcome;
+        return failure;
+    }
+
+    /// <summary>The problem type of a body; null unless the store sent it.</summary>
+    internal static string? TypeOf(JsonElement? body) =>
+        Text(body, "type") is { } type && type.StartsWith("urn:daprdynamo:", StringComparison.Ordinal) ? type : null;
+
+    private static DaprDynamoException Create(HttpResponseMessage response, JsonElement? body, string detail)
+    {
         var status = response.StatusCode;
-        var type = Text(body, "type");
-        var detail = Text(body, "detail") ?? otherwise ?? Foreign(response, body);
         var traceId = Text(body, "traceId");
-        if (type is null || !type.StartsWith("urn:daprdynamo:", StringComparison.Ordinal))
+        if (TypeOf(body) is not { } type)
         {
-            // A sidecar's own refusals, a proxy's pages: nobody knows what became of the request.
-            return status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests
-                ? new DaprDynamoOverloadedException(detail, status, RetryAfterOf(response))
-                : status == HttpStatusCode.Unauthorized ? new DaprDynamoUnauthorizedException(detail)
-                : new DaprDynamoUnavailableException(detail, status);
+            return status switch
+            {
+                HttpStatusCode.TooManyRequests => new DaprDynamoOverloadedException(detail, status, RetryAfterOf(response)),
+                HttpStatusCode.Unauthorized => new DaprDynamoUnauthorizedException(detail),
+                _ => new DaprDynamoUnavailableException(detail, status),
+            };
         }
 
         return status switch
@@ -48,7 +63,8 @@ internal static class Problems
                 new DaprDynamoOverloadedException(detail, status, RetryAfterOf(response)) { ProblemType = type, TraceId = traceId },
             HttpStatusCode.GatewayTimeout when type == ProblemTypes.QuorumNotReached =>
                 new QuorumNotReachedException(detail, Number(body, "needed"), Number(body, "answered"), Number(body, "replicas")) { ProblemType = type, TraceId = traceId },
-            _ when type == ProblemTypes.OutcomeUnknown => new DaprDynamoUnavailableException(detail, status) { ProblemType = type, TraceId = traceId },
+            _ when type is ProblemTypes.OutcomeUnknown or ProblemTypes.Unreachable =>
+                new DaprDynamoUnavailableException(detail, status) { ProblemType = type, TraceId = traceId },
             >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError =>
                 new DaprDynamoRequestException(detail, status) { ProblemType = type, TraceId = traceId },
             _ => new DaprDynamoException(detail, status) { ProblemType = type, TraceId = traceId },
@@ -57,19 +73,23 @@ internal static class Problems
 
     private static TimeSpan? RetryAfterOf(HttpResponseMessage response) => response.Headers.RetryAfter?.Delta;
 
-    private static string Foreign(HttpResponseMessage response, JsonElement? body)
+    /// <summary>Describes a response that is not the store's, with its explanation if it has one.</summary>
+    internal static string DescribeUnexpected(HttpResponseMessage response, JsonElement? body)
     {
         // Dapr: {"errorCode":"ERR_DIRECT_INVOKE","message":"..."}
-        var message = Text(body, "message");
+        var message = Text(body, "message") ?? Text(body, "detail");
         var quoted = message is { Length: > MaxQuotedLength } ? message[..MaxQuotedLength] + "..." : message;
         return $"Unexpected response {(int)response.StatusCode}" + (quoted is null ? "." : ": " + quoted);
     }
 
-    private static string? Text(JsonElement? body, string name) =>
+    /// <summary>A string property of a body; null if there is none.</summary>
+    internal static string? Text(JsonElement? body, string name) =>
         body is { ValueKind: JsonValueKind.Object } problem && problem.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String
             ? value.GetString()
             : null;
 
-    private static int Number(JsonElement? body, string name) =>
-        body is { ValueKind: JsonValueKind.Object } problem && problem.TryGetProperty(name, out var value) && value.TryGetInt32(out var number) ? number : 0;
+    /// <summary>An integer property of a body; 0 if there is none.</summary>
+    internal static int Number(JsonElement? body, string name) =>
+        body is { ValueKind: JsonValueKind.Object } problem && problem.TryGetProperty(name, out var value)
+            && value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) ? number : 0;
 }

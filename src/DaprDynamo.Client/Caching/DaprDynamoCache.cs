@@ -88,11 +88,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
     /// <summary>A read that also makes the entry last as long as it says itself.</summary>
     private KeyRequest Read(string key) => new(HttpMethod.Get, KeyOf(key), Quorum: null) { TimeToLive = CacheEntryJson.SlidingSecondsPointer };
 
-    private string KeyOf(string key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        return keyPrefix + key;
-    }
+    private string KeyOf(string key) => CacheKeys.StoreKeyOf(keyPrefix, key);
 
     /// <summary>Waits for a call on a thread that nobody else needs: what waits on the caller's own would wait for ever where that takes one thing at a time.</summary>
     private static void Wait(Func<Task> call) => Task.Run(call).GetAwaiter().GetResult();

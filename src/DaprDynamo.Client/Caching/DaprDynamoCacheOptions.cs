@@ -4,8 +4,9 @@ namespace DaprDynamo.Client.Caching;
 public sealed class DaprDynamoCacheOptions
 {
     /// <summary>
-    /// What the store's keys of all entries begin with. Applications that share a cluster need different ones, unless they share the entries too. Together
-    /// with it a key may have 1,024 bytes of UTF-8.
+    /// What the store's keys of all entries begin with. Applications that share a cluster need different ones, unless they share the
+    /// entries too. If the prefix and a key together exceed 1,024 bytes of UTF-8, the entry is stored under the prefix, <c>sha256/</c> and
+    /// the key's hash.
     /// </summary>
     public string KeyPrefix { get; set; } = "cache/";
 

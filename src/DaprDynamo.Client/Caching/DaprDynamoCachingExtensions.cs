@@ -46,6 +46,7 @@ public static class DaprDynamoCachingExtensions
     /// </summary>
     /// <remarks>
     /// Whoever can read the store can read the keys, and forge cookies with them, unless they are encrypted: <c>ProtectKeysWithCertificate</c> does that.
+    /// Without a majority of the replicas, existing keys are read from the nodes that respond, but no key can be added.
     /// </remarks>
     /// <param name="builder">What <c>AddDataProtection</c> returns.</param>
     /// <param name="storeKey">The store's key that holds them all. Applications that share a cluster may share it; they tell their cookies apart by their names.</param>

@@ -16,10 +16,18 @@ internal sealed class DataProtectionKeys(DaprDynamoClient client, string storeKe
 {
     private const int MaxTries = 100;
 
+    // The strong read needs a majority of the key's replicas, and nodes that are all newer than 0.1.0.
+    private static readonly string[] NoStrongRead =
+        [ProblemTypes.NoMajority, ProblemTypes.QuorumNotReached, ProblemTypes.NotSupportedYet, ProblemTypes.UnknownPrecondition];
+
+    // The cluster's default, then any one node: two of three nodes may be down.
+    private static readonly int?[] FallbackQuorums = [null, 1];
+
     private static readonly JsonWriterOptions Readable = new() { Encoder = ApiJson.Encoder };
 
     // Whoever asks for keys waits for them, often where a thread takes one thing at a time.
-    public IReadOnlyCollection<XElement> GetAllElements() => [.. Task.Run(ReadAsync).GetAwaiter().GetResult().Keys.Select(XElement.Parse)];
+    public IReadOnlyCollection<XElement> GetAllElements() =>
+        [.. Task.Run(ReadWithFallbackAsync).GetAwaiter().GetResult().Select(XElement.Parse)];
 
     public void StoreElement(XElement element, string friendlyName)
     {
@@ -33,7 +41,7 @@ internal sealed class DataProtectionKeys(DaprDynamoClient client, string storeKe
         {
             var (keys, tag) = await ReadAsync().ConfigureAwait(false);
             var write = new KeyRequest(tag is null ? HttpMethod.Post : HttpMethod.Put, storeKey, Quorum: null) { Body = BodyOf([.. keys, added]), IsFirst = tag is null, IfMatch = tag };
-            using var answer = await client.Store.SendUntilKnownAsync(write, CancellationToken.None).ConfigureAwait(false);
+            using var answer = await SendAsync(write).ConfigureAwait(false);
             if (answer.Status is HttpStatusCode.OK or HttpStatusCode.Created)
             {
                 return;
@@ -49,15 +57,48 @@ internal sealed class DataProtectionKeys(DaprDynamoClient client, string storeKe
         }
     }
 
-    private async Task<(IReadOnlyList<string> Keys, EntityTagHeaderValue? Tag)> ReadAsync()
+    private KeyRequest StrongRead => KeyRequest.Read(storeKey, ReadConsistency.Strong, quorum: null).RejectedByOldNodes();
+
+    private async Task<IReadOnlyList<string>> ReadWithFallbackAsync()
     {
-        using var answer = await client.Store.SendUntilKnownAsync(KeyRequest.Read(storeKey, ReadConsistency.Strong, quorum: null), CancellationToken.None).ConfigureAwait(false);
-        if (answer.IsAbsence)
+        using var strong = await SendAsync(StrongRead with { HandledProblems = NoStrongRead }).ConfigureAwait(false);
+        if (!NoStrongRead.Contains(strong.ProblemType))
         {
-            return ([], null);
+            return KeysIn(strong);
         }
 
-        if (answer is not { Status: HttpStatusCode.OK, Body: { } read, Tag: { } tag })
+        foreach (var quorum in FallbackQuorums)
+        {
+            var read = KeyRequest.Read(storeKey, ReadConsistency.Eventual, quorum) with { HandledProblems = NoStrongRead };
+            using var answer = await SendAsync(read).ConfigureAwait(false);
+            if (answer.Status == HttpStatusCode.OK)
+            {
+                client.Store.Log.KeyRingFellBack(strong.Failure());
+                return KeysIn(answer);
+            }
+        }
+
+        // "Not found" may come from fallback nodes that never had the keys. Taken for an empty key ring, it would invalidate every
+        // cookie. Only a strong read can say that there are no keys, so retry that until the timeout.
+        return (await ReadAsync().ConfigureAwait(false)).Keys;
+    }
+
+    private async Task<(IReadOnlyList<string> Keys, EntityTagHeaderValue? Tag)> ReadAsync()
+    {
+        using var answer = await SendAsync(StrongRead).ConfigureAwait(false);
+        return (KeysIn(answer), answer.Tag);
+    }
+
+    private Task<KeyAnswer> SendAsync(KeyRequest request) => client.Store.SendUntilKnownAsync(request, CancellationToken.None);
+
+    private IReadOnlyList<string> KeysIn(KeyAnswer answer)
+    {
+        if (answer.IsAbsence)
+        {
+            return [];
+        }
+
+        if (answer is not { Status: HttpStatusCode.OK, Body: { } read })
         {
             throw answer.Failure();
         }
@@ -65,7 +106,8 @@ internal sealed class DataProtectionKeys(DaprDynamoClient client, string storeKe
         // A plain write of another program may stand beside the keys: what it has counts too.
         var values = read.GetProperty("value").EnumerateArray().ToList();
         return values.TrueForAll(static value => value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(static key => key.ValueKind == JsonValueKind.String))
-            ? ([.. values.SelectMany(static value => value.EnumerateArray()).Select(static key => key.GetString()!).Distinct(StringComparer.Ordinal)], tag)
+            ? [.. values.SelectMany(static value => value.EnumerateArray()).Select(static key => key.GetString()!)
+                .Distinct(StringComparer.Ordinal)]
             : throw new DaprDynamoException($"The key '{storeKey}' holds something else than data-protection keys. Give them another key.");
     }
 

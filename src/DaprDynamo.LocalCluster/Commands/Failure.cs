@@ -18,11 +18,12 @@ internal sealed record Failure(string? Sentence, int ExitCode)
     internal static Failure? Of(Exception exception, bool isChange) => exception switch
     {
         ToolException known => new(known.Message, known.ExitCode),
+        DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isChange && IsFromRequest(unknown) =>
+            new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
             "The token is missing or wrong. Save it with 'config set api-token', or for commands about nodes with 'config set cluster-token'.", ExitCodes.Unauthorized),
-        DaprDynamoOverloadedException busy => new(busy.Message, ExitCodes.Unavailable),
-        QuorumNotReachedException few => new(few.Message, isChange ? ExitCodes.OutcomeUnknown : ExitCodes.Unavailable),
-        DaprDynamoUnavailableException silence => new(silence.Message, isChange && !WasNeverSent(silence) ? ExitCodes.OutcomeUnknown : ExitCodes.Unavailable),
+        DaprDynamoOverloadedException or QuorumNotReachedException or DaprDynamoUnavailableException =>
+            new(exception.Message, ExitCodes.Unavailable),
         DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new("The portal has no answer to this. Set --address to the address of a node.", ExitCodes.BadArguments),
         DaprDynamoRequestException { Status: System.Net.HttpStatusCode.Conflict } refused => new(refused.Message, ExitCodes.Failed),
         DaprDynamoRequestException wrong => new(wrong.Message, ExitCodes.BadArguments),
@@ -32,8 +33,6 @@ internal sealed record Failure(string? Sentence, int ExitCode)
         _ => null,
     };
 
-    private static bool WasNeverSent(DaprDynamoUnavailableException failure) => failure.InnerException is HttpRequestException
-    {
-        HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
-    };
+    /// <summary>False for the tool's own exceptions, which have no request whose outcome could be unknown.</summary>
+    private static bool IsFromRequest(DaprDynamoException failure) => failure is DaprDynamoUnavailableException or { Status: not null };
 }

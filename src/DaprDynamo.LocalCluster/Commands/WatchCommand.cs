@@ -8,9 +8,6 @@ namespace DaprDynamo.LocalCluster.Commands;
 /// <summary>Tells which keys change.</summary>
 internal static class WatchCommand
 {
-    // A watch waits for its cluster as long as it takes; whoever begins one wants to know that there is one.
-    private static readonly TimeSpan FirstAnswerLimit = TimeSpan.FromSeconds(10);
-
     internal static Command Create(CommandSet set)
     {
         var prefix = KeyArguments.Prefix();
@@ -18,7 +15,7 @@ internal static class WatchCommand
         return set.ForKeys(new Command("watch", "Shows which keys change, until Ctrl-C.") { prefix, from }, isChange: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
-            var position = run.ValueOf(from) ?? await FindPositionAsync(cluster.Keys, cluster.Node.Name, run.Stopping);
+            var position = run.ValueOf(from) ?? await cluster.Keys.GetWatchPositionAsync(run.Stopping);
             await run.Terminal.SayAsync("Watching. Press Ctrl-C to stop.");
             try
             {
@@ -49,20 +46,6 @@ internal static class WatchCommand
         KeyChangeKind.Deleted => "deleted",
         _ => "expired",
     };
-
-    private static async Task<string> FindPositionAsync(DaprDynamoClient keys, string address, CancellationToken stopping)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(FirstAnswerLimit);
-        try
-        {
-            return await keys.GetWatchPositionAsync(limit.Token);
-        }
-        catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
-        {
-            throw new ToolException($"{address} does not answer.", ExitCodes.Unavailable);
-        }
-    }
 
     private sealed record ChangeLine(string Key, string Change, string? Etag, string? Position)
     {

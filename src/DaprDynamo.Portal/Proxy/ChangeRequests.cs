@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -7,12 +8,11 @@ namespace DaprDynamo.Portal.Proxy;
 /// <summary>Requests that wait for changes: a node takes longer to answer them, and streams do not end by themselves.</summary>
 internal static class ChangeRequests
 {
-    private const string StreamType = "text/event-stream";
-
     /// <summary>Whether a request may wait.</summary>
     internal static bool MayWait(HttpRequest request) =>
         ProxyAccess.IsRead(request.Method)
-        && (WaitOf(request.QueryString.Value) > TimeSpan.Zero || request.Headers.Accept.ToString().Contains(StreamType, StringComparison.OrdinalIgnoreCase));
+        && (WaitOf(request.QueryString.Value) > TimeSpan.Zero
+            || request.Headers.Accept.ToString().Contains(Requests.StreamMediaType, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>How long a node may wait before it answers; zero where it does not, or refuses to.</summary>
     internal static TimeSpan WaitOf(string? query) =>

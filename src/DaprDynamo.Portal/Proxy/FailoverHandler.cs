@@ -29,7 +29,7 @@ internal sealed class FailoverHandler(
     private static readonly TimeSpan TimeoutMargin = TimeSpan.FromSeconds(1);
 
     private readonly bool _throughDapr = options.Transport == TransportKind.Dapr;
-    private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, options.Transport == TransportKind.Dapr);
+    private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, TimeProvider.System);
 
     /// <summary>After which time there is a response to any request, if only one that no node gave.</summary>
     internal TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + TimeoutMargin;
@@ -43,52 +43,32 @@ internal sealed class FailoverHandler(
             return Problem.BadKey(trouble).ToResponse();
         }
 
-        if (!ProxyAccess.IsRead(request.Method.Method))
+        var isRead = ProxyAccess.IsRead(request.Method.Method);
+        var wait = ChangeRequests.WaitOf(request.RequestUri.Query);
+        var forwarded = await ForwardedRequest.ReadAsync(request, cancellationToken);
+        var send = new FailoverRequest(
+            KeyNodes.Of(cluster.Current, target.Key, NamedNodes.Of(options, local)),
+            isRead ? RetrySafety.ReadOnly : IsKnownAgain(request) ? RetrySafety.Idempotent : RetrySafety.NotIdempotent,
+            (node, token) => base.SendAsync(forwarded.CreateMessage(target.At(node.Uri)), token))
         {
-            // Without any body .NET would send it again by itself when a kept connection closes before the answer.
-            request.Content ??= new ByteArrayContent([]);
-        }
+            Wait = wait,
+            IsSingleKey = target.Key is not null,
+        };
 
-        if (request.Content is { } body)
-        {
-            // It may have to be sent more than once, and with its length: sidecars cut others without a word when they are too long.
-            await body.LoadIntoBufferAsync(cancellationToken);
-        }
-
-        var (response, problem) = await TryInTurnAsync(request, target, cancellationToken);
-        if (response is not null)
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + wait);
+        var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
+        if (result.Response is { } response)
         {
             return response;
         }
 
-        logger.LogWarning("Failed to forward a request: {Problem}", problem!.Detail);
-        return problem.ToResponse();
-    }
-
-    private async Task<(HttpResponseMessage? Response, Problem? Problem)> TryInTurnAsync(
-        HttpRequestMessage request, KeyTarget target, CancellationToken clientGone)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(clientGone);
-        var wait = ChangeRequests.WaitOf(request.RequestUri!.Query);
-        limit.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + wait);
-        var isRead = ProxyAccess.IsRead(request.Method.Method);
-        var result = await _failover.SendAsync(
-            KeyNodes.Of(cluster.Current, target.Key, NamedNodes.Of(options, local)),
-            isRead ? Repeats.Read : IsKnownAgain(request) ? Repeats.KnownAgain : Repeats.Never,
-            wait,
-            (node, silence) =>
-            {
-                request.RequestUri = target.At(node.Uri);
-                return base.SendAsync(request, silence);
-            },
-            report: null,
-            limit.Token,
-            clientGone);
-        return (result.Response, result.Response is not null ? null
-            : !result.IsLost ? Problem.Unreachable
+        var problem = result.Verdict.Outcome == OperationOutcome.NotApplied ? Problem.Unreachable
             : isRead ? Problem.ReadTimedOut
-            : limit.IsCancellationRequested ? Problem.WriteTimedOut
-            : Problem.WriteLost);
+            : deadline.IsCancellationRequested ? Problem.WriteTimedOut
+            : Problem.WriteLost;
+        logger.LogWarning("Failed to forward a request: {Problem} {Cause}", problem.Detail, result.Failure?.Message);
+        return problem.ToResponse();
     }
 
     /// <summary>Whether nodes carry a write out once, however often it comes: one that has a name, and is conditional or an overwrite.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Keys;
@@ -68,7 +69,7 @@ public sealed class KeyServiceTests
 
     private static HttpResponseMessage NotServing()
     {
-        var answer = Answer(HttpStatusCode.ServiceUnavailable, "application/problem+json", "{}");
+        var answer = Answer(HttpStatusCode.ServiceUnavailable, "application/problem+json", $$"""{"type":"{{ProblemTypes.NotServing}}"}""");
         answer.Headers.RetryAfter = new RetryConditionHeaderValue(TimeSpan.FromSeconds(1));
         return answer;
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Dapr;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
@@ -134,9 +135,49 @@ public sealed class FailoverHandlerTests
     [Fact]
     public async Task Nodes_own_error_is_passed_through()
     {
-        var handler = new Script(_ => Answer(HttpStatusCode.InternalServerError, "application/problem+json", "{}"), Ok);
+        var handler = new Script(
+            _ => Answer(HttpStatusCode.InternalServerError, Problem.ContentType, $$"""{"type":"{{ProblemTypes.Internal}}"}"""), Ok);
         var response = await SendAsync(handler, isRead: true, new PortalOptions { Transport = TransportKind.Dapr });
         Assert.Equal((HttpStatusCode.InternalServerError, 1), (response.StatusCode, handler.Tries));
+        Assert.Equal(Problem.ContentType, response.Content.Headers.ContentType?.MediaType);
+        Assert.Contains(ProblemTypes.Internal, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(HttpStatusCode.BadGateway)]
+    [InlineData(HttpStatusCode.ServiceUnavailable)]
+    [InlineData(HttpStatusCode.GatewayTimeout)]
+    public async Task Proxy_error_fails_a_read_over_and_leaves_a_write_unknown(HttpStatusCode status)
+    {
+        var read = new Script(_ => Answer(status, "text/plain", "no healthy upstream"), Ok);
+        var write = new Script(_ => Answer(status, "text/plain", "no healthy upstream"), Ok);
+
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(read, isRead: true)).StatusCode);
+        await ShouldSayAsync(Problem.WriteLost, await SendAsync(write, isRead: false));
+        Assert.Equal(1, write.Tries);
+    }
+
+    [Fact]
+    public async Task Read_from_a_frozen_node_is_hedged_with_a_message_of_its_own()
+    {
+        var handler = new Script(cancellation => new TaskCompletionSource<HttpResponseMessage>().Task.WaitAsync(cancellation), Ok);
+        var patient = new PortalOptions { NodeTimeoutMs = 600_000, ProxyTimeoutMs = 60_000 };
+
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(handler, isRead: true, patient)).StatusCode);
+        Assert.Equal(["n1", "n2"], handler.Requests.Select(request => request.RequestUri!.Host));
+    }
+
+    [Theory]
+    [InlineData("text/event-stream", "text/event-stream, application/problem+json")]
+    [InlineData("text/event-stream; q=0", "text/event-stream; q=0")]
+    [InlineData("application/json", "application/json")]
+    public async Task Stream_is_requested_in_the_form_that_sidecars_survive(string accept, string forwarded)
+    {
+        var handler = new Script(Ok);
+
+        await SendAsync(handler, isRead: true, headers: ("Accept", accept));
+
+        Assert.Equal(forwarded, Assert.Single(handler.Requests).Headers.NonValidated["Accept"].ToString());
     }
 
     private static async Task<HttpResponseMessage> SendAsync(
@@ -166,7 +207,7 @@ public sealed class FailoverHandlerTests
 
     private static async Task<HttpResponseMessage> NotServing()
     {
-        var answer = await Answer(HttpStatusCode.ServiceUnavailable, "application/problem+json", "{}");
+        var answer = await Answer(HttpStatusCode.ServiceUnavailable, Problem.ContentType, $$"""{"type":"{{ProblemTypes.NotServing}}"}""");
         answer.Headers.RetryAfter = new RetryConditionHeaderValue(TimeSpan.FromSeconds(1));
         return answer;
     }
@@ -176,8 +217,14 @@ public sealed class FailoverHandlerTests
 
     private sealed class Script(params Func<CancellationToken, Task<HttpResponseMessage>>[] answers) : HttpMessageHandler
     {
-        internal int Tries { get; private set; }
+        internal List<HttpRequestMessage> Requests { get; } = [];
 
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) => answers[Tries++](cancellationToken);
+        internal int Tries => Requests.Count;
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Requests.Add(request);
+            return answers[Tries - 1](cancellationToken);
+        }
     }
 }

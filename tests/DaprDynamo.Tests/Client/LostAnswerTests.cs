@@ -110,11 +110,4 @@ public sealed class LostAnswerTests
             return answers[Math.Min(sent.Count, answers.Length) - 1](request);
         }
     }
-
-    /// <summary>Every wait is over at once.</summary>
-    private sealed class ImpatientTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, TimeSpan.Zero, period);
-    }
 }

@@ -11,15 +11,6 @@ namespace DaprDynamo.Tests.Client;
 public sealed class RegistrationTests
 {
     [Fact]
-    public void Second_client_without_a_name_is_refused()
-    {
-        var services = new ServiceCollection();
-        services.AddDaprDynamoClient(options => options.BaseAddress = new Uri("http://one"));
-
-        Assert.Throws<InvalidOperationException>(() => services.AddDaprDynamoClient(options => options.BaseAddress = new Uri("http://two")));
-    }
-
-    [Fact]
     public async Task Clients_with_keys_have_settings_of_their_own()
     {
         var sent = new List<string>();
@@ -143,10 +134,5 @@ public sealed class RegistrationTests
         await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => provider.GetRequiredService<DaprDynamoClient>().CreateAsync("cart", 1));
 
         Assert.Equal(1, tries);
-    }
-
-    private sealed class Answering(Func<HttpRequestMessage, HttpResponseMessage> answer) : HttpMessageHandler
-    {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) => Task.FromResult(answer(request));
     }
 }

@@ -19,6 +19,12 @@ internal sealed class ScriptedNodes : HttpMessageHandler
     /// <summary>The nodes at whose addresses nobody listens.</summary>
     internal ConcurrentDictionary<string, bool> Dead { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The nodes that accept requests and never respond.</summary>
+    internal ConcurrentDictionary<string, bool> Frozen { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>What a proxy in front of a node responds to every request, in the node's place.</summary>
+    internal ConcurrentDictionary<string, Func<HttpResponseMessage>> Proxies { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Of which cluster each node says it is, if not of the same as the others.</summary>
     internal ConcurrentDictionary<string, string> Formations { get; } = new(StringComparer.Ordinal);
 
@@ -41,12 +47,17 @@ internal sealed class ScriptedNodes : HttpMessageHandler
         return answer;
     }
 
+    internal static HttpResponseMessage Problem(int status, string type) =>
+        Answer((HttpStatusCode)status, $$"""{"type":"{{type}}","detail":"d"}""", "application/problem+json");
+
+    internal static HttpResponseMessage ProxyError(int status) => Answer((HttpStatusCode)status, "no healthy upstream", "text/plain");
+
     internal static HttpResponseMessage Lose() => throw new HttpRequestException(HttpRequestError.ResponseEnded);
 
     /// <summary>The partition of a key out of four.</summary>
     internal static int PartitionOf(string key) => MD5.HashData(Encoding.UTF8.GetBytes(key))[0] >> 6;
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var node = request.RequestUri!.Host;
         if (Dead.ContainsKey(node))
@@ -54,15 +65,25 @@ internal sealed class ScriptedNodes : HttpMessageHandler
             throw new HttpRequestException(HttpRequestError.ConnectionError);
         }
 
-        if (request.RequestUri.AbsolutePath == KeyApi.NodesPath)
+        var isDiscovery = request.RequestUri.AbsolutePath == KeyApi.NodesPath;
+        if (isDiscovery)
         {
             Asked.Add(node);
-            return Task.FromResult(TellRing ? Ring(node) : Answer(HttpStatusCode.NotFound, "no such page", "text/html"));
+        }
+        else
+        {
+            _sent.Enqueue($"{node} {request.Method}");
         }
 
-        _sent.Enqueue($"{node} {request.Method}");
-        return Task.FromResult(Answers.TryGetValue(node, out var answer) ? answer()
-            : Answer(request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK, """{"value":[1],"clock":"c"}"""));
+        if (Frozen.ContainsKey(node))
+        {
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+        }
+
+        return Proxies.TryGetValue(node, out var proxy) ? proxy()
+            : isDiscovery ? (TellRing ? Ring(node) : Answer(HttpStatusCode.NotFound, "no such page", "text/html"))
+            : Answers.TryGetValue(node, out var answer) ? answer()
+            : Answer(request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK, """{"value":[1],"clock":"c"}""");
     }
 
     private HttpResponseMessage Ring(string node)
@@ -77,6 +98,6 @@ internal sealed class ScriptedNodes : HttpMessageHandler
         return Answer(HttpStatusCode.OK, JsonSerializer.Serialize(told));
     }
 
-    private static HttpResponseMessage Answer(HttpStatusCode status, string body, string type = "application/json") =>
+    internal static HttpResponseMessage Answer(HttpStatusCode status, string body, string type = "application/json") =>
         new(status) { Content = new StringContent(body, Encoding.UTF8, type) };
 }

@@ -27,7 +27,12 @@ public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheS
     {
         var added = Enumerable.Range(0, 8).Select(number => $"<key id=\"{number}\">ä &lt; 😀</key>").ToList();
 
-        await Task.WhenAll(added.Select(key => Task.Run(() => Repository("at-once").StoreElement(XElement.Parse(key), "name"))));
+        // Dedicated threads: blocking those of the pool would starve the node in this process.
+        await Task.WhenAll(added.Select(key => Task.Factory.StartNew(
+            () => Repository("at-once").StoreElement(XElement.Parse(key), "name"),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default)));
 
         Assert.Equal(added, Repository("at-once").GetAllElements().Select(key => key.ToString()).Order(StringComparer.Ordinal));
         Assert.Null((await store.Client().GetAsync<string[]>("at-once")).ExpiresAt);

@@ -44,10 +44,33 @@ public sealed class DistributedCacheTests(CacheStore store) : IClassFixture<Cach
     }
 
     [Fact]
+    public async Task Long_keys_are_hashed_and_stay_distinct()
+    {
+        var (one, other) = (new string('語', 400) + "1", new string('語', 400) + "2");
+        await _cache.SetStringAsync(one, "one");
+        await _cache.SetStringAsync(other, "other");
+        await _cache.RefreshAsync(one);
+        await _cache.RemoveAsync(other);
+
+        Assert.Equal(("one", null), (await _cache.GetStringAsync(one), await _cache.GetStringAsync(other)));
+    }
+
+    [Fact]
+    public async Task Longest_key_that_fits_keeps_its_name_and_the_next_is_hashed()
+    {
+        var cache = store.Cache(static options => options.KeyPrefix = "names/");
+        await cache.SetStringAsync(new string('k', 1018), "fits");
+        await cache.SetStringAsync(new string('k', 1019), "hashed");
+
+        Assert.Equal(
+            ["names/" + new string('k', 1018), "names/sha256/d95a1f3e5d1494de5edd47215496d04264bba595ac538b90355477ffa650e397"],
+            await store.Client().ListAsync("names/").ToListAsync());
+    }
+
+    [Fact]
     public async Task What_no_entry_can_be_is_refused()
     {
         await Assert.ThrowsAsync<ArgumentException>(() => _cache.SetAsync("large", new byte[MaxSizeBytes + 1]));
-        await Assert.ThrowsAsync<ArgumentException>(() => _cache.GetAsync(new string('k', 1024)));
         await Assert.ThrowsAsync<ArgumentException>(() => _cache.GetAsync("\ud800"));
         await Assert.ThrowsAsync<ArgumentNullException>(() => _cache.GetAsync(null!));
         await Assert.ThrowsAsync<ArgumentNullException>(() => _cache.SetAsync("null", null!));

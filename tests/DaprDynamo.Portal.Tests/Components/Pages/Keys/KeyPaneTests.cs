@@ -1,5 +1,6 @@
 using System.Net;
 using Bunit;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Live;
@@ -32,7 +33,8 @@ public sealed class KeyPaneTests : PortalContext
 
             return request.RequestUri!.AbsolutePath == "/admin/replica" ? throw new HttpRequestException("Nobody is there.")
                 : _isReadable ? Holding(HttpStatusCode.OK)
-                : FakeNodes.Json(new { detail = "Too few replicas answered." }, HttpStatusCode.GatewayTimeout);
+                : FakeNodes.Json(
+                    new { type = ProblemTypes.QuorumNotReached, detail = "Too few replicas answered." }, HttpStatusCode.GatewayTimeout);
         };
         Render<MudPopoverProvider>();
     }
@@ -100,7 +102,8 @@ public sealed class KeyPaneTests : PortalContext
         Traces.Add("node-2", [SomeRequests.Put(1) with { Key = "cart" }]);
         // The pane reads the key while its own write is under way.
         pane.WaitForAssertion(() => Assert.Contains(Nodes.Asked.Skip(asked), request => request == "GET /v1/cart"), Patience.Now);
-        _written.SetResult(FakeNodes.Json(new { detail = "Overloaded." }, HttpStatusCode.ServiceUnavailable));
+        _written.SetResult(
+            FakeNodes.Json(new { type = ProblemTypes.Overloaded, detail = "Overloaded." }, HttpStatusCode.ServiceUnavailable));
 
         pane.WaitForAssertion(() => Assert.Contains("wrote a newer value", pane.Markup, StringComparison.Ordinal), Patience.Now);
 

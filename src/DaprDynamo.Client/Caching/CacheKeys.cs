@@ -1,0 +1,25 @@
+using System.Security.Cryptography;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client.Caching;
+
+/// <summary>
+/// Maps cache keys, which have no length limit, to keys of the store. Entries outlive releases, so the mapping must not change.
+/// </summary>
+internal static class CacheKeys
+{
+    private const string HashMarker = "sha256/";
+
+    /// <summary>
+    /// The prefix and the key; or, if the store would reject that as too long, the prefix and the SHA-256 hash of the key.
+    /// </summary>
+    /// <exception cref="ArgumentException">The key contains an unpaired surrogate.</exception>
+    internal static string StoreKeyOf(string prefix, string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var utf8 = KeyAddress.Encode(key);
+        return KeyAddress.Encode(prefix).Length + utf8.Length <= KeyApi.MaxKeySizeBytes
+            ? prefix + key
+            : prefix + HashMarker + Convert.ToHexString(SHA256.HashData(utf8)).ToLowerInvariant();
+    }
+}

@@ -1,0 +1,51 @@
+using Microsoft.Extensions.Logging;
+
+namespace DaprDynamo.Client;
+
+/// <summary>The client's warnings. Their causes persist, so each is logged at most once in five minutes. Thread-safe.</summary>
+internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
+
+    private readonly Dictionary<string, long> _loggedAt = [];
+
+    internal void DiscoveryRefused(NodeAddress node, int status, string reason) =>
+        Throttle(nameof(DiscoveryRefused), () => LogDiscoveryRefused(logger, node.Name, status, reason));
+
+    internal void UpdateFellBack() => Throttle(nameof(UpdateFellBack), () => LogUpdateFellBack(logger));
+
+    internal void WatchRetries(DaprDynamoException failure) =>
+        Throttle(nameof(WatchRetries), () => LogWatchRetries(logger, failure.Message));
+
+    internal void KeyRingFellBack(DaprDynamoException failure) =>
+        Throttle(nameof(KeyRingFellBack), () => LogKeyRingFellBack(logger, failure.Message));
+
+    private void Throttle(string warning, Action log)
+    {
+        lock (_loggedAt)
+        {
+            if (_loggedAt.TryGetValue(warning, out var loggedAt) && time.GetElapsedTime(loggedAt) < Interval)
+            {
+                return;
+            }
+
+            _loggedAt[warning] = time.GetTimestamp();
+        }
+
+        log();
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "GET /nodes at {Node} was refused with status {Status}, so the client cannot discover other "
+        + "nodes to fail over to. Check the token, and allow the path in the proxy or in Dapr's access control. {Reason}")]
+    private static partial void LogDiscoveryRefused(ILogger logger, string node, int status, string reason);
+
+    [LoggerMessage(2, LogLevel.Warning, "A node runs a release without conditional writes, so UpdateAsync falls back to MergeAsync, "
+        + "which is not atomic. Upgrade all nodes, or set UpdateMode to Atomic to fail instead.")]
+    private static partial void LogUpdateFellBack(ILogger logger);
+
+    [LoggerMessage(3, LogLevel.Warning, "Waiting for changes failed and is being retried: {Reason}")]
+    private static partial void LogWatchRetries(ILogger logger, string reason);
+
+    [LoggerMessage(4, LogLevel.Warning, "Data-protection keys were read without a majority, so the newest key may be missing: {Reason}")]
+    private static partial void LogKeyRingFellBack(ILogger logger, string reason);
+}

@@ -1,0 +1,95 @@
+namespace DaprDynamo.Client;
+
+/// <content>Read-modify-write operations.</content>
+public sealed partial class DaprDynamoClient
+{
+    private const int MaxUpdateTriesDefault = 100;
+
+    /// <summary>
+    /// Updates a key atomically: reads it, calls <paramref name="resolve"/>, and writes the result only if the key is unchanged. Otherwise
+    /// it starts again, so no update is lost or applied twice. The new value expires when the old one would have.
+    /// </summary>
+    /// <remarks>
+    /// This needs a majority of the key's replicas; <see cref="MergeAsync"/> does not. While a node runs release 0.1.0, this method falls
+    /// back to <see cref="MergeAsync"/> and logs a warning. <see cref="DaprDynamoClientOptions.UpdateMode"/> changes both.
+    /// </remarks>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="resolve">
+    /// Computes the new value from the siblings, which are empty if the key has no value. May be called several times.
+    /// </param>
+    /// <param name="maxTries">
+    /// The maximum number of writes, 1 or more. The delay between them grows to one second; the default lets dozens of clients update one
+    /// key.
+    /// </param>
+    /// <param name="quorum">How many replicas must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the wait; a write may still take effect.</param>
+    /// <returns>The value as it was written.</returns>
+    /// <exception cref="DaprDynamoException">
+    /// The update failed. <see cref="DaprDynamoException.Outcome"/> says whether it may take effect.
+    /// </exception>
+    public Task<Versioned<T>> UpdateAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> resolve,
+        int maxTries = MaxUpdateTriesDefault,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        UpdateWithModeAsync(_updateMode, key, resolve, maxTries, quorum, cancellationToken);
+
+    /// <summary>
+    /// Updates a key without needing a majority of its replicas: reads it, calls <paramref name="merge"/>, and writes the result with the
+    /// clock of the read. If a concurrent write leaves siblings, it merges again. Use it for sets and shopping carts, not for counters.
+    /// </summary>
+    /// <remarks>
+    /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already contain its own earlier result, so it must
+    /// be idempotent, like a set union. After a network partition, readers may see siblings until the next merge. The new value expires
+    /// when the old one would have.
+    /// </remarks>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="merge">
+    /// Computes the new value from the siblings, which are empty if the key has no value. May be called several times.
+    /// </param>
+    /// <param name="maxTries">The maximum number of writes, 1 or more.</param>
+    /// <param name="quorum">
+    /// How many nodes must respond, 1 or more; null for the cluster's default. With 1, a single live node is enough.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait; a write may still take effect.</param>
+    /// <returns>
+    /// The key's single value after the merge, or the value as it was written if the key cannot be read back or has been deleted.
+    /// </returns>
+    /// <exception cref="DaprDynamoException">
+    /// The first write failed, or siblings remain after <paramref name="maxTries"/> writes: see <see cref="DaprDynamoException.Outcome"/>.
+    /// </exception>
+    public Task<Versioned<T>> MergeAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> merge,
+        int maxTries = MaxUpdateTriesDefault,
+        int? quorum = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(merge);
+        return UpdateWithModeAsync(UpdateMode.Merge, key, merge, maxTries, quorum, cancellationToken);
+    }
+
+    /// <summary>
+    /// Updates a key in a given mode, whatever the options say. Code that depends on atomicity passes <see cref="UpdateMode.Atomic"/>.
+    /// </summary>
+    internal async Task<Versioned<T>> UpdateWithModeAsync<T>(
+        UpdateMode mode, string key, Func<IReadOnlyList<T>, T> resolve, int maxTries, int? quorum, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(resolve);
+        ArgumentOutOfRangeException.ThrowIfLessThan(maxTries, 1);
+        var update = new KeyUpdate<T>(key, resolve, maxTries, quorum, Json);
+        if (mode != UpdateMode.Merge)
+        {
+            var atomic = new AtomicUpdate<T>(_store, update, _time, mayFallBack: mode == UpdateMode.PreferAtomic);
+            if (await atomic.RunAsync(cancellationToken).ConfigureAwait(false) is { } written)
+            {
+                return written;
+            }
+
+            _store.Log.UpdateFellBack();
+        }
+
+        return await new MergeUpdate<T>(_store, update, _time).RunAsync(cancellationToken).ConfigureAwait(false);
+    }
+}

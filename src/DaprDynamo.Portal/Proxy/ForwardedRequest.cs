@@ -1,0 +1,69 @@
+using System.Net.Http.Headers;
+using DaprDynamo.Client;
+using Microsoft.Net.Http.Headers;
+
+namespace DaprDynamo.Portal.Proxy;
+
+/// <summary>A request with its body in memory. Attempts at different nodes can overlap, so each one gets a message of its own.</summary>
+internal sealed class ForwardedRequest
+{
+    private readonly HttpRequestMessage _original;
+    private readonly byte[]? _body;
+
+    private ForwardedRequest(HttpRequestMessage original, byte[]? body) => (_original, _body) = (original, body);
+
+    /// <summary>Reads the body. It is then sent with its length: sidecars silently truncate a chunked body that is too long.</summary>
+    internal static async Task<ForwardedRequest> ReadAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (request.Content is { } content)
+        {
+            return new ForwardedRequest(request, await content.ReadAsByteArrayAsync(cancellationToken));
+        }
+
+        // .NET automatically resends a request without a body when a pooled connection closes before the response.
+        return new ForwardedRequest(request, ProxyAccess.IsRead(request.Method.Method) ? null : []);
+    }
+
+    /// <summary>Creates the message for one attempt.</summary>
+    internal HttpRequestMessage CreateMessage(Uri address)
+    {
+        var message = new HttpRequestMessage(_original.Method, address)
+        {
+            Version = _original.Version,
+            VersionPolicy = _original.VersionPolicy,
+        };
+        Copy(_original.Headers, message.Headers);
+        if (_body is not null)
+        {
+            message.Content = new ByteArrayContent(_body);
+            Copy(_original.Content?.Headers, message.Content.Headers);
+        }
+
+        if (AsksForStream(message))
+        {
+            message.Headers.Remove(HeaderNames.Accept);
+            message.Headers.TryAddWithoutValidation(HeaderNames.Accept, Requests.StreamAccept);
+        }
+
+        return message;
+    }
+
+    private static bool AsksForStream(HttpRequestMessage message) =>
+        message.Headers.NonValidated.TryGetValues(HeaderNames.Accept, out var accept)
+        && Microsoft.Net.Http.Headers.MediaTypeHeaderValue.TryParseList([.. accept], out var types)
+        && types.Any(static type => type.Quality != 0
+            && type.MediaType.Equals(Requests.StreamMediaType, StringComparison.OrdinalIgnoreCase));
+
+    private static void Copy(HttpHeaders? source, HttpHeaders destination)
+    {
+        if (source is null)
+        {
+            return;
+        }
+
+        foreach (var (name, values) in source.NonValidated)
+        {
+            destination.TryAddWithoutValidation(name, values);
+        }
+    }
+}

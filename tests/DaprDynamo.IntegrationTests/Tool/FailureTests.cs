@@ -1,0 +1,57 @@
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.LocalCluster.Commands;
+using DaprDynamo.LocalCluster.Output;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Tool;
+
+/// <summary>The exit code says "nothing was changed" only when that is certain.</summary>
+public sealed class FailureTests
+{
+    [Fact]
+    public async Task Lost_write_followed_by_a_refused_connection_is_unknown()
+    {
+        var attempts = 0;
+        var client = Client(
+            () => throw new HttpRequestException(++attempts == 1 ? HttpRequestError.ResponseEnded : HttpRequestError.ConnectionError));
+
+        Assert.Equal(ExitCodes.OutcomeUnknown, await ExitCodeAsync(client.OverwriteAsync("cart", 1)));
+    }
+
+    [Fact]
+    public async Task Proxy_error_is_unknown_for_a_write_but_not_for_the_read_before_it()
+    {
+        var client = Client(
+            () => new HttpResponseMessage(HttpStatusCode.ServiceUnavailable) { Content = new StringContent("upstream reset") });
+
+        Assert.Equal(ExitCodes.OutcomeUnknown, await ExitCodeAsync(client.DeleteAsync("cart")));
+        Assert.Equal(ExitCodes.Unavailable, await ExitCodeAsync(client.GetAsync<int>("cart")));
+    }
+
+    [Fact]
+    public async Task Refused_connection_changes_nothing()
+    {
+        var client = Client(() => throw new HttpRequestException(HttpRequestError.ConnectionError));
+
+        Assert.Equal(ExitCodes.Unavailable, await ExitCodeAsync(client.DeleteAsync("cart")));
+    }
+
+    private static async Task<int> ExitCodeAsync(Task call) =>
+        Failure.Of(await Assert.ThrowsAnyAsync<DaprDynamoException>(() => call), isChange: true)!.ExitCode;
+
+    private static DaprDynamoClient Client(Func<HttpResponseMessage> respond) =>
+        new(new HttpClient(new Handler(respond)), new() { Nodes = ["http://n1", "http://n2"] }, new NoDelays());
+
+    private sealed class NoDelays : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, TimeSpan.Zero, period);
+    }
+
+    private sealed class Handler(Func<HttpResponseMessage> respond) : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Task.FromResult(request.RequestUri!.AbsolutePath == "/nodes" ? new HttpResponseMessage(HttpStatusCode.NotFound) : respond());
+    }
+}

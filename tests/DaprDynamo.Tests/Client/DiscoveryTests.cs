@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>The client's requests for <c>GET /nodes</c>.</summary>
+public sealed class DiscoveryTests
+{
+    [Fact]
+    public async Task Discovered_nodes_keep_the_namespace_of_the_named_app_id()
+    {
+        var nodes = new ScriptedNodes();
+        var client = new DaprDynamoClient(new HttpClient(nodes), new() { Nodes = ["n1.store"] });
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await client.GetAsync<int>("cart");
+                return nodes.Sent[^1] == "n2.store GET";
+            },
+            () => $"Reads go to {nodes.Sent[^1]}.");
+
+        Assert.All(nodes.Asked, node => Assert.EndsWith(".store", node, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Refused_discovery_is_logged_with_the_reason()
+    {
+        var warnings = new Warnings();
+        var services = new ServiceCollection().AddSingleton<ILogger<DaprDynamoClient>>(warnings);
+        var client = services.AddDaprDynamoClient(options => options.Nodes = ["node-1"]);
+        client.ConfigurePrimaryHttpMessageHandler(() => new Answering(request =>
+            request.RequestUri!.AbsolutePath.EndsWith(KeyApi.NodesPath, StringComparison.Ordinal)
+                ? ScriptedNodes.Answer(HttpStatusCode.Forbidden, """{"errorCode":"ERR_DIRECT_INVOKE","message":"access denied"}""")
+                : ScriptedNodes.Problem(404, ProblemTypes.NotFound)));
+        await using var provider = services.BuildServiceProvider();
+
+        await provider.GetRequiredService<DaprDynamoClient>().GetAsync<int>("cart");
+        await Poll.UntilAsync(() => !warnings.Messages.IsEmpty, () => "Nothing is logged.");
+
+        Assert.Matches("GET /nodes at node-1 .* 403.* access denied", Assert.Single(warnings.Messages));
+    }
+
+    [Fact]
+    public async Task Every_kind_of_request_carries_the_version()
+    {
+        var versions = new ConcurrentDictionary<string, string?>();
+        var handler = new Answering(request =>
+        {
+            versions[request.RequestUri!.AbsolutePath] = request.Headers.TryGetValues(ClientVersion.HeaderName, out var values)
+                ? values.Single()
+                : null;
+            return ScriptedNodes.Problem(401, ProblemTypes.Unauthorized);
+        });
+        var client = new DaprDynamoClient(new HttpClient(handler), new() { Nodes = ["http://n1"] });
+
+        await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(() => client.GetAsync<int>("cart"));
+        await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(() => client.GetWatchPositionAsync());
+        await Poll.UntilAsync(() => versions.ContainsKey(KeyApi.NodesPath), () => "The nodes are not requested.");
+
+        Assert.Equal(Enumerable.Repeat(ClientVersion.Current, 3), versions.Values);
+    }
+}

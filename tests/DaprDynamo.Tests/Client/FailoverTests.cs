@@ -1,0 +1,86 @@
+using System.Collections.Concurrent;
+using System.Net;
+using DaprDynamo.Client;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>Attempts that overlap. Each of the two nodes responds when the test completes its task.</summary>
+public sealed class FailoverTests
+{
+    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly TaskCompletionSource<HttpResponseMessage>[] _responses = [new(), new()];
+    private readonly ConcurrentDictionary<int, CancellationToken> _sent = new();
+
+    [Fact]
+    public async Task Slow_attempt_can_still_win_and_the_hedge_is_cancelled()
+    {
+        var send = SendAsync(RetrySafety.ReadOnly);
+        await PassUntilAsync(() => _sent.Count == 2);
+        using var first = new HttpResponseMessage(HttpStatusCode.OK);
+
+        _responses[0].SetResult(first);
+
+        Assert.Same(first, (await send).Response);
+        Assert.Equal((false, true), (_sent[0].IsCancellationRequested, _sent[1].IsCancellationRequested));
+    }
+
+    [Fact]
+    public async Task Rejection_does_not_hide_a_write_that_is_still_in_flight()
+    {
+        _responses[1].SetResult(ScriptedNodes.Refusal());
+        var send = SendAsync(RetrySafety.Idempotent);
+
+        await PassUntilAsync(() => send.IsCompleted);
+
+        Assert.Equal(new SendResult(Verdict.Lost), await send);
+    }
+
+    [Fact]
+    public async Task Rejected_read_does_not_wait_for_a_frozen_node_until_the_deadline()
+    {
+        _responses[1].SetResult(ScriptedNodes.Refusal());
+        var send = SendAsync(RetrySafety.ReadOnly);
+
+        await PassUntilAsync(() => send.IsCompleted);
+
+        Assert.Equal(VerdictKind.Rejected, (await send).Verdict.Kind);
+    }
+
+    [Fact]
+    public async Task Last_node_gets_all_remaining_time_after_a_rejection()
+    {
+        _responses[0].SetResult(ScriptedNodes.Refusal());
+        var send = SendAsync(RetrySafety.NotIdempotent);
+        var startedAt = _time.GetTimestamp();
+        await PassUntilAsync(() => _time.GetElapsedTime(startedAt) > NodeTimeout * 3);
+
+        _responses[1].SetResult(new HttpResponseMessage(HttpStatusCode.OK));
+
+        Assert.Equal(OperationOutcome.Applied, (await send).Verdict.Outcome);
+    }
+
+    private Task PassUntilAsync(Func<bool> condition) => Poll.UntilAsync(
+        () =>
+        {
+            _time.Advance(NodeTimeout);
+            return condition();
+        },
+        () => $"The condition is still false after {_sent.Count} attempts.");
+
+    private Task<SendResult> SendAsync(RetrySafety safety)
+    {
+        NodeAddress[] nodes = [new("n1", new Uri("http://n1")), new("n2", new Uri("http://n2"))];
+        var request = new FailoverRequest(nodes, safety, (node, token) =>
+        {
+            var index = Array.IndexOf(nodes, node);
+            _sent[index] = token;
+            return _responses[index].Task.WaitAsync(token);
+        });
+        return new Failover(NodeTimeout, _time)
+            .SendAsync(request with { IsSingleKey = true }, CancellationToken.None, CancellationToken.None);
+    }
+}

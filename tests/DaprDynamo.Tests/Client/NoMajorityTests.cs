@@ -1,0 +1,88 @@
+using System.Net.Http.Json;
+using System.Xml.Linq;
+using DaprDynamo.Client;
+using DaprDynamo.Client.Caching;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>What an application can still do when two of a key's three replicas are down.</summary>
+public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : IClassFixture<NoMajorityTests.OneOfThreeNodes>
+{
+    [Fact]
+    public async Task Update_fails_and_names_both_alternatives()
+    {
+        var failure = await Assert.ThrowsAsync<DaprDynamoOverloadedException>(
+            () => cluster.Client().UpdateAsync<int>("counter", _ => 1, quorum: 1));
+
+        Assert.Equal((ProblemTypes.NoMajority, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
+        Assert.Matches("MergeAsync.*UpdateMode to Merge", failure.Message);
+    }
+
+    [Fact]
+    public async Task Merge_and_update_in_merge_mode_succeed()
+    {
+        await cluster.Client().MergeAsync<string[]>("cart", _ => ["milk"], quorum: 1);
+
+        var cart = await cluster.Client(UpdateMode.Merge).UpdateAsync<string[]>("cart", carts => [.. carts[0], "tea"], quorum: 1);
+
+        Assert.Equal(["milk", "tea"], cart.Value);
+    }
+
+    [Fact]
+    public void Existing_data_protection_keys_are_read_with_a_warning()
+    {
+        var warnings = new Warnings();
+
+        var keys = new DataProtectionKeys(cluster.Client(warnings: warnings), OneOfThreeNodes.KeyRing).GetAllElements();
+
+        Assert.Equal("<key />", Assert.Single(keys).ToString());
+        Assert.Contains("without a majority", Assert.Single(warnings.Messages), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Missing_data_protection_keys_are_not_taken_for_an_empty_key_ring()
+    {
+        var keys = new DataProtectionKeys(cluster.Client(), "other-keys");
+
+        Assert.Equal(ProblemTypes.NoMajority, Assert.ThrowsAny<DaprDynamoException>(keys.GetAllElements).ProblemType);
+    }
+
+    [Fact]
+    public void Data_protection_key_is_not_added()
+    {
+        var keys = new DataProtectionKeys(cluster.Client(), OneOfThreeNodes.KeyRing);
+
+        Assert.ThrowsAny<DaprDynamoException>(() => keys.StoreElement(new XElement("another"), "name"));
+    }
+
+    /// <summary>A cluster of three nodes, two of which stopped after all had stored a key ring.</summary>
+    public sealed class OneOfThreeNodes : IAsyncLifetime
+    {
+        internal const string KeyRing = "keys";
+
+        private TestCluster? _cluster;
+
+        public async Task InitializeAsync()
+        {
+            _cluster = await TestCluster.StartAsync(3);
+            await Client().CreateAsync<string[]>(KeyRing, ["<key />"], quorum: 3);
+            await _cluster.StopAsync("node-2");
+            await _cluster.StopAsync("node-3");
+
+            // Until the node has noticed, a conditional write may end with an unknown outcome instead.
+            await Poll.UntilAsync(
+                async () => (await _cluster[1].Http.GetFromJsonAsync<MembersResponse>("/admin/members"))!.Members
+                    .All(static member => member.IsSelf || member.Health != MemberHealth.Up),
+                () => "The node does not notice that its peers have stopped.");
+        }
+
+        public async Task DisposeAsync() => await _cluster!.DisposeAsync();
+
+        internal DaprDynamoClient Client(UpdateMode mode = UpdateMode.PreferAtomic, Warnings? warnings = null) =>
+            new(_cluster!.Http, new() { BaseAddress = _cluster[1].Address, UpdateMode = mode, TimeoutMs = 60_000 }, time: null, warnings);
+    }
+}

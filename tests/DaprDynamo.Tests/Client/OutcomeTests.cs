@@ -1,0 +1,131 @@
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>The client says "not applied" only when that is certain, and does not take a proxy's error for the node's.</summary>
+public sealed class OutcomeTests
+{
+    private const string ProblemJson = "application/problem+json";
+
+    [Theory]
+    [InlineData(503, ProblemJson, $$"""{"type":"{{ProblemTypes.Overloaded}}"}""", OperationOutcome.NotApplied)]
+    [InlineData(503, ProblemJson, """{"type":"urn:daprdynamo:problem:of-a-later-release","count":"many"}""", OperationOutcome.NotApplied)]
+    [InlineData(503, ProblemJson, $$"""{"type":"{{ProblemTypes.Overloaded}}","count":3}""", OperationOutcome.Unknown)]
+    [InlineData(400, ProblemJson, $$"""{"type":"{{ProblemTypes.BadClock}}"}""", OperationOutcome.NotApplied)]
+    [InlineData(504, ProblemJson, $$"""{"type":"{{ProblemTypes.QuorumNotReached}}","needed":null}""", OperationOutcome.Unknown)]
+    [InlineData(500, ProblemJson, $$"""{"type":"{{ProblemTypes.Internal}}"}""", OperationOutcome.Unknown)]
+    [InlineData(503, ProblemJson, """{"type":"about:blank","detail":"upstream reset"}""", OperationOutcome.Unknown)]
+    [InlineData(503, ProblemJson, "", OperationOutcome.Unknown)]
+    [InlineData(503, "text/plain", "upstream connect error or disconnect/reset before headers", OperationOutcome.Unknown)]
+    [InlineData(502, "text/html", "<html>Bad Gateway</html>", OperationOutcome.Unknown)]
+    [InlineData(504, "text/html", "<html>Gateway Time-out</html>", OperationOutcome.Unknown)]
+    [InlineData(408, "text/plain", "stream timeout", OperationOutcome.Unknown)]
+    [InlineData(200, "text/html", "<html>Sign in</html>", OperationOutcome.Unknown)]
+    [InlineData(403, "text/plain", "RBAC: access denied", OperationOutcome.NotApplied)]
+    [InlineData(429, "text/plain", "local_rate_limited", OperationOutcome.NotApplied)]
+    [InlineData(
+        500, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"connection refused"}""", OperationOutcome.NotApplied)]
+    [InlineData(500, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"EOF"}""", OperationOutcome.Unknown)]
+    public async Task Failed_write_reports_its_outcome(int status, string mediaType, string body, OperationOutcome outcome)
+    {
+        var client = Client(_ => ScriptedNodes.Answer((HttpStatusCode)status, body, mediaType));
+
+        var write = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.PutAsync("cart", 1, "clock"));
+        var read = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.GetAsync<int>("cart"));
+
+        Assert.Equal((outcome, (HttpStatusCode)status), (write.Outcome, write.Status));
+        Assert.Equal(OperationOutcome.NotApplied, read.Outcome);
+    }
+
+    [Theory]
+    [InlineData(502)]
+    [InlineData(503)]
+    [InlineData(504)]
+    public async Task Reads_and_conditional_writes_fail_over_after_a_proxy_error(int status)
+    {
+        var nodes = new ScriptedNodes { Proxies = { ["n1"] = () => ScriptedNodes.ProxyError(status) }, TellRing = false };
+
+        Assert.Equal(1, (await Client(nodes).GetAsync<int>("cart")).Value);
+        Assert.True((await Client(nodes).TryCreateAsync("cart", 1)).Created);
+    }
+
+    [Fact]
+    public async Task Unconditional_write_is_not_repeated_after_a_proxy_error()
+    {
+        var nodes = new ScriptedNodes { Answers = { ["n1"] = () => ScriptedNodes.ProxyError(503) }, TellRing = false };
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => Client(nodes).CreateAsync("cart", 1));
+
+        Assert.Equal((OperationOutcome.Unknown, false), (failure.Outcome, failure.WasNeverSent));
+        Assert.Equal(["n1 POST"], nodes.Sent);
+    }
+
+    [Theory]
+    [InlineData(400, ProblemTypes.UnknownPrecondition)]
+    [InlineData(401, ProblemTypes.Unauthorized)]
+    [InlineData(503, ProblemTypes.NotSupportedYet)]
+    public async Task Error_of_the_next_node_does_not_hide_a_lost_write(int status, string type)
+    {
+        var nodes = new ScriptedNodes { Answers = { ["n1"] = ScriptedNodes.Lose }, TellRing = false };
+        nodes.Answers["n2"] = () => ScriptedNodes.Problem(status, type);
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => Client(nodes).TryCreateAsync("cart", 1));
+
+        Assert.Equal(OperationOutcome.Unknown, failure.Outcome);
+    }
+
+    [Fact]
+    public async Task Write_that_the_cluster_does_not_support_is_not_offered_to_an_old_node()
+    {
+        var nodes = new ScriptedNodes { TellRing = false };
+        nodes.Answers["n1"] = () =>
+        {
+            var refusal = ScriptedNodes.Problem(503, ProblemTypes.NotSupportedYet);
+            refusal.Headers.RetryAfter = new(TimeSpan.FromSeconds(10));
+            return refusal;
+        };
+
+        await Assert.ThrowsAsync<DaprDynamoOverloadedException>(
+            () => Client(nodes).TryCreateAsync("lock", 1, ttl: TimeSpan.FromMinutes(1)));
+
+        Assert.Equal(["n1 POST"], nodes.Sent);
+    }
+
+    [Fact]
+    public async Task Delete_by_prefix_that_fails_halfway_does_not_report_no_change()
+    {
+        var client = Client(request => request.RequestUri!.Query.Contains("after", StringComparison.Ordinal)
+            ? ScriptedNodes.Refusal()
+            : ScriptedNodes.Answer(HttpStatusCode.OK, """{"count":200,"next":"a/200"}"""));
+
+        var delete = await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => client.DeleteAllAsync("a/"));
+        var count = await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => client.DeleteAllAsync("a/", isDryRun: true));
+
+        Assert.Equal((OperationOutcome.Unknown, OperationOutcome.NotApplied), (delete.Outcome, count.Outcome));
+        Assert.StartsWith("200 keys were deleted", delete.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rejected_retry_of_a_batch_leaves_its_operation_unknown()
+    {
+        var requests = 0;
+        var client = Client(_ => ++requests > 1
+            ? ScriptedNodes.Refusal()
+            : ScriptedNodes.Answer(HttpStatusCode.OK, $$"""{"results":[{"status":504,"type":"{{ProblemTypes.QuorumNotReached}}"}]}"""));
+        var batch = new KeyBatch();
+        var write = batch.TryCreate("cart", 1);
+
+        await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => client.BatchAsync(batch));
+
+        Assert.Equal(OperationOutcome.Unknown, write.Failure!.Outcome);
+    }
+
+    private static DaprDynamoClient Client(Func<HttpRequestMessage, HttpResponseMessage> answer) =>
+        new(new HttpClient(new Answering(answer)), new() { BaseAddress = new Uri("http://store") });
+
+    private static DaprDynamoClient Client(ScriptedNodes nodes) =>
+        new(new HttpClient(nodes), new() { Nodes = ["http://n1", "http://n2"] }, new ImpatientTime());
+}

@@ -1,0 +1,157 @@
+using DaprDynamo.Client;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>
+/// Hedged reads and background probes. The key's replicas are n2, then n3; the client's delays pass only when a test says so.
+/// </summary>
+public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
+{
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
+
+    private readonly ScriptedNodes _nodes = new();
+    private readonly FakeTimeProvider _time = new();
+    private readonly DaprDynamoClient _client;
+
+    public SlowNodeTests() =>
+        _client = new(
+            new HttpClient(_nodes) { Timeout = Timeout.InfiniteTimeSpan }, new() { Nodes = ["http://n1"], TimeoutMs = 600_000 }, _time);
+
+    public async Task InitializeAsync()
+    {
+        await ReadUntilRoutedToAsync("n2");
+
+        // Until its first probe has succeeded, n3 would get no hedge.
+        _nodes.Answers["n2"] = ScriptedNodes.Lose;
+        await ReadUntilRoutedToAsync("n3");
+        _nodes.Answers.Clear();
+        await ReadUntilRoutedToAsync("n2");
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose() => _nodes.Dispose();
+
+    [Fact]
+    public async Task Read_from_a_frozen_node_is_hedged_and_the_node_is_then_avoided()
+    {
+        _nodes.Frozen["n2"] = true;
+        var before = _nodes.Sent.Count;
+
+        var read = _client.GetAsync<int>("cart");
+        Assert.Equal(["n2 GET"], _nodes.Sent.Skip(before));
+        _time.Advance(HedgeDelay.Min);
+        await read.WithinPatienceAsync(() => "The read was not hedged.");
+        await _client.CreateAsync("cart", 1);
+
+        Assert.Equal(["n2 GET", "n3 GET", "n3 POST"], _nodes.Sent.Skip(before));
+    }
+
+    [Fact]
+    public async Task Avoided_node_is_used_again_once_a_probe_succeeds()
+    {
+        _nodes.Frozen["n2"] = true;
+        var read = _client.GetAsync<int>("cart");
+        _time.Advance(HedgeDelay.Min);
+        await read.WithinPatienceAsync(() => "The read was not hedged.");
+
+        _nodes.Frozen.Clear();
+        await ReadUntilRoutedToAsync("n2");
+
+        Assert.Equal("n2 GET", _nodes.Sent[^1]);
+    }
+
+    [Theory]
+    [InlineData("GET")]
+    [InlineData("POST")]
+    public async Task Frozen_node_is_avoided_although_every_caller_cancels_early(string method)
+    {
+        _nodes.Frozen["n2"] = true;
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                using var caller = new CancellationTokenSource();
+                Task call = method == "GET"
+                    ? _client.GetAsync<int>("cart", null, caller.Token)
+                    : _client.CreateAsync("cart", 1, null, caller.Token);
+                await caller.CancelAsync();
+                await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                _time.Advance(Step);
+                return call.IsCompletedSuccessfully;
+            },
+            () => "Calls still go to the frozen node.");
+
+        Assert.Equal($"n3 {method}", _nodes.Sent[^1]);
+    }
+
+    [Fact]
+    public async Task Cancelled_call_alone_does_not_move_requests_to_another_node()
+    {
+        using var caller = new CancellationTokenSource();
+        _nodes.Answers["n2"] = () =>
+        {
+            caller.Cancel();
+            throw new OperationCanceledException(caller.Token);
+        };
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _client.GetAsync<int>("cart", null, caller.Token));
+        _nodes.Answers.Clear();
+
+        await _client.GetAsync<int>("cart");
+
+        Assert.Equal("n2 GET", _nodes.Sent[^1]);
+    }
+
+    [Fact]
+    public async Task Unconditional_write_is_never_hedged_but_its_node_is_probed()
+    {
+        _nodes.Frozen["n2"] = true;
+        using var caller = new CancellationTokenSource();
+        var write = _client.CreateAsync("cart", 1, null, caller.Token);
+        var probes = _nodes.Asked.Count(node => node == "n2");
+
+        await Poll.UntilAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromMinutes(1));
+                return _nodes.Asked.Count(node => node == "n2") > probes;
+            },
+            () => "The slow node is not probed.");
+        await caller.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);
+        Assert.Equal(["n2 POST"], _nodes.Sent.Where(sent => sent.EndsWith("POST", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Hedge_delay_follows_the_latency_of_a_distant_cluster()
+    {
+        var delay = new HedgeDelay();
+        Assert.Equal(HedgeDelay.Initial, delay.Current);
+
+        Record(milliseconds: [700, 900]);
+        Assert.InRange(delay.Current.TotalMilliseconds, 900, 1_500);
+
+        Record(milliseconds: [1, 2]);
+        Assert.Equal(HedgeDelay.Min, delay.Current);
+
+        void Record(int[] milliseconds)
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                delay.Record(TimeSpan.FromMilliseconds(milliseconds[i % milliseconds.Length]));
+            }
+        }
+    }
+
+    private Task ReadUntilRoutedToAsync(string node) => Poll.UntilAsync(
+        async () =>
+        {
+            _time.Advance(Step);
+            await _client.GetAsync<int>("cart");
+            return _nodes.Sent[^1] == $"{node} GET";
+        },
+        () => $"Reads do not go to {node}: {_nodes.Sent[^1]}");
+}

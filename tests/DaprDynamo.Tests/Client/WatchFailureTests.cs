@@ -1,0 +1,74 @@
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>Watches report refusals, and retry outages.</summary>
+public sealed class WatchFailureTests
+{
+    private const string Events = "event: of-a-later-release\ndata: no JSON\n\nid: p\nevent: created\ndata: {\"key\":\"a\",\"more\":1}\n\n";
+
+    private readonly Warnings _warnings = new();
+
+    [Fact]
+    public async Task Watch_sends_the_safe_accept_header_and_skips_unknown_events()
+    {
+        string? accept = null;
+        var client = Client(new Answering(request =>
+        {
+            accept = request.Headers.NonValidated["Accept"].ToString();
+            return Stream();
+        }));
+
+        Assert.Equal("a", (await client.WatchAsync().FirstAsync()).Key);
+        Assert.Equal("text/event-stream, application/problem+json", accept);
+    }
+
+    [Theory]
+    [InlineData(400, "application/problem+json", $$"""{"type":"{{ProblemTypes.BadRequest}}"}""")]
+    [InlineData(401, "application/problem+json", $$"""{"type":"{{ProblemTypes.Unauthorized}}"}""")]
+    [InlineData(400, "text/html", "<html>Header too large</html>")]
+    [InlineData(401, "text/plain", "invalid api token")]
+    [InlineData(403, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"access control policy has denied access"}""")]
+    [InlineData(200, "text/html", "<html>Sign in</html>")]
+    public async Task Refusal_is_thrown_instead_of_retried(int status, string mediaType, string body)
+    {
+        var client = Client(new Answering(_ => ScriptedNodes.Answer((HttpStatusCode)status, body, mediaType)));
+
+        var watch = client.WatchAsync().FirstAsync().AsTask();
+        foreach (var call in (Task[])[watch, client.GetWatchPositionAsync(), client.WaitForChangeAsync<int>("a", null)])
+        {
+            var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => call.WithinPatienceAsync(() => "It is retried."));
+            Assert.Equal((HttpStatusCode)status, failure.Status);
+        }
+    }
+
+    [Fact]
+    public async Task Outage_is_logged_once_and_retried()
+    {
+        var responses = new Queue<HttpResponseMessage>(
+            [ScriptedNodes.ProxyError(502), ScriptedNodes.Problem(504, ProblemTypes.Unreachable), ScriptedNodes.Refusal(), Stream()]);
+
+        Assert.Equal("a", (await Client(new Answering(_ => responses.Dequeue())).WatchAsync().FirstAsync()).Key);
+        Assert.Contains("502", Assert.Single(_warnings.Messages), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Position_request_ends_at_the_timeout(bool isFrozen)
+    {
+        var nodes = new ScriptedNodes();
+        (isFrozen ? nodes.Frozen : nodes.Dead)["store"] = true;
+
+        await Assert.ThrowsAsync<DaprDynamoUnavailableException>(
+            () => Client(nodes, timeoutMs: 100).GetWatchPositionAsync().WithinPatienceAsync(() => "The timeout is ignored."));
+    }
+
+    private static HttpResponseMessage Stream() => ScriptedNodes.Answer(HttpStatusCode.OK, Events, "text/event-stream");
+
+    private DaprDynamoClient Client(HttpMessageHandler handler, int timeoutMs = 600_000) =>
+        new(new HttpClient(handler), new() { BaseAddress = new Uri("http://store"), TimeoutMs = timeoutMs }, time: null, _warnings);
+}
