@@ -9,8 +9,10 @@ namespace DaprDynamo.Portal.Nodes;
 internal static class NodeHttp
 {
     /// <summary>Makes the client of the nodes' admin API.</summary>
-    internal static DaprDynamoAdminClient CreateClient(PortalOptions options, DaprSettings dapr) =>
-        new(CreateHandler(options, dapr), options.ClusterToken, TimeSpan.FromMilliseconds(options.NodeTimeoutMs));
+    internal static DaprDynamoAdminClient CreateClient(PortalOptions options, DaprSettings dapr) => new(
+        options.Transport == TransportKind.Dapr ? new SidecarErrorHandler(CreateHandler(options, dapr)) : CreateHandler(options, dapr),
+        options.ClusterToken,
+        TimeSpan.FromMilliseconds(options.NodeTimeoutMs));
 
     /// <summary>Makes the handler that carries requests to the nodes' addresses.</summary>
     internal static HttpMessageHandler CreateHandler(PortalOptions options, DaprSettings dapr) =>

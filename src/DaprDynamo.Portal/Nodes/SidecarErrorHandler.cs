@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json;
+using DaprDynamo.Client;
+
+namespace DaprDynamo.Portal.Nodes;
+
+/// <summary>
+/// Turns a sidecar's own error response into an exception that quotes Dapr. Otherwise the portal blames the node ("node-1 answered 500")
+/// when the cause is Consul, an access rule or the sidecar's token.
+/// </summary>
+internal sealed class SidecarErrorHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
+{
+    private const int MaxBodyBytes = 64 * 1024;
+    private const int MaxQuotedLength = 500;
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        // The inner handler replaces the host with the sidecar's.
+        var appId = request.RequestUri!.Host;
+        var response = await base.SendAsync(request, cancellationToken);
+        if (response.IsSuccessStatusCode || response.Content.Headers.ContentType?.MediaType is not ("application/json" or "text/plain"))
+        {
+            return response;
+        }
+
+        try
+        {
+            await response.Content.LoadIntoBufferAsync(MaxBodyBytes, cancellationToken);
+            var explanation = ExplanationOf(response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken));
+            return explanation is null ? response : throw new DaprDynamoUnavailableException(
+                string.Create(CultureInfo.InvariantCulture, $"Dapr could not call {appId} ({(int)response.StatusCode}): {explanation}"),
+                response.StatusCode);
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
+        }
+    }
+
+    /// <returns>Dapr's message, or null if the response is not one of Dapr's errors.</returns>
+    private static string? ExplanationOf(HttpStatusCode status, string body)
+    {
+        if (status == HttpStatusCode.Unauthorized && body.Trim() == "invalid api token")
+        {
+            return "invalid api token. Give the portal and its sidecar the same DAPR_API_TOKEN.";
+        }
+
+        try
+        {
+            return JsonSerializer.Deserialize<DaprError>(body, JsonSerializerOptions.Web) is { ErrorCode: not null, Message: { } message }
+                ? message[..Math.Min(message.Length, MaxQuotedLength)]
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private sealed record DaprError(string? ErrorCode, string? Message);
+}

@@ -1,0 +1,45 @@
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.Tests.Dapr;
+
+/// <summary>What the portal reports when its sidecar cannot call the nodes.</summary>
+public class PortalThroughSidecarTests
+{
+    [Fact]
+    public async Task Portal_quotes_Dapr_while_Consul_is_down()
+    {
+        // This sidecar's Consul does not exist.
+        await using var sidecar = await RunningSidecar.StartAsync("portal");
+
+        await AssertPortalReportsAsync(
+            sidecar, "Dapr could not call node-1 (500): failed to invoke, id: node-1, err: failed to query healthy consul services");
+    }
+
+    [Fact]
+    public async Task Portal_names_the_API_token_that_its_sidecar_requires()
+    {
+        await using var sidecar = await RunningSidecar.StartAsync("portal", apiToken: "unknown to the portal");
+
+        await AssertPortalReportsAsync(sidecar, "Give the portal and its sidecar the same DAPR_API_TOKEN.");
+    }
+
+    private static async Task AssertPortalReportsAsync(RunningSidecar sidecar, string expected)
+    {
+        await using var portal = await TestPortal.StartAsync(
+            ["--Portal:Transport=Dapr", "--Portal:Nodes:0=node-1", $"--DAPR_HTTP_ENDPOINT={sidecar.HttpAddress}"]);
+        using var http = new HttpClient { BaseAddress = portal.Address };
+        var report = "";
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                using var response = await http.GetAsync("/healthz/ready");
+                report = await response.Content.ReadAsStringAsync();
+                return report.Contains("node-1", StringComparison.Ordinal);
+            },
+            () => report);
+
+        Assert.Contains(expected, report, StringComparison.Ordinal);
+    }
+}
