@@ -11,7 +11,12 @@ public sealed class ClientFailoverTests(FiveNodes nodes, ITestOutputHelper outpu
 {
     private const int Clients = 8;
     private const int Requests = 10_000;
-    private const int MaxUnknown = 9;
+
+    /// <summary>
+    /// Each client has one request in flight when a node dies, and reads between its writes. The number of kills depends on the speed of
+    /// the machine, so the bound is per kill.
+    /// </summary>
+    private const int MaxUnknownPerKill = Clients;
 
     private readonly ITestOutputHelper _output = output;
     private int _answered;
@@ -25,17 +30,18 @@ public sealed class ClientFailoverTests(FiveNodes nodes, ITestOutputHelper outpu
         var created = await Task.WhenAll(NewKeys(Clients).Select(async key => (Key: key, (await client.CreateAsync(key, 0)).Current.Clock)));
         var working = Task.WhenAll(created.Select(start => WorkAsync(client, start.Key, start.Clock!)));
 
-        for (var number = 0; !working.IsCompleted || number < 2; number++)
+        var kills = 0;
+        for (; !working.IsCompleted || kills < 2; kills++)
         {
-            var node = Nodes.Cluster.Nodes[number % Nodes.Cluster.Nodes.Count];
+            var node = Nodes.Cluster.Nodes[kills % Nodes.Cluster.Nodes.Count];
             await Nodes.KillAsync(node);
             await node.StartAgainAsync();
         }
 
         await working;
-        _output.WriteLine($"Of {_answered} requests the outcome is known, of {_unknown} it is not.");
+        _output.WriteLine($"{kills} kills: {_answered} outcomes are known, {_unknown} are unknown.");
         Assert.Equal(Requests, _answered + _unknown);
-        Assert.InRange(_unknown, 0, MaxUnknown);
+        Assert.InRange(_unknown, 0, MaxUnknownPerKill * kills);
     }
 
     private string AddressOf(int number) => Nodes.Cluster.Nodes[number].Address.GetLeftPart(UriPartial.Authority);
