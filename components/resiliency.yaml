@@ -5,6 +5,8 @@
 # deliver a write twice. There is no timeout on purpose: each request carries a deadline of its own, and Dapr 1.17's sidecar crashes when
 # a client hangs up during a call that has a timeout here.
 #
+# A policy applies in the calling sidecar, so the sidecar of every application that calls nodes needs this file too.
+#
 # Dapr has no pattern for app ids: a node that joins under another name needs a line of its own here.
 apiVersion: dapr.io/v1alpha1
 kind: Resiliency

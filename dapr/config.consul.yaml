@@ -2,7 +2,8 @@
 # call every other. Nodes started with Dynamo__Discovery=Consul need no seeds. config.yaml is the same for several hosts.
 #
 # An agent started with -dev forgets everything when it restarts, and sidecars register only once: restart the sidecars and nodes too.
-# While Consul is down, sidecars find nobody and requests that need another node fail; in production run several agents.
+# While its Consul agent is down, a sidecar fails every new call with 500, even one to its own node. Open links between nodes stay open,
+# so nodes keep replicating and serve clients that call them directly. See src/docs/dapr.md.
 #
 # Where a collector runs, sidecars send it their part of each trace too, with this under spec:
 #   tracing: { samplingRate: "1", otel: { endpointAddress: "localhost:4317", isSecure: false, protocol: grpc } }

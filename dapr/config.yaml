@@ -1,21 +1,7 @@
 # For several hosts, each with a Consul agent, and with mTLS between the sidecars. A node is reached through its sidecar alone and
 # listens on loopback.
 #
-# On each host, run Dapr's sentry on its default port, with its default trust domain. The first one creates the credentials; copy them to
-# the other hosts before you start theirs. Then start the sidecar and the node, with the same Dynamo__ClusterToken on all hosts:
-#
-#   mkdir -p ~/.dapr/certs
-#   sentry --config dapr/config.yaml --issuer-credentials "$HOME/.dapr/certs" --listen-address 127.0.0.1 \
-#       --healthz-listen-address 127.0.0.1 --enable-metrics=false &
-#   while kill -0 $! && [ "$(find ~/.dapr/certs -name '*.crt' -size +0 -o -name issuer.key -size +0 | wc -l)" -lt 3 ]; do sleep 1; done
-#   export DAPR_TRUST_ANCHORS="$(cat ~/.dapr/certs/ca.crt)" DAPR_CERT_CHAIN="$(cat ~/.dapr/certs/issuer.crt)" \
-#       DAPR_CERT_KEY="$(cat ~/.dapr/certs/issuer.key)" NAMESPACE=default APP_API_TOKEN=... Dynamo__ClusterToken=...
-#   dapr run --app-id node-1 --app-port 6081 --app-protocol h2c --dapr-http-port 3501 --dapr-internal-grpc-port 14101 \
-#       --dapr-listen-addresses 127.0.0.1 --config dapr/config.yaml --resources-path components --max-body-size 64Mi --read-buffer-size 64Ki \
-#       --enable-app-health-check --app-health-check-path /healthz/live -- \
-#       dotnet run --project src/DaprDynamo.Node -- --urls http://127.0.0.1:5081 --Dynamo:Transport=Dapr --Dynamo:Discovery=Consul
-#
-# Keep the ports fixed: Consul knows a sidecar by its port. The portal's sidecar uses config.portal.yaml, and needs spec.mtls there too.
+# src/docs/dapr.md has the commands for sentry, the nodes and the portal, under "Several hosts with mTLS".
 #
 # Where a collector runs, sidecars send it their part of each trace too, with this under spec:
 #   tracing: { samplingRate: "1", otel: { endpointAddress: "localhost:4317", isSecure: false, protocol: grpc } }
@@ -60,7 +46,7 @@ spec:
   # Sidecars show each other certificates that Dapr's sentry signs: one on each host, all with the same credentials.
   mtls:
     enabled: true
-  # Only nodes and the portal may call everything; an application that uses the store gets the key API and nothing else. Only a
+  # Only nodes and the portal may call everything; an application that uses the store gets the key API and the list of nodes. Only a
   # certificate tells who calls: without mTLS Dapr applies defaultAction to every call, and nothing passes; config.consul.yaml is for
   # that. With mTLS or without, Dynamo__ClusterToken keeps strangers from the links between nodes and the admin endpoints.
   #
@@ -91,4 +77,8 @@ spec:
         operations:
           - name: /v1/**
             httpVerb: ["GET", "HEAD", "POST", "PUT", "DELETE"]
+            action: allow
+          # The client discovers the other nodes here. Without it, it cannot fail over to them.
+          - name: /nodes
+            httpVerb: ["GET"]
             action: allow

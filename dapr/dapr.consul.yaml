@@ -5,9 +5,10 @@ common:
     - ../components
   # Sidecars carry out whatever they are told, and only this machine is to tell them.
   apiListenAddresses: 127.0.0.1
-  # No app here has actors or jobs: without these two lines each sidecar looks for the services behind them all the time.
-  placementHostAddress: ""
-  schedulerHostAddress: ""
+  # No app here uses actors or jobs. One space disables a service; the CLI replaces an empty scheduler address with its default, and
+  # sidecars then log an error for every attempt to connect.
+  placementHostAddress: " "
+  schedulerHostAddress: " "
   configFilePath: config.consul.yaml
   env:
     Dynamo__Transport: Dapr

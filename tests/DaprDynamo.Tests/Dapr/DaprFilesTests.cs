@@ -205,9 +205,6 @@ public class DaprFilesTests
         Assert.Equal(
             [.. YamlFile.Read("components/resiliency.yaml").Below("spec.targets.apps").Keys.Select(key => key.Split('.')[0]).Distinct(), "portal"],
             hosts.Items("spec.accessControl.policies").Where(policy => policy["defaultAction"] == "allow").Select(policy => policy["appId"]));
-        Assert.All(
-            hosts.Items("spec.accessControl.policies").Where(policy => policy["defaultAction"] != "allow"),
-            policy => Assert.Equal("/v1/**", policy["operations[0].name"]));
     }
 
     [Fact]

@@ -1,0 +1,51 @@
+using DaprDynamo.Contracts.PublicApi;
+using Xunit;
+
+namespace DaprDynamo.Tests.Dapr;
+
+/// <summary>Settings of Dapr whose mistakes cause no error at start.</summary>
+public class DaprRunTests
+{
+    /// <summary>The CLI replaces an empty scheduler address with its default, and trims a space afterwards.</summary>
+    [Theory]
+    [InlineData("dapr/dapr.yaml")]
+    [InlineData("dapr/dapr.consul.yaml")]
+    public void Run_file_disables_scheduler_and_placement(string path)
+    {
+        var run = YamlFile.Read(path);
+
+        Assert.Equal((" ", " "), (run["common.schedulerHostAddress"], run["common.placementHostAddress"]));
+    }
+
+    [Fact]
+    public void Documented_commands_disable_scheduler_and_placement()
+    {
+        var page = File.ReadAllText(Path.Combine(YamlFile.RepositoryRoot, "src", "docs", "dapr.md"));
+        var commands = page.ReplaceLineEndings("\n").Replace("\\\n", "", StringComparison.Ordinal).Split('\n')
+            .Where(line => line.StartsWith("dapr run --app-id", StringComparison.Ordinal))
+            .ToList();
+
+        Assert.NotEmpty(commands);
+        Assert.All(commands, command =>
+        {
+            Assert.Contains("--scheduler-host-address \" \"", command, StringComparison.Ordinal);
+            Assert.Contains("--placement-host-address \" \"", command, StringComparison.Ordinal);
+        });
+    }
+
+    /// <summary>Without the list of nodes, the client cannot fail over to nodes that it was not configured with.</summary>
+    [Fact]
+    public void Access_rules_allow_an_application_exactly_the_routes_of_the_client()
+    {
+        var policy = Assert.Single(
+            YamlFile.Read("dapr/config.yaml").Items("spec.accessControl.policies"), policy => policy["defaultAction"] != "allow");
+        var allowed = policy.Where(pair => pair.Key.Contains(".httpVerb[", StringComparison.Ordinal))
+            .Select(pair => (Verb: pair.Value, Operation: pair.Key.Split('.')[0]))
+            .Where(rule => policy[$"{rule.Operation}.action"] == "allow")
+            .Select(rule => $"{rule.Verb} {policy[$"{rule.Operation}.name"]}");
+
+        // Dapr matches /v1/** against /v1 too: lists, batches and watches.
+        string[] verbs = ["GET", "HEAD", "POST", "PUT", "DELETE"];
+        Assert.Equal([.. verbs.Select(verb => $"{verb} {KeyApi.Path}/**"), $"GET {KeyApi.NodesPath}"], allowed);
+    }
+}
