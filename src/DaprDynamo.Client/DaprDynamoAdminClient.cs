@@ -51,7 +51,9 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<MembersResponse> ReadMembersAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<MembersResponse>(node, "/admin/members", cancellationToken);
 
-    /// <summary>Checks whether a node can be stopped, and whether its disk can be lost, right now. The node takes up to three seconds.</summary>
+    /// <summary>
+    /// Checks whether a node can be stopped, and whether its disk can be lost, right now. The node takes up to three seconds.
+    /// </summary>
     /// <param name="node">The node in question. It responds for itself only.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>

@@ -10,7 +10,8 @@ namespace DaprDynamo.Cluster;
 internal sealed class HealthMonitoring
 {
     internal HealthMonitoring(
-        NodeContext node, IRecordStore store, LocalReplica local, ReplicaClient replicas, MemberGossip gossip, RingMaintenance ring, ReplicaMaintenance maintenance)
+        NodeContext node, IRecordStore store, LocalReplica local, ReplicaClient replicas, MemberGossip gossip, RingMaintenance ring,
+        ReplicaMaintenance maintenance)
     {
         var catchUp = new CatchUp(node, local.Ledger, replicas.Statuses, maintenance.Exchanges);
         Readiness = new Readiness(node, gossip, local, replicas.Detector, ring.Transfer, catchUp);

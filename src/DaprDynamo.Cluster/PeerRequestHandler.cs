@@ -63,7 +63,8 @@ internal sealed class PeerRequestHandler(
                 ReapTombstones reap => await replicas.Tombstones.ReapAsync(reap),
 
                 // What the members agree on.
-                Ping => gossip.BackupCheck.Marking.Complete(ring.Pong with { Health = readiness.HealthFor(request.SenderId) }, request.SenderId),
+                Ping => gossip.BackupCheck.Marking.Complete(
+                    ring.Pong with { Health = readiness.HealthFor(request.SenderId) }, request.SenderId),
                 FindCluster find => gossip.Answer(find),
                 SyncMembers sync => await gossip.Members.AnswerAsync(sync),
                 PrepareChange prepare => ring.Leases.Answer(prepare),

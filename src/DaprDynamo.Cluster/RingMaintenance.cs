@@ -20,7 +20,8 @@ internal sealed class RingMaintenance
         var leaveHandoff = new LeaveHandoff(node, confirmations, handoff);
         (_node, _views, _ledger) = (node, views, local.Ledger);
         var copy = new PartitionCopy(node, local.Ledger, replicas, new PageIntake(node, local.Registers, replicas), confirmations);
-        Transfer = new OwnershipTransfer(node, local.Ledger, local.Hints, confirmations, copy, new CopyCompletion(node, local.Ledger, replicas, copy), leaveHandoff);
+        Transfer = new OwnershipTransfer(
+            node, local.Ledger, local.Hints, confirmations, copy, new CopyCompletion(node, local.Ledger, replicas, copy), leaveHandoff);
         Source = new TransferSource(node, local.Ledger, local.Records, local.Registers);
         Leases = new ChangeLeases(node.Members, replicas.Detector, node.Time);
         var proposals = new ChangeProposals(node, replicas, confirmations, Leases);
@@ -49,7 +50,8 @@ internal sealed class RingMaintenance
     internal Pong Pong => new(_node.Clock.Now, Status) { UtcMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds() };
 
     /// <summary>How far the node is.</summary>
-    internal MemberStatus Status => new(_node.Members.Current.Digest, _views.SettledEpoch, Transfer.CopiedEpoch, _node.Members.KeptEpoch, Transfer.Progress)
+    internal MemberStatus Status => new(
+        _node.Members.Current.Digest, _views.SettledEpoch, Transfer.CopiedEpoch, _node.Members.KeptEpoch, Transfer.Progress)
     {
         IncompletePartitions = _ledger.IncompleteIn(_node.Members.Current, _node.SelfId).Count,
         AwaitedOwners = _ledger.AwaitedIn(_node.Members.Current, _node.SelfId),

@@ -77,13 +77,13 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _changes = new ChangeTracking(node, views, local, _replicas, reads, _router, _background);
 
         _peerRequests = new PeerRequestHandler(
-            new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister, _changes.Source,
-            _gossip, _ring, _maintenance, _health.Readiness);
+            new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister,
+            _changes.Source, _gossip, _ring, _maintenance, _health.Readiness);
         var settling = new OpenProposals(node, local.Registers, proposer, _replicas.Detector);
         var heartbeats = new Heartbeats(node, _replicas, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
-            _gossip.RunAsync, heartbeats.RunAsync, .. _ring.Loops, .. _maintenance.Loops, backupCheck.Before(settling.RunAsync), .. _changes.Loops,
-            backupCheck.Before(_gossip.Seeds.RunAsync), .. _health.Loops,
+            _gossip.RunAsync, heartbeats.RunAsync, .. _ring.Loops, .. _maintenance.Loops, backupCheck.Before(settling.RunAsync),
+            .. _changes.Loops, backupCheck.Before(_gossip.Seeds.RunAsync), .. _health.Loops,
         ]);
     }
 
@@ -110,8 +110,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public string? NotServingReason => _health.Readiness.NotServingReason;
 
     /// <summary>
-    /// Why the node is not ready; null once it has joined, has copied what its live peers hold for it, and can serve requests. A node that is not
-    /// ready may still serve clients, by forwarding their requests.
+    /// Why the node is not ready; null once it has joined, has copied what its live peers hold for it, and can serve requests. A node that
+    /// is not ready may still serve clients, by forwarding their requests.
     /// </summary>
     public string? NotReadyReason => _health.Readiness.NotReadyReason;
 
@@ -154,7 +154,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         }
 
         // The store's own number keeps nodes apart that were given the same randomness.
-        var node = new NodeContext(members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, disk, ports.Logger);
+        var node = new NodeContext(
+            members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, disk, ports.Logger);
         var fences = new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Batches.TombstoneFences);
         var registers = await Registers.OpenAsync(store, records, cancellationToken);
         var local = new LocalReplica(node, ledger, records, registers, new HintStore(store, options.MaxHints, records.Recent), fences);

@@ -8,8 +8,8 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 internal readonly record struct PartitionPass(long StartedAt, bool HadCorruptRecords);
 
 /// <summary>
-/// The latest complete pass over each partition with each peer, since this process started. It is kept per partition because an exchange under
-/// load may be cut short again and again, and still cover all partitions in the end. Thread-safe.
+/// The latest complete pass over each partition with each peer, since this process started. It is kept per partition because an exchange
+/// under load may be cut short again and again, and still cover all partitions in the end. Thread-safe.
 /// </summary>
 internal sealed class ComparedPartitions
 {

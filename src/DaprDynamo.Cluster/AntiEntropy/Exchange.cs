@@ -74,7 +74,8 @@ internal sealed class Exchange(
     private ImmutableArray<PartitionRoot> OwnRoots(int first)
     {
         var roots = ImmutableArray.CreateBuilder<PartitionRoot>();
-        foreach (var partition in view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first).TakeWhile(_ => roots.Count < MaxRoots))
+        var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
+        foreach (var partition in shared.TakeWhile(_ => roots.Count < MaxRoots))
         {
             if (records.Trees.TreeOf(partition) is { } tree)
             {

@@ -5,8 +5,8 @@ using DaprDynamo.Core.Membership;
 namespace DaprDynamo.Cluster.Gossip;
 
 /// <summary>
-/// Exchanges member records with the seeds, with exponential backoff, for as long as any member is unreachable. That member may have restarted
-/// at a new address, and if this node has moved too, neither can reach the other without a seed.
+/// Exchanges member records with the seeds, with exponential backoff, for as long as any member is unreachable. That member may have
+/// restarted at a new address, and if this node has moved too, neither can reach the other without a seed.
 /// </summary>
 internal sealed class SeedSync(NodeContext node, PeerStatuses peers, ClusterSearch search, MemberSync sync)
 {
@@ -15,7 +15,8 @@ internal sealed class SeedSync(NodeContext node, PeerStatuses peers, ClusterSear
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(15);
 
-    private readonly TimeSpan _unreachableAfter = TimeSpan.FromMilliseconds(2 * (node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs));
+    private readonly TimeSpan _unreachableAfter =
+        TimeSpan.FromMilliseconds(2 * (node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs));
     private int _rounds;
 
     internal async Task RunAsync(CancellationToken stopping)
@@ -41,7 +42,8 @@ internal sealed class SeedSync(NodeContext node, PeerStatuses peers, ClusterSear
     {
         var discovered = await node.Members.Options.Discovery.LookAsync(stopping);
         var view = node.Members.Current;
-        var reachable = view.Present.Where(nodeId => nodeId != node.SelfId && !IsUnreachable(nodeId)).Select(nodeId => view.Members[nodeId].Address);
+        var reachable =
+            view.Present.Where(nodeId => nodeId != node.SelfId && !IsUnreachable(nodeId)).Select(nodeId => view.Members[nodeId].Address);
         var skipped = reachable.Append(node.Members.Address).ToHashSet();
         var batches = discovered.Seeds.Where(seed => !skipped.Contains(seed.Address)).Chunk(MaxSeedsPerRound).ToList();
         if (batches.Count > 0)
@@ -54,6 +56,8 @@ internal sealed class SeedSync(NodeContext node, PeerStatuses peers, ClusterSear
     private Task SyncAsync(Seed seed, CancellationToken stopping) =>
         sync.SyncAsync(seed.Name, (request, deadline) => search.AskAsync(seed, request, deadline, stopping));
 
-    /// <summary>Based on heartbeat responses, not on suspicion: another node at the member's old address rejects requests without becoming suspect.</summary>
+    /// <summary>
+    /// Based on heartbeat responses, not on suspicion: another node at the member's old address rejects requests without becoming suspect.
+    /// </summary>
     private bool IsUnreachable(string nodeId) => nodeId != node.SelfId && !(peers.TimeSinceResponse(nodeId) <= _unreachableAfter);
 }

@@ -7,8 +7,8 @@ namespace DaprDynamo.Cluster.Health;
 
 /// <summary>
 /// Tracks whether a node that has just started has received the writes it missed: the hints that its live peers store for it and, after a
-/// restart, whatever one anti-entropy pass over each shared partition finds. It completes once per process, so a peer that fails later never
-/// makes the node unready.
+/// restart, whatever one anti-entropy pass over each shared partition finds. It completes once per process, so a peer that fails later
+/// never makes the node unready.
 /// </summary>
 internal sealed class CatchUp(NodeContext node, TransferLedger ledger, PeerStatuses peers, ExchangeScheduler exchanges)
 {
@@ -57,7 +57,8 @@ internal sealed class CatchUp(NodeContext node, TransferLedger ledger, PeerStatu
     private string? Advance(ClusterView view, long waitingSince)
     {
         var live = view.Present.Where(nodeId => nodeId != node.SelfId && IsLive(nodeId)).ToList();
-        _peersWithoutHints.UnionWith(live.Where(nodeId => peers[nodeId] is not null && peers.HealthOf(nodeId) is not { HasHintsForSender: true }));
+        _peersWithoutHints.UnionWith(
+            live.Where(nodeId => peers[nodeId] is not null && peers.HealthOf(nodeId) is not { HasHintsForSender: true }));
         var uncompared = live.FindAll(nodeId => _mustCompare && HasUncomparedPartitions(view, nodeId));
         uncompared.ForEach(exchanges.Expedite);
 
@@ -69,7 +70,9 @@ internal sealed class CatchUp(NodeContext node, TransferLedger ledger, PeerStatu
             : $"The node is copying the writes that it missed from {string.Join(", ", awaited)}.";
     }
 
-    /// <summary>Whether to wait for a peer. One that is unresponsive, or has a faulty or full disk, might never complete its part.</summary>
+    /// <summary>
+    /// Whether to wait for a peer. One that is unresponsive, or has a faulty or full disk, might never complete its part.
+    /// </summary>
     private bool IsLive(string nodeId)
     {
         var silence = peers.TimeSinceResponse(nodeId) ?? node.Time.GetElapsedTime(_startedAt);

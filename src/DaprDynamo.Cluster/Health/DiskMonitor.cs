@@ -6,8 +6,8 @@ using DaprDynamo.Cluster.Records;
 namespace DaprDynamo.Cluster.Health;
 
 /// <summary>
-/// Detects a stalled disk and the recovery of a failing one, and logs alerts for this node's disk and for those of its peers. A periodic probe
-/// reads and writes a few bytes, so that a node without traffic notices faults too.
+/// Detects a stalled disk and the recovery of a failing one, and logs alerts for this node's disk and for those of its peers. A periodic
+/// probe reads and writes a few bytes, so that a node without traffic notices faults too.
 /// </summary>
 internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStatuses peers)
 {
@@ -81,7 +81,8 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
 
     private void UpdateAlerts()
     {
-        Report(node.SelfId, node.Disk.Problem is { } problem ? $"{node.SelfId} is not ready, and other replicas coordinate its keys. {problem}" : null);
+        var problem = node.Disk.Problem;
+        Report(node.SelfId, problem is null ? null : $"{node.SelfId} is not ready, and other replicas coordinate its keys. {problem}");
 
         // The faulty node may be unable to write its own log.
         foreach (var nodeId in node.Members.Current.Present.Where(nodeId => nodeId != node.SelfId))

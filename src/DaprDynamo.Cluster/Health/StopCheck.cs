@@ -9,8 +9,9 @@ using DaprDynamo.Cluster.Scheduling;
 namespace DaprDynamo.Cluster.Health;
 
 /// <summary>
-/// Gathers the evidence for <see cref="StopRules"/>: a fresh heartbeat from every peer and, for the loss of the disk, an anti-entropy pass over
-/// every partition that began after the operator first asked. On a large store that pass outlasts one request, so repeated requests continue it.
+/// Gathers the evidence for <see cref="StopRules"/>: a fresh heartbeat from every peer and, for the loss of the disk, an anti-entropy pass
+/// over every partition that began after the operator first asked. On a large store that pass outlasts one request, so repeated requests
+/// continue it.
 /// </summary>
 internal sealed class StopCheck(
     NodeContext node, MemberGossip gossip, RingChanges changes, LocalReplica local, ReplicaClient replicas, ExchangeScheduler exchanges)
@@ -78,14 +79,16 @@ internal sealed class StopCheck(
         return responses;
     }
 
-    /// <returns>The timestamp from which anti-entropy passes count. A restart of a peer or a change of the members invalidates earlier ones.</returns>
+    /// <returns>
+    /// The timestamp from which anti-entropy passes count. A restart of a peer or a change of the members invalidates earlier ones.
+    /// </returns>
     private long ContinueComparison(ClusterView view, Dictionary<string, Pong?> responses)
     {
         var now = node.Time.GetTimestamp();
         var fingerprint = responses.Values.Aggregate(view.Digest, static (sum, response) => sum ^ (response?.Clock.Session ?? 0));
-        var startedAt = _comparison is { } earlier && earlier.Fingerprint == fingerprint && node.Time.GetElapsedTime(earlier.RequestedAt) <= MaxPause
-            ? earlier.StartedAt
-            : now;
+        var earlier = _comparison;
+        var isContinued = earlier?.Fingerprint == fingerprint && node.Time.GetElapsedTime(earlier.RequestedAt) <= MaxPause;
+        var startedAt = isContinued ? earlier!.StartedAt : now;
         _comparison = new(fingerprint, startedAt, RequestedAt: now);
         return startedAt;
     }
@@ -96,7 +99,8 @@ internal sealed class StopCheck(
         while (true)
         {
             var uncompared = new SortedSet<string>(StringComparer.Ordinal);
-            var verdict = rules.LoseDisk(await local.Hints.CountAsync(), (nodeId, partition) => Compare(nodeId, partition, since, uncompared));
+            var verdict =
+                rules.LoseDisk(await local.Hints.CountAsync(), (nodeId, partition) => Compare(nodeId, partition, since, uncompared));
             if (verdict.Safety != Safety.Unknown || deadline.HasPassed(node.Time) || node.Disk.IsFaulty)
             {
                 return verdict;
@@ -116,7 +120,8 @@ internal sealed class StopCheck(
     {
         if (node.Disk.IsFaulty)
         {
-            return new(Safety.Unknown, $"The disk of {node.SelfId} is stalled or failing, so its data cannot be compared with the other replicas.");
+            return new(Safety.Unknown,
+                $"The disk of {node.SelfId} is stalled or failing, so its data cannot be compared with the other replicas.");
         }
 
         var pass = exchanges.Compared.Find(nodeId, partition);

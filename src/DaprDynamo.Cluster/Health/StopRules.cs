@@ -9,8 +9,8 @@ namespace DaprDynamo.Cluster.Health;
 internal readonly record struct PeerSafety(Safety Safety, string? Reason = null);
 
 /// <summary>
-/// The rules of the ok-to-stop check. Pure. A partition is safe if enough peers are known to be reliable, unsafe if there are too few even when
-/// the uncertain ones are counted, and unknown otherwise.
+/// The rules of the ok-to-stop check. Pure. A partition is safe if enough peers are known to be reliable, unsafe if there are too few even
+/// when the uncertain ones are counted, and unknown otherwise.
 /// </summary>
 /// <param name="view">The cluster.</param>
 /// <param name="selfId">The node that is to stop.</param>
@@ -57,7 +57,8 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         }
 
         return view.Changing is [var changing, ..]
-            ? new(Safety.Unsafe, [.. view.Ring.Moves.Partitions.Order()], [$"The ring is changing because of {changing.NodeId}. Wait until that is complete."])
+            ? new(Safety.Unsafe, [.. view.Ring.Moves.Partitions.Order()],
+                [$"The ring is changing because of {changing.NodeId}. Wait until that is complete."])
             : null;
     }
 
@@ -65,7 +66,9 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     /// <param name="isSloppy">Whether fallbacks count towards a quorum.</param>
     internal StopVerdict Stop(bool isSloppy) => Combine(Partitions.SelectMany(partition => RisksOfStop(partition, isSloppy)));
 
-    /// <summary>Whether the other replicas hold all of this node's data, and enough of them remain to restore what it has promised in Paxos.</summary>
+    /// <summary>
+    /// Whether the other replicas hold all of this node's data, and enough of them remain to restore what it has promised in Paxos.
+    /// </summary>
     /// <param name="hints">How many hints this node stores for each member.</param>
     /// <param name="compare">Returns whether a peer is known to hold everything that this node holds of a partition.</param>
     internal StopVerdict LoseDisk(IReadOnlyDictionary<string, long> hints, Func<string, int, PeerSafety> compare) =>
@@ -79,7 +82,8 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         var forQuorum = (isSloppy ? list.Walk : replicas).Remove(selfId);
         if (replicas.Contains(selfId))
         {
-            return Require(partition, (replicas.Length / 2) + 1, replicas.Remove(selfId), PeerOf).Concat(Require(partition, quorum, forQuorum, PeerOf));
+            return Require(partition, (replicas.Length / 2) + 1, replicas.Remove(selfId), PeerOf)
+                .Concat(Require(partition, quorum, forQuorum, PeerOf));
         }
 
         // As a fallback the node matters only where it completes the quorum.
@@ -99,10 +103,14 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         var needed = CopySources.Of(view.Members, replicas, selfId).Needed;
         return needed == 0
             ? [new(Safety.Unsafe, partition, $"{selfId} stores the only copy of its partitions.")]
-            : Require(partition, needed, replicas.Remove(selfId), nodeId => PeerOf(nodeId).Safety == Safety.Safe ? compare(nodeId, partition) : PeerOf(nodeId));
+            : Require(partition, needed, replicas.Remove(selfId), Holds);
+
+        PeerSafety Holds(string nodeId) => PeerOf(nodeId).Safety == Safety.Safe ? compare(nodeId, partition) : PeerOf(nodeId);
     }
 
-    /// <summary>A hint may be the only copy of a write. Hints are not indexed by partition, so all partitions of their owner are at risk.</summary>
+    /// <summary>
+    /// A hint may be the only copy of a write. Hints are not indexed by partition, so all partitions of their owner are at risk.
+    /// </summary>
     private IEnumerable<Risk> RisksOfHints(KeyValuePair<string, long> hints)
     {
         var reason = $"{selfId} has not delivered its hints for {hints.Key} yet.";
@@ -114,7 +122,8 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     {
         if (candidates.Length < needed)
         {
-            return [new(Safety.Unsafe, partition, $"The cluster cannot spare a node: requests need {needed} nodes, and {candidates.Length} would remain.")];
+            return [new(Safety.Unsafe, partition,
+                $"The cluster cannot spare a node: requests need {needed} nodes, and {candidates.Length} would remain.")];
         }
 
         var judged = candidates.Select(judge).ToList();

@@ -76,7 +76,8 @@ public sealed class ClusterView
 
     /// <summary>Returns the partitions whose reads use both members as replicas, in ascending order.</summary>
     internal IEnumerable<int> PartitionsSharedBy(string nodeId, string otherId) => Enumerable.Range(0, Settings.Space.Count)
-        .Where(partition => Placement.PreferenceListOf(partition).Primaries is var replicas && replicas.Contains(nodeId) && replicas.Contains(otherId));
+        .Where(partition => Placement.PreferenceListOf(partition).Primaries.Contains(nodeId))
+        .Where(partition => Placement.PreferenceListOf(partition).Primaries.Contains(otherId));
 
     /// <summary>Whether every member knows a feature, those that are away too: only then may a node write or send what belongs to it.</summary>
     public bool AllKnow(Feature feature) => Present.All(nodeId => Members[nodeId].Knows >= feature);

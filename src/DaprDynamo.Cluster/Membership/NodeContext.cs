@@ -16,7 +16,8 @@ namespace DaprDynamo.Cluster.Membership;
 /// <param name="disk">The state of its disk.</param>
 /// <param name="logger">Told what an operator should know.</param>
 internal sealed class NodeContext(
-    MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, DiskHealth disk, ILogger logger)
+    MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, DiskHealth disk,
+    ILogger logger)
 {
     private long _proposerIds;
 

@@ -95,8 +95,8 @@ public abstract record PeerAnswer
         AwaitedOwners = f.List(13, m?.AwaitedOwners, Plain.Text),
     };
 
-    private static NodeHealth Health(ref FieldWalk f, NodeHealth? m) =>
-        new(f.Choice(1, m?.Disk), f.Flag(2, m?.IsReady), f.Flag(3, m?.IsCatchingUp), f.Flag(4, m?.IsRefilling), f.Flag(5, m?.HasHintsForSender));
+    private static NodeHealth Health(ref FieldWalk f, NodeHealth? m) => new(
+        f.Choice(1, m?.Disk), f.Flag(2, m?.IsReady), f.Flag(3, m?.IsCatchingUp), f.Flag(4, m?.IsRefilling), f.Flag(5, m?.HasHintsForSender));
 
     private static PartitionLeaves Tree(ref FieldWalk f, PartitionLeaves m) =>
         new PartitionLeaves(f.Number(1, m.Partition), f.Hashes(2, m.Leaves)) is { Leaves.Length: HashTree.LeafCount } tree

@@ -12,8 +12,8 @@ using DaprDynamo.Core.Quorum;
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>
-/// Decides where a client's operation is coordinated: reads here; writes on a replica of the key whose disk works, has free space and is not
-/// much slower than the others, one hop away at most (Dynamo, section 4.5), and here too when no such replica can be reached.
+/// Decides where a client's operation is coordinated: reads here; writes on a replica of the key whose disk works, has free space and is
+/// not much slower than the others, one hop away at most (Dynamo, section 4.5), and here too when no such replica can be reached.
 /// <para>From here a PUT goes to the disks and back like this:</para>
 /// <list type="number">
 /// <item>A node that keeps no replica of the key, or whose disk is slow, passes the operation on to a replica: <see cref="ForwardAsync"/>, which ends in that
@@ -61,7 +61,8 @@ internal sealed class OperationRouter(
                 return new PeerFailure(PeerFailureKind.Refused, reason);
             }
 
-            return new OperationCoordinated(await ExecuteAsync(use, request.Operation, isForwarded: true, bundler, deadline, cancellationToken));
+            return new OperationCoordinated(
+                await ExecuteAsync(use, request.Operation, isForwarded: true, bundler, deadline, cancellationToken));
         }
     }
 
@@ -83,7 +84,9 @@ internal sealed class OperationRouter(
 
     private bool IsReachable(string nodeId) => nodeId == node.SelfId || !replicas.Detector.IsSuspect(nodeId);
 
-    private bool HasFaultyDisk(string nodeId) => nodeId == node.SelfId ? node.Disk.IsFaulty : replicas.Statuses.HealthOf(nodeId) is { IsDiskFaulty: true };
+    private bool HasFaultyDisk(string nodeId) => nodeId == node.SelfId
+        ? node.Disk.IsFaulty
+        : replicas.Statuses.HealthOf(nodeId) is { IsDiskFaulty: true };
 
     private bool HasTimeForAttempt(RunningOperation operation) => operation.Deadline.Remaining(node.Time) >= MinTimeForAttempt;
 
@@ -96,7 +99,9 @@ internal sealed class OperationRouter(
         var operation = new RunningOperation(use.View, wanted, deadline, trace) { Bundler = bundler };
         try
         {
-            var result = isForwarded ? await CoordinateForPeerAsync(operation, cancellationToken) : await RouteAsync(operation, cancellationToken);
+            var result = isForwarded
+                ? await CoordinateForPeerAsync(operation, cancellationToken)
+                : await RouteAsync(operation, cancellationToken);
             trace?.Complete(result);
             return result;
         }
@@ -119,7 +124,7 @@ internal sealed class OperationRouter(
         return operation.Operation.SetsEnd && !view.AllKnow(Feature.Expiry) ? Task.FromResult(new OperationResult(OperationStatus.NotSupportedYet, node.SelfId))
             : operation.Operation.IsDecided ? DecideAsync(operation, cancellationToken)
             : operation.Operation.IsRead ? operations.ExecuteAsync(operation, cancellationToken)
-            : operation.PreferenceList.Primaries.Contains(node.SelfId) && !node.Disk.IsFaulty && !IsSlowest(operation) ? WriteAsync(operation, cancellationToken)
+            : ShouldCoordinateWrite(operation) ? WriteAsync(operation, cancellationToken)
             : ForwardAsync(operation, hasTried: false, cancellationToken);
     }
 
@@ -167,6 +172,9 @@ internal sealed class OperationRouter(
         return operation.PreferenceList.Primaries.Any(HasFaultyDisk) ? reachable.OrderBy(HasFaultyDisk) : reachable;
     }
 
+    private bool ShouldCoordinateWrite(RunningOperation operation) =>
+        operation.PreferenceList.Primaries.Contains(node.SelfId) && !node.Disk.IsFaulty && !IsSlowest(operation);
+
     /// <summary>Whether another replica had better coordinate the write, because this one's disk is slow.</summary>
     private bool IsSlowest(RunningOperation operation)
     {
@@ -180,7 +188,10 @@ internal sealed class OperationRouter(
 
     private TimedReplica Writing(string nodeId) => new(nodeId, replicas.Detector.WriteMs(nodeId));
 
-    /// <summary>The other replicas in the order in which they are asked to coordinate a write: suspects late, and those with a full or faulty disk last.</summary>
+    /// <summary>
+    /// The other replicas in the order in which they are asked to coordinate a write: suspects late, and those with a full or faulty disk
+    /// last.
+    /// </summary>
     private IEnumerable<string> CoordinatorsFor(RunningOperation operation) =>
         ReplicaOrder.SlowOnesLast([.. operation.PreferenceList.Primaries.Where(nodeId => nodeId != node.SelfId).Select(Writing)])
             .Where(nodeId => !node.Options.SloppyQuorum || !replicas.Detector.IsSuspect(nodeId))

@@ -15,7 +15,9 @@ internal sealed class PeerStatuses(TimeProvider time)
     internal NodeHealth? HealthOf(string nodeId) => _latest.GetValueOrDefault(nodeId)?.Said.Health;
 
     /// <summary>The time since the peer last responded to a heartbeat; null if it never has.</summary>
-    internal TimeSpan? TimeSinceResponse(string nodeId) => _latest.TryGetValue(nodeId, out var report) ? time.GetElapsedTime(report.HeardAt) : null;
+    internal TimeSpan? TimeSinceResponse(string nodeId) => _latest.TryGetValue(nodeId, out var report)
+        ? time.GetElapsedTime(report.HeardAt)
+        : null;
 
     /// <summary>Takes note of an answer, unless a heartbeat that was sent later has been answered already.</summary>
     /// <param name="nodeId">The peer.</param>

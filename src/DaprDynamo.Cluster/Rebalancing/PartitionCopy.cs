@@ -68,7 +68,9 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
         }
     }
 
-    /// <summary>Whether the latest attempt found that only members that are down can hold a partition's data, and they are still down.</summary>
+    /// <summary>
+    /// Whether the latest attempt found that only members that are down can hold a partition's data, and they are still down.
+    /// </summary>
     internal bool HasNoLiveSource(int partition) =>
         _awaitedSources.TryGetValue(partition, out var sources) && !sources.IsEmpty && sources.All(confirmations.IsDown);
 

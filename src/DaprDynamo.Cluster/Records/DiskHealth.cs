@@ -41,7 +41,8 @@ internal sealed class DiskHealth(TimeProvider time)
         : DiskState.Healthy;
 
     /// <summary>Describes the fault for an operator; null unless the disk is stalled or failing.</summary>
-    internal string? Problem => IsStalled ? "The disk is stalled: reads or writes have not completed for several seconds. Check the disk or its volume."
+    internal string? Problem =>
+        IsStalled ? "The disk is stalled: reads or writes have not completed for several seconds. Check the disk or its volume."
         : Failure is { } failure ? $"The disk is failing. {failure.Message}"
         : null;
 

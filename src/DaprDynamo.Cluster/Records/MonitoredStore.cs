@@ -3,8 +3,8 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// Reports the progress and the errors of every store call to <see cref="DiskHealth"/>. While the disk is stalled it rejects changes of keys
-/// immediately: otherwise each would occupy a request slot here, and a background task on its coordinator, until its deadline.
+/// Reports the progress and the errors of every store call to <see cref="DiskHealth"/>. While the disk is stalled it rejects changes of
+/// keys immediately: otherwise each would occupy a request slot here, and a background task on its coordinator, until its deadline.
 /// </summary>
 internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRecordStore
 {
@@ -50,7 +50,8 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
         Track(store.ReadHintAsync(ownerId, key, cancellationToken), disk.Reads);
 
-    public ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
+    public ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(
+        string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
         Track(store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken), disk.Reads);
 
     public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken) =>
@@ -60,7 +61,8 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
     public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync(CancellationToken cancellationToken) =>
         store.CountHintsAsync(cancellationToken);
 
-    public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) => store.ReadStatisticsAsync(cancellationToken);
+    public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) =>
+        store.ReadStatisticsAsync(cancellationToken);
 
     /// <summary>Does nothing: the host owns the store.</summary>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
@@ -74,7 +76,9 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
     }
 
     /// <summary>A call that has already succeeded was served from memory.</summary>
-    private ValueTask<T> Track<T>(ValueTask<T> call, DiskActivity activity) => call.IsCompletedSuccessfully ? call : AwaitAsync(call, activity);
+    private ValueTask<T> Track<T>(ValueTask<T> call, DiskActivity activity) => call.IsCompletedSuccessfully
+        ? call
+        : AwaitAsync(call, activity);
 
     private async ValueTask<T> AwaitAsync<T>(ValueTask<T> call, DiskActivity activity)
     {

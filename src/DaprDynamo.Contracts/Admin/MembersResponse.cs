@@ -59,8 +59,8 @@ public sealed record MemberResponse
     public required MemberHealth Health { get; init; }
 
     /// <summary>
-    /// Whether it has joined, has copied what its live peers hold for it, and can serve requests. Null if it does not respond, or if it or the
-    /// responding node runs a release before 0.3.0.
+    /// Whether it has joined, has copied what its live peers hold for it, and can serve requests. Null if it does not respond, or if it or
+    /// the responding node runs a release before 0.3.0.
     /// </summary>
     public bool? IsReady { get; init; }
 

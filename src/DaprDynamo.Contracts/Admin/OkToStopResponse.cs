@@ -22,7 +22,9 @@ public sealed record SafetyResponse
     /// <summary>The verdict.</summary>
     public required SafetyVerdict Verdict { get; init; }
 
-    /// <summary>The partitions that the verdict is due to, in ascending order. Empty if it is safe, or if the cause is not specific to partitions.</summary>
+    /// <summary>
+    /// The partitions that the verdict is due to, in ascending order. Empty if it is safe, or if the cause is not specific to partitions.
+    /// </summary>
     public required IReadOnlyList<int> PartitionsAtRisk { get; init; }
 
     /// <summary>One message for each cause. Empty if the verdict is safe.</summary>

@@ -59,7 +59,8 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
         {
             var response = await cluster.Admin.CheckOkToStopAsync(node, cancellationToken);
             return nodeId is null || response.NodeId == nodeId ? (response, false) : throw new ToolException(
-                $"{response.NodeId} responded at {node.Uri}, not {nodeId}. Set --address to the node itself, not to a load balancer.", ExitCodes.BadArguments);
+                $"{response.NodeId} responded at {node.Uri}, not {nodeId}. Set --address to the node itself, not to a load balancer.",
+                ExitCodes.BadArguments);
         }
         catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
         {
@@ -67,14 +68,16 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
         }
         catch (DaprDynamoUnavailableException failure) when (node != cluster.Node)
         {
-            throw new ToolException($"{failure.Message} Its address is {node.Uri}. If it has another one here, set that with --address.", ExitCodes.Unavailable);
+            throw new ToolException($"{failure.Message} Its address is {node.Uri}. If it has another one here, set that with --address.",
+                ExitCodes.Unavailable);
         }
     }
 
     private static MemberResponse Require(MembersResponse members, string nodeId) =>
         members.Members.FirstOrDefault(member => member.NodeId == nodeId) ?? throw (members.Members.Count == 0
             ? new ToolException(members.Trouble ?? "The node has not found its cluster yet.", ExitCodes.Unavailable)
-            : new ToolException($"Unknown node {nodeId}. Members: {string.Join(", ", members.Members.Select(member => member.NodeId))}.", ExitCodes.NotFound));
+            : new ToolException($"Unknown node {nodeId}. Members: {string.Join(", ", members.Members.Select(member => member.NodeId))}.",
+                ExitCodes.NotFound));
 
     private static OkToStopResponse UnknownForOldRelease(string nodeId)
     {
@@ -84,8 +87,8 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
             PartitionsAtRisk = [],
             Reasons =
             [
-                $"{nodeId} runs a release before 0.3.0, which has no such check. Stop it only while 'daprdynamo members' shows every node as Ready, "
-                    + "and upgrade all nodes before you replace a disk.",
+                $"{nodeId} runs a release before 0.3.0, which has no such check. "
+                    + "Stop it only while 'daprdynamo members' shows every node as Ready, and upgrade all nodes before you replace a disk.",
             ],
         };
         return new OkToStopResponse { NodeId = nodeId, Stop = unknown, LoseDisk = unknown };

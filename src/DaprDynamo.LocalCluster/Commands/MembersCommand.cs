@@ -61,10 +61,11 @@ internal static class MembersCommand
 
     private static Text Cell(string text) => new(PlainText.Of(text));
 
-    private sealed record MemberLine(string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk)
+    private sealed record MemberLine(
+        string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk)
     {
         internal static MemberLine Of(MemberResponse member) => new(
-            member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'), member.IsRemoved,
-            member.IsReady, member.Disk?.ToString());
+            member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'),
+            member.IsRemoved, member.IsReady, member.Disk?.ToString());
     }
 }

@@ -15,14 +15,22 @@ internal static class OkToStopCommand
 
     internal static Command Create(CommandSet set)
     {
-        var node = new Argument<string?>("node") { Description = "Id of the node. Default: the node at --address.", Arity = ArgumentArity.ZeroOrOne };
-        var disk = new Option<bool>("--disk") { Description = "Base the exit code on whether the node's disk can be lost, rather than on stopping it." };
+        var node = new Argument<string?>("node")
+        {
+            Description = "Id of the node. Default: the node at --address.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var disk = new Option<bool>("--disk") { Description = "Base the exit code on losing the node's disk, not on stopping it." };
         var wait = new Option<bool>("--wait") { Description = "Repeat the check until it is safe." };
-        var timeout = CommandSet.Limit(
-            new Option<int>("--timeout") { Description = "Longest time for --wait, in seconds.", DefaultValueFactory = _ => DefaultTimeoutSeconds },
-            1,
-            MaxTimeoutSeconds);
-        var command = new Command("ok-to-stop", "Checks whether a node can be stopped, and whether its disk can be lost, right now.") { node, disk, wait, timeout };
+        var timeout = new Option<int>("--timeout")
+        {
+            Description = "Longest time for --wait, in seconds.",
+            DefaultValueFactory = _ => DefaultTimeoutSeconds,
+        };
+        var command = new Command("ok-to-stop", "Checks whether a node can be stopped, and whether its disk can be lost, right now.")
+        {
+            node, disk, wait, CommandSet.Limit(timeout, 1, MaxTimeoutSeconds),
+        };
         return set.ForMembers(command, isChange: false, async run =>
         {
             if (run.Parsed.GetResult(timeout) is { Implicit: false } && !run.ValueOf(wait))
@@ -63,7 +71,8 @@ internal static class OkToStopCommand
 
     private static IEnumerable<string> Describe(string action, SafetyResponse safety)
     {
-        yield return $"{action}: {safety.Verdict switch { SafetyVerdict.Safe => "safe", SafetyVerdict.Unsafe => "NOT safe", _ => "unknown" }}";
+        var verdict = safety.Verdict switch { SafetyVerdict.Safe => "safe", SafetyVerdict.Unsafe => "NOT safe", _ => "unknown" };
+        yield return $"{action}: {verdict}";
         foreach (var reason in safety.Reasons)
         {
             yield return $"  {reason}";
@@ -73,7 +82,8 @@ internal static class OkToStopCommand
         {
             var rest = safety.PartitionsAtRisk.Count > MaxPartitionsShown ? ", ... (--json lists all)" : "";
             var shown = string.Join(", ", safety.PartitionsAtRisk.Take(MaxPartitionsShown));
-            yield return string.Create(CultureInfo.InvariantCulture, $"  Partitions at risk ({safety.PartitionsAtRisk.Count}): {shown}{rest}");
+            yield return string.Create(
+                CultureInfo.InvariantCulture, $"  Partitions at risk ({safety.PartitionsAtRisk.Count}): {shown}{rest}");
         }
     }
 }

@@ -13,7 +13,8 @@ internal sealed class AdminEndpoints(RunningNode running, StatsReport stats, Rep
     {
         admin.MapGet("/ring", GetRing).WithName("getRing").Produces<RingResponse>().Produces(400).WithSummary("The ring: members, tokens and preference lists. With 'key', also the key's replicas");
         admin.MapGet("/members", GetMembers).WithName("getMembers").WithSummary("The members and their health, as this node sees them");
-        admin.MapGet("/ok-to-stop", GetOkToStopAsync).WithName("getOkToStop").WithSummary("Whether this node can be stopped, and whether its disk can be lost, right now");
+        admin.MapGet("/ok-to-stop", GetOkToStopAsync).WithName("getOkToStop")
+            .WithSummary("Whether this node can be stopped, and whether its disk can be lost, right now");
         admin.MapGet("/replica", GetReplicaAsync).WithName("getReplica").Produces<ReplicaResponse>().Produces(400).WithSummary("This node's own replica of a key");
         admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).WithSummary("Keys of the whole cluster, by prefix and in pages");
         admin.MapGet("/stats", stats.ReadAsync).WithName("getStats").WithSummary("Counters of this node since it started");
@@ -48,7 +49,8 @@ internal sealed class AdminEndpoints(RunningNode running, StatsReport stats, Rep
     private static bool TryParse(string? text, [NotNullWhen(true)] out Key? key) =>
         Key.TryFromUtf8(System.Text.Encoding.UTF8.GetBytes(text ?? ""), out key);
 
-    private Task<OkToStopResponse> GetOkToStopAsync(CancellationToken cancellationToken) => OkToStopReport.ReadAsync(running, cancellationToken);
+    private Task<OkToStopResponse> GetOkToStopAsync(CancellationToken cancellationToken) =>
+        OkToStopReport.ReadAsync(running, cancellationToken);
 
     private MembersResponse GetMembers() => MembersReport.Of(running, rebalancing);
 }

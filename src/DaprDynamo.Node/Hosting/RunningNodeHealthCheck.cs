@@ -5,8 +5,11 @@ namespace DaprDynamo.Node.Hosting;
 /// <summary>Reports the engine's readiness: see <see cref="Cluster.StorageNode.NotReadyReason"/>.</summary>
 internal sealed class RunningNodeHealthCheck(RunningNode running) : IHealthCheck
 {
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(Check());
+
+    private HealthCheckResult Check() =>
         !running.IsRunning ? HealthCheckResult.Unhealthy("The node is starting.")
         : running.Node.NotReadyReason is { } reason ? HealthCheckResult.Unhealthy(reason)
-        : HealthCheckResult.Healthy("The node is serving requests (Ready)."));
+        : HealthCheckResult.Healthy("The node is serving requests (Ready).");
 }

@@ -5,6 +5,8 @@ namespace DaprDynamo.Node.Hosting;
 /// <summary>Fails while the node's disk is stalled or failing.</summary>
 internal sealed class StoreHealthCheck(RunningNode running) : IHealthCheck
 {
-    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        running.IsRunning && running.Node.DiskProblem is { } problem ? HealthCheckResult.Unhealthy(problem) : HealthCheckResult.Healthy("The store works."));
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(running.IsRunning && running.Node.DiskProblem is { } problem
+            ? HealthCheckResult.Unhealthy(problem)
+            : HealthCheckResult.Healthy("The store works."));
 }

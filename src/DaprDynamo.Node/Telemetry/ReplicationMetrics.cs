@@ -18,7 +18,8 @@ internal sealed class ReplicationMetrics : IDisposable
         _meter = meters.Create(NodeMeter.Options("DaprDynamo.Replication", identity));
         _meter.CreateObservableGauge("dynamo.hints.pending", HintsPending, "{hint}", "Records kept for members that cannot be reached.");
         _meter.CreateObservableGauge("dynamo.members.suspect", MembersSuspect, "{member}", "Members that do not answer this node.");
-        _meter.CreateObservableGauge("dynamo.disk.faulty", DiskFaulty, "{disk}", "1 while this node's disk is stalled or failing, otherwise 0.");
+        _meter.CreateObservableGauge(
+            "dynamo.disk.faulty", DiskFaulty, "{disk}", "1 while this node's disk is stalled or failing, otherwise 0.");
         _meter.CreateObservableGauge("dynamo.tombstones.pending", TombstonesPending, "{tombstone}", "Tombstones waiting to be reaped, by reason.");
         _meter.CreateObservableCounter("dynamo.repairs", Repairs, "{record}", "Records sent to replicas that were behind.");
         Count("dynamo.tombstones.reaped", "{tombstone}", "Tombstones reaped.", done => done.TombstonesReaped);

@@ -58,7 +58,9 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         var impaired = present.Where(member => !silent.Contains(member.NodeId) && member.Impairment() is not null).ToList();
         var unusable = silent.Concat(removed).Concat(impaired.Select(member => member.NodeId)).ToHashSet(StringComparer.Ordinal);
         var reasons = new List<HealthReason>();
-        var minCopies = ring.PreferenceLists.Count == 0 ? 0 : ring.PreferenceLists.Min(owners => owners.Count(owner => !unusable.Contains(owner)));
+        var minCopies = ring.PreferenceLists.Count == 0
+            ? 0
+            : ring.PreferenceLists.Min(owners => owners.Count(owner => !unusable.Contains(owner)));
         if (ring.Members.Count < ring.Replicas)
         {
             reasons.Add(new($"Every key has {CopiesOf(ring.Members.Count)}, fewer than N = {ring.Replicas}", ClusterPage));

@@ -13,7 +13,9 @@ internal static class MemberPresence
     /// <param name="node">What the portal knows of the node itself; null when it does not follow it.</param>
     internal static bool Answers(this MemberResponse member, NodeSnapshot? node) => member.Health != MemberHealth.Suspect && node?.Feed != FeedState.Lost;
 
-    /// <summary>Why a member that responds cannot be relied on, in two words; null if it can, or if its state already explains it.</summary>
+    /// <summary>
+    /// Why a member that responds cannot be relied on, in two words; null if it can, or if its state already explains it.
+    /// </summary>
     internal static string? Impairment(this MemberResponse member) => member switch
     {
         { Disk: MemberDisk.Stalled } => "disk stalled",

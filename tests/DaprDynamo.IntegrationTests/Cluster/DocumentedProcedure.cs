@@ -6,8 +6,8 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>
-/// Runs the commands of one section of the manual's procedures on a node process. The tool's commands run as written, and the system's commands
-/// are translated. Any other line fails the test, so the manual cannot change unnoticed.
+/// Runs the commands of one section of the manual's procedures on a node process. The tool's commands run as written, and the system's
+/// commands are translated. Any other line fails the test, so the manual cannot change unnoticed.
 /// </summary>
 internal sealed class DocumentedProcedure(string heading)
 {

@@ -13,7 +13,8 @@ public sealed class ProcedureTests(ITestOutputHelper output)
     private const int KeyCount = 2_000;
 
     // A replica that is slow on a busy machine must not be mistaken for a fault of the procedure.
-    private static readonly NodeClusterOptions ThreeNodes = new() { MoreArguments = [NodeClusterOptions.PatientRequests, NodeClusterOptions.PatientHedges] };
+    private static readonly NodeClusterOptions ThreeNodes =
+        new() { MoreArguments = [NodeClusterOptions.PatientRequests, NodeClusterOptions.PatientHedges] };
 
     [Theory]
     [InlineData("Restart a node", false)]
@@ -24,7 +25,8 @@ public sealed class ProcedureTests(ITestOutputHelper output)
     {
         await using var cluster = await NodeCluster.StartAsync(ThreeNodes);
 
-        await RunUnderLoadAsync(cluster, new DocumentedProcedure(heading) { ReliesOnReadinessAlone = reliesOnReadinessAlone }, cluster.Nodes);
+        await RunUnderLoadAsync(
+            cluster, new DocumentedProcedure(heading) { ReliesOnReadinessAlone = reliesOnReadinessAlone }, cluster.Nodes);
     }
 
     [Fact]

@@ -247,7 +247,8 @@ internal sealed class SimulatedStore(
         }
 
         disk.Counts.Changes++;
-        var pending = new PendingChange<T>(() => disk.IsFailing ? throw new StoreDamagedException("The simulated disk returned an I/O error.") : apply());
+        var pending = new PendingChange<T>(
+            () => disk.IsFailing ? throw new StoreDamagedException("The simulated disk returned an I/O error.") : apply());
         _waiting.Add(pending);
         ScheduleSync();
         disk.NextChangeWaits?.Invoke();

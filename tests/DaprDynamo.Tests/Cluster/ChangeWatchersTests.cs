@@ -45,7 +45,8 @@ public class ChangeWatchersTests
         };
         var time = TimeProvider.System;
         var members = await MemberTable.OpenAsync(membership, new MemoryRecordStore(settings.Space), new AsyncPulse(time), NullLogger.Instance, CancellationToken.None);
-        return new NodeContext(members, new StorageNodeOptions(), time, new ClusterTime(time), session: 1, new DiskHealth(time), NullLogger.Instance);
+        return new NodeContext(
+            members, new StorageNodeOptions(), time, new ClusterTime(time), session: 1, new DiskHealth(time), NullLogger.Instance);
     }
 
     private static ChangesRead ChangesOf(long upTo, params IReadOnlyList<string> keys)

@@ -59,7 +59,8 @@ public sealed class LocalRecordsTests : IAsyncDisposable
         string[] changes = [nameof(IRecordStore.ChangeAsync), nameof(IRecordStore.ChangeRegisterAsync), nameof(IRecordStore.ReplaceDamagedAsync)];
 
         Assert.Equal(
-            [typeof(LocalRecords).FullName, typeof(MonitoredStore).FullName, typeof(Registers).FullName], CodeUse.CallersOf(typeof(IRecordStore), changes));
+            [typeof(LocalRecords).FullName, typeof(MonitoredStore).FullName, typeof(Registers).FullName],
+            CodeUse.CallersOf(typeof(IRecordStore), changes));
     }
 
     private async Task PutAsync(string key) =>

@@ -8,7 +8,8 @@ using Xunit;
 namespace DaprDynamo.Tests.Simulation;
 
 /// <summary>
-/// A key's first replica receives requests but cannot send any of its own, as after a restart of its sidecar. Requests to other nodes must succeed.
+/// A key's first replica receives requests but cannot send any of its own, as after a restart of its sidecar. Requests to other nodes must
+/// succeed.
 /// </summary>
 public class IsolatedCoordinatorTests
 {
@@ -38,7 +39,9 @@ public class IsolatedCoordinatorTests
         var (isolated, forwarder) = (scenario.Walk[0], scenario.Walk[4]);
         scenario.Cluster.Network.Conditions.WithoutOutboundLinks = isolated.NodeId;
 
-        var result = isConditional ? Overwrite(scenario, forwarder) : scenario.Do(forwarder, WriteKey.Create(Scenario.SomeKey, null, "1"u8.ToArray()));
+        var result = isConditional
+            ? Overwrite(scenario, forwarder)
+            : scenario.Do(forwarder, WriteKey.Create(Scenario.SomeKey, null, "1"u8.ToArray()));
 
         Assert.True(result.HasWritten, $"{result.Status}");
         Assert.Equal(scenario.Walk[1].NodeId, result.Coordinator);

@@ -88,7 +88,8 @@ public class OkToStopTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var asked = scenario.Walk[0];
         scenario.Cluster.Network.Conditions.Isolate(new HashSet<string>(StringComparer.Ordinal) { asked.NodeId });
-        Assert.All(ManyKeys.Of(30), key => Assert.True(scenario.Do(asked, WriteKey.Put(key, 1, "1"u8.ToArray(), VersionVector.Empty)).HasWritten));
+        Assert.All(
+            ManyKeys.Of(30), key => Assert.True(scenario.Do(asked, WriteKey.Put(key, 1, "1"u8.ToArray(), VersionVector.Empty)).HasWritten));
         scenario.Cluster.Network.Conditions.Isolate(null);
         asked.Disk.Slowness = TimeSpan.FromMilliseconds(200);
 
