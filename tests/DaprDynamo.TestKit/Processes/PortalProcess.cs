@@ -31,13 +31,14 @@ public sealed class PortalProcess : IAsyncDisposable
     }
 
     /// <summary>Starts a portal with a sidecar of its own, which must be told this address for its app.</summary>
+    /// <remarks>By default the assembly is the portal of this working tree.</remarks>
     public static async Task<PortalProcess> StartAsync(
-        HttpClient http, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment)
+        HttpClient http, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment, string assembly = "DaprDynamo.Portal.dll")
     {
         for (var tries = 1; ; tries++)
         {
             var portal = new PortalProcess(new Uri($"http://127.0.0.1:{LoopbackPorts.FreeRange(1)}"), (address, folder) => ChildProcess.Start(
-                "portal", "DaprDynamo.Portal.dll", [.. arguments, "--urls", address.GetLeftPart(UriPartial.Authority)], folder.Path, environment));
+                "portal", assembly, [.. arguments, "--urls", address.GetLeftPart(UriPartial.Authority)], folder.Path, environment));
             try
             {
                 await portal.WaitUntilItServesAsync(http);
