@@ -11,7 +11,8 @@ namespace DaprDynamo.Contracts.Hub;
 /// In JavaScript:
 /// <code>
 /// const hub = new signalR.HubConnectionBuilder().withUrl("http://localhost:5080/hubs/cluster").build();
-/// hub.on("TracesAdded", requests => requests.forEach(({ nodeId, request }) => console.log(nodeId, request.verb, request.key, request.detailedStatus)));
+/// hub.on("TracesAdded", requests => requests.forEach(({ nodeId, request }) =>
+///     console.log(nodeId, request.verb, request.key, request.detailedStatus)));
 /// await hub.start();
 /// await hub.invoke("Watch", "traces");
 /// </code>

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace DaprDynamo.LocalCluster.Output;
 
-/// <summary>On Windows, the standard streams default to a legacy code page, which would replace characters in keys and values with '?'.</summary>
+/// <summary>
+/// On Windows, the standard streams default to a legacy code page, which would replace characters in keys and values with '?'.
+/// </summary>
 internal static class WindowsConsole
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);

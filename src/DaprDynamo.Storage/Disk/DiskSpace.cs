@@ -25,7 +25,8 @@ internal static partial class DiskSpace
     private static long? FreeSizeBytesOnWindows(string path)
     {
         // A UNC path must end with a separator.
-        var isKnown = GetDiskFreeSpace(Path.EndsInDirectorySeparator(path) ? path : path + Path.DirectorySeparatorChar, out var free, out _, out _);
+        var folder = Path.EndsInDirectorySeparator(path) ? path : path + Path.DirectorySeparatorChar;
+        var isKnown = GetDiskFreeSpace(folder, out var free, out _, out _);
         return isKnown ? free : null;
     }
 

@@ -36,7 +36,8 @@ public sealed class MixedPortalTests
 
         Assert.Equal(expected, StatusOf(trace));
         var oldType = ReleasedPackages.Of(Oldest).Contracts.GetType(typeof(TraceMessage).FullName!, throwOnError: true)!;
-        Assert.Contains("Status = AlreadyExists", trace.Deserialize(oldType, JsonSerializerOptions.Web)!.ToString(), StringComparison.Ordinal);
+        var oldTrace = trace.Deserialize(oldType, JsonSerializerOptions.Web)!;
+        Assert.Contains("Status = AlreadyExists", oldTrace.ToString(), StringComparison.Ordinal);
     }
 
     private static RequestStatus StatusOf(JsonElement trace) => trace.Deserialize<TraceMessage>(JsonSerializerOptions.Web)!.Request.Status;
@@ -48,7 +49,8 @@ public sealed class MixedPortalTests
             new NodeClusterOptions { Nodes = 1, Program = nodeProgram, MoreArguments = [NodeClusterOptions.PatientRequests] });
         var node = cluster.Nodes[0].Address;
         await CreateAsync(cluster.Http, node);
-        await using var portal = await PortalProcess.StartAsync(cluster.Http, [$"--Portal:Nodes:0={node}"], environment: null, portalAssembly);
+        string[] arguments = [$"--Portal:Nodes:0={node}"];
+        await using var portal = await PortalProcess.StartAsync(cluster.Http, arguments, environment: null, portalAssembly);
 
         using var hub = new ClientWebSocket();
         await hub.ConnectAsync(new Uri($"ws://{portal.Address.Authority}{ClusterHubEndpoint.Path}"), CancellationToken.None);
@@ -67,7 +69,8 @@ public sealed class MixedPortalTests
 
     private static async Task CreateAsync(HttpClient http, Uri address)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(address, "/v1/lock")) { Content = JsonContent.Create(new { value = 1 }) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(address, "/v1/lock"));
+        request.Content = JsonContent.Create(new { value = 1 });
         request.Headers.Add("If-None-Match", "*");
         using var response = await http.SendAsync(request);
     }

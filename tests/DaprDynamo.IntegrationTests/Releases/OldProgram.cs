@@ -29,7 +29,8 @@ internal sealed class OldProgram
 
         var compiledAgainst = assembly.GetReferencedAssemblies().Single(name => name.Name == "DaprDynamo.Client").Version!;
         Assert.Equal(version, compiledAgainst.ToString(3));
-        Assert.Equal(client == ClientBuild.Released ? version : ClientVersion.Current, _scenarios.GetProperty("ClientVersion")!.GetValue(null));
+        var runsWith = _scenarios.GetProperty("ClientVersion")!.GetValue(null);
+        Assert.Equal(client == ClientBuild.Released ? version : ClientVersion.Current, runsWith);
     }
 
     /// <summary>Runs a scenario and returns what it observed.</summary>

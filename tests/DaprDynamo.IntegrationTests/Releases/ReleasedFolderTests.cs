@@ -55,7 +55,8 @@ public sealed class ReleasedFolderTests
 
         Assert.Equal(
             Expected.SelectMany(pair => Enumerable.Repeat((pair.Key, string.Join(',', pair.Value)), 2)).OrderBy(copy => copy.Key, StringComparer.Ordinal),
-            copies.Where(copy => !copy.Key.StartsWith(NewerKeys, StringComparison.Ordinal)).OrderBy(copy => copy.Key, StringComparer.Ordinal));
+            copies.Where(copy => !copy.Key.StartsWith(NewerKeys, StringComparison.Ordinal))
+                .OrderBy(copy => copy.Key, StringComparer.Ordinal));
         Assert.Equal(13, hints);
 
         static (string Key, string Values) Copy(Key key, DottedVersionVectorSet versions) =>

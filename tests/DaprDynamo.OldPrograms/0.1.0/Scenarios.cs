@@ -5,7 +5,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.OldProgram;
 
-/// <summary>What a program does with the client of 0.1.0. Each scenario takes a node and an unused key, and returns what it observed.</summary>
+/// <summary>
+/// What a program does with the client of 0.1.0. Each scenario takes a node and an unused key, and returns what it observed.
+/// </summary>
 public static partial class Scenarios
 {
     private const int TimeoutMs = 120_000;

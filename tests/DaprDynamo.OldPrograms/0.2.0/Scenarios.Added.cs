@@ -20,7 +20,8 @@ public static partial class Scenarios
         var held = await store.GetAsync<string>(key, ReadConsistency.Strong);
         var isReleasedByStale = await store.TryDeleteAsync(key, taken.Current.ETag!);
         var isReleased = await store.TryDeleteAsync(key, renewed.Current.ETag!);
-        return $"rival {rival.Created}, {held.Value}, expires {held.ExpiresAt is not null}, stale {isReleasedByStale}, released {isReleased}";
+        return $"rival {rival.Created}, {held.Value}, expires {held.ExpiresAt is not null}, "
+            + $"stale {isReleasedByStale}, released {isReleased}";
     }
 
     /// <summary>Increments a counter concurrently, relying on atomic updates.</summary>

@@ -33,7 +33,8 @@ public sealed class PortalProcess : IAsyncDisposable
     /// <summary>Starts a portal with a sidecar of its own, which must be told this address for its app.</summary>
     /// <remarks>By default the assembly is the portal of this working tree.</remarks>
     public static async Task<PortalProcess> StartAsync(
-        HttpClient http, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment, string assembly = "DaprDynamo.Portal.dll")
+        HttpClient http, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment,
+        string assembly = "DaprDynamo.Portal.dll")
     {
         for (var tries = 1; ; tries++)
         {

@@ -7,7 +7,9 @@ namespace DaprDynamo.TestKit.Releases;
 /// <summary>Builds the programs of an earlier release, once per clone. A build takes minutes: use it in the release check only.</summary>
 public static class ReleasedBuilds
 {
-    /// <summary>The environment variable that names a folder of existing builds: <c>{version}/node</c> and <c>{version}/portal</c>.</summary>
+    /// <summary>
+    /// The environment variable that names a folder of existing builds: <c>{version}/node</c> and <c>{version}/portal</c>.
+    /// </summary>
     public const string FolderVariable = "DYNAMO_TEST_RELEASES";
 
     private static readonly ConcurrentDictionary<(Release Release, string Project), Lazy<Task<string>>> Builds = new();

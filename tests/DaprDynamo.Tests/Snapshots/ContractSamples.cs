@@ -6,7 +6,9 @@ using System.Text.Json;
 
 namespace DaprDynamo.Tests.Snapshots;
 
-/// <summary>Creates instances of any release's contract types by reflection, so that a new property or value needs no new test data.</summary>
+/// <summary>
+/// Creates instances of any release's contract types by reflection, so that a new property or value needs no new test data.
+/// </summary>
 internal static class ContractSamples
 {
     /// <summary>The records of a contracts assembly.</summary>
@@ -43,7 +45,8 @@ internal static class ContractSamples
     private static IList CreateList(Type item, int variant)
     {
         var list = (IList)Activator.CreateInstance(typeof(List<>).MakeGenericType(item))!;
-        foreach (var type in item is { IsAbstract: true, IsInterface: false } ? RecordsOf(item.Assembly).Where(item.IsAssignableFrom) : [item])
+        var isPolymorphic = item is { IsAbstract: true, IsInterface: false };
+        foreach (var type in isPolymorphic ? RecordsOf(item.Assembly).Where(item.IsAssignableFrom) : [item])
         {
             list.Add(Create(type, variant));
         }
@@ -62,7 +65,8 @@ internal static class ContractSamples
     {
         var constructor = type.GetConstructors().Single();
         var record = constructor.Invoke([.. constructor.GetParameters().Select(parameter => Create(parameter.ParameterType, variant))]);
-        foreach (var property in type.GetProperties().Where(property => property.CanWrite && !property.IsDefined(typeof(EditorBrowsableAttribute))))
+        var settable = type.GetProperties().Where(property => property.CanWrite && !property.IsDefined(typeof(EditorBrowsableAttribute)));
+        foreach (var property in settable)
         {
             property.SetValue(record, Create(property.PropertyType, variant));
         }

@@ -11,12 +11,15 @@ using Xunit;
 
 namespace DaprDynamo.Tests.Snapshots;
 
-/// <summary>Today's contracts tolerate the values of later releases, and carry today's values in a form that earlier ones can read.</summary>
+/// <summary>
+/// Today's contracts tolerate the values of later releases, and carry today's values in a form that earlier ones can read.
+/// </summary>
 public partial class NewerValuesTests
 {
     private static readonly JsonSerializerOptions Web = JsonSerializerOptions.Web;
 
-    private static readonly RequestEvent SomeRequest = (RequestEvent)ContractSamples.Of(typeof(RequestEvent)).First() with { Calls = [], Answered = [] };
+    private static readonly RequestEvent SomeRequest =
+        (RequestEvent)ContractSamples.Of(typeof(RequestEvent)).First() with { Calls = [], Answered = [] };
 
     [Theory]
     [InlineData("\"SomethingNewer\"")]

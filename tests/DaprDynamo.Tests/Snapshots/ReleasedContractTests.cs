@@ -41,7 +41,8 @@ public class ReleasedContractTests
 
         foreach (var type in (string[])[nameof(TelemetryResponse), nameof(TraceMessage)])
         {
-            Assert.Contains(unreadable, error => error.StartsWith(type, StringComparison.Ordinal) && error.Contains("ConditionFailed", StringComparison.Ordinal));
+            var ofType = unreadable.Where(error => error.StartsWith(type, StringComparison.Ordinal));
+            Assert.Contains(ofType, error => error.Contains("ConditionFailed", StringComparison.Ordinal));
         }
     }
 

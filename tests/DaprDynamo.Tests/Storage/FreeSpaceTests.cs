@@ -5,7 +5,9 @@ using Xunit;
 
 namespace DaprDynamo.Tests.Storage;
 
-/// <summary>A store that cannot measure its free space bypasses its log, so the default, relative data directory must be measurable.</summary>
+/// <summary>
+/// A store that cannot measure its free space bypasses its log, so the default, relative data directory must be measurable.
+/// </summary>
 public class FreeSpaceTests
 {
     [Fact]

@@ -16,8 +16,12 @@ public class SkipPolicyTests
         Assert.Equal(Reason, Assert.IsType<TestSkipped>(SkipPolicy.Apply(MissingProgram(), isCi: false)).Reason);
 
     [Fact]
-    public void Missing_program_fails_the_test_in_CI() =>
-        Assert.Contains(Reason, Assert.IsType<TestFailed>(SkipPolicy.Apply(MissingProgram(), isCi: true)).Messages[0], StringComparison.Ordinal);
+    public void Missing_program_fails_the_test_in_CI()
+    {
+        var failure = Assert.IsType<TestFailed>(SkipPolicy.Apply(MissingProgram(), isCi: true));
+
+        Assert.Contains(Reason, failure.Messages[0], StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Skip_attribute_fails_the_test_in_CI() =>
