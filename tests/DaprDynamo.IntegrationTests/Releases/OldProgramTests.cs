@@ -68,6 +68,13 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
         Assert.Equal(client == ClientBuild.Current ? "ConditionFailed" : "AlreadyExists", statuses);
     }
 
+    // The client of 0.2.0 throws instead.
+    [Theory]
+    [InlineData(ClientBuild.Released)]
+    [InlineData(ClientBuild.Current)]
+    public async Task Second_registration_replaces_the_address(ClientBuild client) =>
+        Assert.Equal("created True", await new OldProgram("0.1.0", client).RunAsync("RegisterTwice", Node));
+
     [Theory]
     [InlineData(ClientBuild.Released)]
     [InlineData(ClientBuild.Current)]

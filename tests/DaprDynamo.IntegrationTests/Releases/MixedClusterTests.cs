@@ -1,0 +1,50 @@
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Releases;
+
+/// <summary>
+/// Old programs keep working at every step of an upgrade, through old nodes and new ones, with their own client and with today's.
+/// </summary>
+[Trait("Check", "Release")]
+public sealed class MixedClusterTests
+{
+    public static TheoryData<string> Versions => [.. Release.All.Select(release => release.Version)];
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task Program_works_while_the_nodes_of_its_release_are_upgraded(string version)
+    {
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
+        {
+            Program = await ReleasedNode.GetAsync(Release.Of(version)),
+            MoreArguments = [NodeClusterOptions.PatientRequests],
+        });
+
+        await RunThroughEveryNodeAsync(cluster, version);
+        foreach (var node in cluster.Nodes)
+        {
+            await node.StopAsync();
+            node.Program = NodeClusterOptions.CurrentNode;
+            await node.StartAgainAsync();
+            await cluster.WaitUntilTogetherAsync();
+            await RunThroughEveryNodeAsync(cluster, version);
+        }
+    }
+
+    private static async Task RunThroughEveryNodeAsync(NodeCluster cluster, string version)
+    {
+        foreach (var program in Enum.GetValues<ClientBuild>().Select(client => new OldProgram(version, client)))
+        {
+            foreach (var node in cluster.Nodes)
+            {
+                Assert.Equal(
+                    "created True, again False, read 2, deleted True, exists False", await program.RunAsync("CreatePutDelete", node.Address));
+                Assert.Equal("2 siblings, then eggs jam milk tea", await program.RunAsync("MergeSiblings", node.Address));
+                Assert.Equal(
+                    $"3 Ready Up, N=3, {node.Id}, 1 key, stored True, 4 planned", await program.RunAsync("ReadAdminApi", node.Address));
+            }
+        }
+    }
+}
