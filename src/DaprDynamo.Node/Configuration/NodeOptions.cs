@@ -38,7 +38,7 @@ public enum DiscoveryKind
     Seeds,
 
     /// <summary>
-    /// It registers with the Consul agent on its machine, with a health check, and finds the others there. Consul's key
+    /// It registers with the Consul agent on its machine, with health checks, and finds the others there. Consul's key
     /// <c>daprdynamo/{cluster}/founder</c> decides which node creates the cluster.
     /// </summary>
     Consul,
@@ -79,8 +79,8 @@ public sealed record NodeOptions : IValidatableObject
     /// Members that a new node asks for the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or with Dapr an app id. All nodes
     /// may have the same list, their own address included. Without an id a name may stand for several nodes, as that of a headless service
     /// does; all of them must answer before a cluster is created. If no cluster exists yet, a node that is first in its own list creates it,
-    /// or else the node with the lowest id. Empty: the node creates a cluster of its own. Not needed after the first start, because a node
-    /// remembers the members.
+    /// or else the node with the lowest id. Empty: the node creates a cluster of its own. Keep them after the first start: a node
+    /// needs them when it has lost its data, and while members have moved to new addresses.
     /// </summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
@@ -93,7 +93,7 @@ public sealed record NodeOptions : IValidatableObject
     public string ConsulToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Whether Consul's health check accepts any certificate of this node. Set it when the node serves HTTPS with a certificate whose authority
+    /// Whether Consul's health checks accept any certificate of this node. Set it when the node serves HTTPS with a certificate whose authority
     /// the Consul agent does not know; without it, the check never passes.
     /// </summary>
     public bool ConsulSkipTlsVerify { get; init; }

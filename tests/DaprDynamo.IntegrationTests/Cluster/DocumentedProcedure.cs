@@ -54,7 +54,7 @@ internal sealed class DocumentedProcedure(string heading)
                 Assert.Equal(0, await node.StopAsync());
                 node.Start();
                 break;
-            case ["dotnet", "tool", "update", ..]:
+            case ["sudo", "-iu", _, "dotnet", "tool", "update", ..]:
                 node.Program = NodeClusterOptions.CurrentNode;
                 break;
             case ["rm", "-r", _]:
