@@ -65,7 +65,9 @@ public static class PortalHost
             ApplicationName = typeof(PortalHost).Assembly.GetName().Name,
             ContentRootPath = AppContext.BaseDirectory,
         });
-        builder.WebHost.UseStaticWebAssets();
+        StaticAssetCheck.UseSourceAssets(builder.WebHost);
+        var assetManifest = Path.Combine(AppContext.BaseDirectory, $"{builder.Environment.ApplicationName}.staticwebassets.endpoints.json");
+        StaticAssetCheck.Verify(assetManifest, builder.Environment.WebRootFileProvider);
         if (settings is not null)
         {
             builder.Configuration.AddInMemoryCollection(settings);
@@ -98,6 +100,7 @@ public static class PortalHost
         forPrograms.MapDocs();
         app.MapStaticAssets().AllowAnonymous();
         app.MapHub<ClusterHub>(ClusterHubEndpoint.Path);
+        app.Services.GetRequiredService<ConnectionCheck>().Map(app);
         app.MapSignOut();
         app.MapAudit();
         // The portal's own policy says who may frame it.

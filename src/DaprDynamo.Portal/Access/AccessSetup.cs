@@ -28,6 +28,7 @@ internal static class AccessSetup
     {
         services.AddSingleton<SignInAttempts>();
         services.AddSingleton<Tokens>();
+        services.AddSingleton<ConnectionCheck>();
         services.AddScoped<AuthenticationStateProvider, SignInWatch>();
         services.AddOpenAddressCheck(static (provider, address) => RefuseWithoutToken(provider.GetRequiredService<PortalOptions>(), address));
         services.AddPageGuard();

@@ -21,7 +21,8 @@ namespace DaprDynamo.Portal.Access;
 /// </list>
 /// What a user may do is then for the endpoint's authorization to say. Probes are answered before.
 /// </summary>
-internal sealed class RequestGuard(RequestDelegate next, PortalOptions options, PageGuard pages, SidecarPort sidecar)
+internal sealed class RequestGuard(
+    RequestDelegate next, PortalOptions options, PageGuard pages, SidecarPort sidecar, ConnectionCheck connections)
 {
     private bool HasToken => options.Token.Length > 0;
 
@@ -31,8 +32,7 @@ internal sealed class RequestGuard(RequestDelegate next, PortalOptions options, 
         var refusal = isPassedOn && !(await context.AuthenticateAsync(AppToken.Scheme)).Succeeded ? Problem.WrongAppToken
             : HasToken && BearerHandler.ShownBy(context) is not null ? null
             : isPassedOn ? RefusalOfApplication(context)
-            : RefusalOfPage(context) is { } sentence ? Problem.Forbidden(sentence)
-            : null;
+            : CheckPage(context);
         if (refusal == Problem.ThroughSidecar && sidecar.AddressOf(context.Request) is { } address && UnhandledProblems.WantsPage(context))
         {
             await LeadToAsync(address, context.Response);
@@ -46,6 +46,24 @@ internal sealed class RequestGuard(RequestDelegate next, PortalOptions options, 
         HasToken ? Problem.Unauthorized
         : options.ApiToken.Length == 0 && context.GetEndpoint()?.Metadata.GetMetadata<OpenToApplicationsAttribute>() is not null ? null
         : Problem.ThroughSidecar;
+
+    private Problem? CheckPage(HttpContext context)
+    {
+        if (RefusalOfPage(context) is not { } reason)
+        {
+            return null;
+        }
+
+        // Without Sec-Fetch-Site (plain HTTP, WebSockets) the origin is compared with the Host header, which a proxy may have changed.
+        var request = context.Request;
+        if (request.Headers.ContainsKey(PageGuard.SiteHeader) || pages.OriginRefusalOf(request) is null)
+        {
+            return Problem.Forbidden(reason);
+        }
+
+        var advice = connections.ReportOriginMismatch(request);
+        return Problem.Forbidden($"{reason} {advice}");
+    }
 
     private string? RefusalOfPage(HttpContext context) =>
         !HasToken ? pages.RefusalOf(context.Request)

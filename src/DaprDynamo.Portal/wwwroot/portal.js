@@ -1,3 +1,55 @@
+// Explains why a page stays inactive: Blazor reports a circuit that cannot be opened only on the console. See ConnectionCheck.cs.
+(() => {
+    const notice = document.getElementById("connection-notice");
+    const checkDelaysMs = [2000, 8000];
+    const probeTimeoutMs = 30000;
+    // A load balancer without sticky sessions may route one probe to the right portal by chance.
+    const probes = 4;
+
+    const isWaiting = () => document.querySelector("main[data-live=false]") !== null;
+    const isSignIn = document.querySelector("[data-signs-in]") !== null;
+    const show = cause => {
+        notice.hidden = !isSignIn && !isWaiting();
+        for (const text of notice.querySelectorAll("[data-cause]")) {
+            text.hidden = text.dataset.cause !== cause;
+        }
+    };
+
+    // Returns null if the probes find no fault.
+    const findCause = async () => {
+        if (!window.Blazor) return "script";
+        for (let sent = 0; sent < probes; sent++) {
+            const request = { method: "POST", signal: AbortSignal.timeout(probeTimeoutMs) };
+            const response = await fetch(notice.dataset.check, request).catch(() => null);
+            if (response?.status === 403) return "host";
+            if (response?.status === 409) return "instance";
+            if (response?.status !== 204) return "unreachable";
+        }
+
+        return null;
+    };
+
+    const watch = async () => {
+        for (const delay of checkDelaysMs) {
+            await new Promise(resolve => setTimeout(resolve, delay));
+            if (!isWaiting()) return;
+            const cause = await findCause();
+            if (cause) return show(cause);
+        }
+
+        show("unknown");
+    };
+
+    if (isWaiting()) {
+        // A slow connection may still open. Blazor then replaces the children of the body.
+        new MutationObserver(() => notice.hidden ||= !isWaiting()).observe(document.body, { childList: true });
+        watch();
+    } else if (isSignIn) {
+        // This page has no circuit, but the same two faults make every sign-in fail.
+        findCause().then(cause => ["host", "instance"].includes(cause) && show(cause));
+    }
+})();
+
 // The connection comes back by itself, soon after the portal does.
 Blazor.start({
     circuit: {
@@ -61,15 +113,65 @@ document.addEventListener("close", event => {
 // All elements are made anew when the page goes live, soon after it is shown: a search goes on in the new ones.
 new MutationObserver(() => searched !== null && openSearch(searched)).observe(document.body, { childList: true });
 
-// Copies what an element holds, and says so.
-document.addEventListener("click", async event => {
-    const button = event.target instanceof Element && event.target.closest("[data-copies]");
-    if (button) {
-        await navigator.clipboard.writeText(document.getElementById(button.dataset.copies).textContent);
-        button.dataset.copied = "";
-        setTimeout(() => delete button.dataset.copied, 2000);
-    }
-});
+// Copies text and confirms it. Browsers offer navigator.clipboard only on HTTPS and localhost, so there are two fallbacks.
+(() => {
+    const confirmationMs = 3000;
+    let confirmationTimer;
+
+    const copyWithApi = text => navigator.clipboard?.writeText(text).then(() => true, () => false) ?? false;
+
+    // Works on plain HTTP for a few seconds after a click. Safari needs a selection; the listener supplies the exact text.
+    const copyWithCommand = text => {
+        let isCopied = false;
+        const supply = event => {
+            event.clipboardData.setData("text/plain", text);
+            event.preventDefault();
+            isCopied = true;
+        };
+        const selected = Object.assign(document.createElement("span"), { className: "visually-hidden", textContent: "." });
+        document.body.append(selected);
+        getSelection().selectAllChildren(selected);
+        document.addEventListener("copy", supply);
+        try {
+            return document.execCommand("copy") && isCopied;
+        } catch {
+            return false;
+        } finally {
+            document.removeEventListener("copy", supply);
+            selected.remove();
+        }
+    };
+
+    const offerManualCopy = text => {
+        const dialog = document.getElementById("manual-copy");
+        const field = dialog.querySelector("textarea");
+        field.value = text;
+        dialog.showModal();
+        field.select();
+    };
+
+    const copy = async text => {
+        const status = document.getElementById("copy-status");
+        clearTimeout(confirmationTimer);
+        status.textContent = "";
+        if (await copyWithApi(text) || copyWithCommand(text)) {
+            status.textContent = "Copied to the clipboard";
+            confirmationTimer = setTimeout(() => status.textContent = "", confirmationMs);
+        } else {
+            offerManualCopy(text);
+        }
+    };
+
+    // data-copies names the element that holds the text; data-copies-text holds it itself.
+    document.addEventListener("click", ({ target }) => {
+        const button = target.closest?.("[data-copies], [data-copies-text]");
+        if (button) {
+            copy(button.dataset.copiesText ?? document.getElementById(button.dataset.copies).textContent);
+        }
+    });
+
+    window.daprDynamoClipboard = { copy };
+})();
 
 // Escape closes the pane beside or over a list. However it is closed, the focus goes back to the row that it was opened from.
 document.addEventListener("keydown", event => {
@@ -82,16 +184,6 @@ document.addEventListener("click", event => {
         document.querySelector("main [aria-current=true]")?.focus();
     }
 }, true);
-
-// A long text is sent when its writer pauses, not with every keystroke. Leaving the field tells of it anyway.
-const pauses = new WeakMap();
-document.addEventListener("input", event => {
-    const field = event.target;
-    if (field instanceof HTMLTextAreaElement && "tellsAtPauses" in field.dataset) {
-        clearTimeout(pauses.get(field));
-        pauses.set(field, setTimeout(() => field.dispatchEvent(new Event("change", { bubbles: true })), 250));
-    }
-});
 
 // What pages ask for. An element that went with its page before its function is called arrives as null.
 window.daprDynamo = {

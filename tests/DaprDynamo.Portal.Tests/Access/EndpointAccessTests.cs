@@ -30,7 +30,7 @@ public sealed class EndpointAccessTests
             operator
                 POST /v1, POST /v1/{key}
             stranger, viewer, operator
-                POST /not-found, POST /sign-in
+                POST /connection-check, POST /not-found, POST /sign-in
             stranger, viewer, operator, other page
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
                 GET /sign-in, GET /{**path:file}, HEAD /{**path:file}, files
@@ -71,9 +71,9 @@ public sealed class EndpointAccessTests
             user
                 POST /, POST /_blazor/disconnect, POST /_blazor/initializers, POST /_blazor/negotiate
                 POST /api, POST /charts, POST /cluster, POST /cluster/{NodeId}
-                POST /events, POST /hubs/cluster/negotiate, POST /keys, POST /metrics
-                POST /not-found, POST /sign-in, POST /sign-out, POST /traces
-                POST /traces/{TraceId}, socket /_blazor, socket /hubs/cluster
+                POST /connection-check, POST /events, POST /hubs/cluster/negotiate, POST /keys
+                POST /metrics, POST /not-found, POST /sign-in, POST /sign-out
+                POST /traces, POST /traces/{TraceId}, socket /_blazor, socket /hubs/cluster
             user, other page
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
                 GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /charts

@@ -7,11 +7,14 @@ namespace DaprDynamo.Portal.Tests.Browser;
 /// <summary>The system's Chromium, without a window. Started when the first test asks for it.</summary>
 public sealed class BrowserFixture : IAsyncLifetime
 {
+    /// <summary>A name that this browser resolves to loopback. Unlike <c>localhost</c>, it is not a secure context on plain HTTP.</summary>
+    public const string HostName = "portal.test";
+
     // It runs as root in CI, talks to this machine only, and starts no services of its own.
     private static readonly string[] Arguments =
     [
         "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-        "--disable-dev-shm-usage",
+        "--disable-dev-shm-usage", "--no-proxy-server", $"--host-resolver-rules=MAP {HostName} 127.0.0.1",
     ];
 
     private IPlaywright? _playwright;

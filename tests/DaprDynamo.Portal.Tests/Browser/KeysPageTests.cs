@@ -27,12 +27,12 @@ public sealed class KeysPageTests(PortalFixture portal)
         await Rows(tab).ClickAsync();
         var items = tab.Page.GetByRole(AriaRole.Group, new() { Name = "items" });
         await Assertions.Expect(items).ToBeVisibleAsync();
-        await Button(tab, "Delete").ClickAsync();
+        await tab.Button("Delete").ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("This key has no value")).ToBeVisibleAsync();
-        await Button(tab, "Restore").ClickAsync();
+        await tab.Button("Restore").ClickAsync();
         await items.GetByText("""["milk","eggs"]""", new() { Exact = true }).ClickAsync();
-        await Button(tab, "Save merged").ClickAsync();
+        await tab.Button("Save merged").ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("Saved", new() { Exact = true })).ToBeVisibleAsync();
 
         foreach (var node in portal.Cluster.Nodes)
@@ -54,14 +54,14 @@ public sealed class KeysPageTests(PortalFixture portal)
     {
         await using var tab = await portal.OpenAsync("/keys");
         var key = $"made/ü {Guid.NewGuid():N}";
-        await Button(tab, "New key").ClickAsync();
+        await tab.Button("New key").ClickAsync();
         await tab.Page.GetByLabel("Key", new() { Exact = true }).FillAsync(key);
         await tab.Page.GetByLabel("Value, as JSON").FillAsync("{ \"a\": 1 }");
-        await Button(tab, "Create").ClickAsync();
+        await tab.Button("Create").ClickAsync();
         await Assertions.Expect(Value(tab)).ToContainTextAsync("\"a\": 1");
         await Assertions.Expect(tab.Page).ToHaveTitleAsync($"{key} · Keys · DaprDynamo");
 
-        await Button(tab, "Edit").ClickAsync();
+        await tab.Button("Edit").ClickAsync();
         await Editor(tab).FillAsync("{ \"a\": }");
         await Assertions.Expect(tab.Page.GetByText("Invalid JSON at line 1, column 8.")).ToBeVisibleAsync();
         await Editor(tab).FillAsync("[2]");
@@ -70,12 +70,12 @@ public sealed class KeysPageTests(PortalFixture portal)
         await tab.Page.Keyboard.PressAsync("Control+s");
         await Assertions.Expect(Value(tab)).ToContainTextAsync("2");
 
-        await Button(tab, "Delete").ClickAsync();
+        await tab.Button("Delete").ClickAsync();
         var dialog = tab.Page.GetByRole(AriaRole.Dialog);
         await Assertions.Expect(dialog).ToContainTextAsync(key);
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("This key has no value")).ToBeVisibleAsync();
-        await Button(tab, "Restore").ClickAsync();
+        await tab.Button("Restore").ClickAsync();
         await Assertions.Expect(Value(tab)).ToContainTextAsync("2");
         Assert.Equal("[[2]]", (await ReadAsync(Uri.EscapeDataString(key))).GetProperty("value").GetRawText());
         tab.AssertNoErrors();
@@ -88,11 +88,11 @@ public sealed class KeysPageTests(PortalFixture portal)
         await using var tab = await portal.OpenAsync("/keys");
         await portal.CreateAsync(key, new { by = "me" });
         await tab.GoToAsync($"/keys?key={key}");
-        await Button(tab, "Edit").ClickAsync();
+        await tab.Button("Edit").ClickAsync();
         await Editor(tab).FillAsync("{ \"by\": \"mine\" }");
 
         await tab.Page.GetByRole(AriaRole.Navigation).GetByText("Traces").First.ClickAsync();
-        await Button(tab, "Stay").ClickAsync();
+        await tab.Button("Stay").ClickAsync();
         await Assertions.Expect(Editor(tab)).ToHaveValueAsync("{ \"by\": \"mine\" }");
 
         // As after a restart of the portal: the page is loaded anew.
@@ -106,10 +106,10 @@ public sealed class KeysPageTests(PortalFixture portal)
         using var written = await portal.Cluster.Http.PutAsJsonAsync(AddressOf(key), new { value = new { by = "them" }, clock = (await ReadAsync(key)).GetProperty("clock").GetString() });
         written.EnsureSuccessStatusCode();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert).Filter(new() { HasText = "wrote a newer value" })).ToBeVisibleAsync();
-        await Button(tab, "Keep mine").ClickAsync();
-        await Button(tab, "Review and save").ClickAsync();
+        await tab.Button("Keep mine").ClickAsync();
+        await tab.Button("Review and save").ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Your changes" })).ToContainTextAsync("them");
-        await Button(tab, "Save").ClickAsync();
+        await tab.Button("Save").ClickAsync();
         await Assertions.Expect(Value(tab)).ToContainTextAsync("mine");
         Assert.Equal("""[{"by":"mine"}]""", (await ReadAsync(key)).GetProperty("value").GetRawText());
         tab.AssertNoErrors();
@@ -122,7 +122,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         var key = $"kept-{Guid.NewGuid():N}";
         await portal.CreateAsync(key, 1);
         await using var tab = await portal.OpenAsync($"/keys?search=kept&key={key}");
-        await Button(tab, "Edit").ClickAsync();
+        await tab.Button("Edit").ClickAsync();
         await Editor(tab).FillAsync("[\"not saved\"]");
         await Poll.UntilAsync(async () => await tab.Page.EvaluateAsync<bool>("() => sessionStorage.length > 0"), () => "The browser does not keep the edit.");
 
@@ -166,8 +166,6 @@ public sealed class KeysPageTests(PortalFixture portal)
     private static ILocator Value(Tab tab) => tab.Page.GetByRole(AriaRole.Region, new() { Name = "Value", Exact = true });
 
     private static ILocator Editor(Tab tab) => tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Value, as JSON" });
-
-    private static ILocator Button(Tab tab, string name) => tab.Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     private Uri AddressOf(string key) => new(portal.Cluster.Nodes[1].Address, $"/v1/{key}?quorum=3");
 

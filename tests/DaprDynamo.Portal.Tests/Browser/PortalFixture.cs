@@ -33,7 +33,7 @@ public sealed class PortalFixture : IAsyncLifetime
         }
 
         _cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Storage = "memory", MoreArguments = [NodeClusterOptions.PatientRequests] });
-        _portal = await PortalProcess.StartAsync(_cluster.Http, _cluster.Nodes);
+        _portal = await PortalProcess.StartAsync(_cluster.Http, _cluster.Nodes, $"--AllowedHosts={BrowserFixture.HostName}");
     }
 
     /// <summary>Opens a page of the portal in a new tab of a user who has been there before.</summary>

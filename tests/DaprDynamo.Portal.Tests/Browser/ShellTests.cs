@@ -36,7 +36,9 @@ public sealed class ShellTests(PortalFixture portal)
         await tab.GoToAsync("/");
 
         var told = string.Join('\n', answers.Select(answer => answer.Url));
-        Assert.True(answers.Count <= MaxFirstLoadRequests, told);
+        // A page probes the portal only if the machine is too slow to open the circuit within two seconds.
+        var loads = answers.Count(answer => !answer.Url.Contains("/connection-check", StringComparison.Ordinal));
+        Assert.True(loads <= MaxFirstLoadRequests, told);
         Assert.All(answers, answer => Assert.StartsWith(portal.Portal.Address.ToString(), answer.Url, StringComparison.Ordinal));
         tab.AssertNoErrors();
     }

@@ -44,6 +44,12 @@ public sealed class Tab : IAsyncDisposable
     /// <summary>The page in it.</summary>
     public IPage Page { get; }
 
+    /// <summary>The button with exactly this name.</summary>
+    public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    /// <summary>The input with exactly this label.</summary>
+    public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });
+
     /// <summary>Opens one more tab of the same user: what the browser has loaded for this one it need not load again.</summary>
     public async Task<Tab> OpenBesideAsync(string path)
     {

@@ -22,9 +22,6 @@ public sealed class KeyScript(IJSRuntime js)
     /// <summary>Keeps no edit of the key any more.</summary>
     public Task ForgetDraftAsync(string key) => AskAsync<object>("forgetDraft", key);
 
-    /// <summary>What stands in a text field, whatever the portal has been told of it.</summary>
-    public Task<string?> TextOfAsync(ElementReference field) => AskAsync<string>("textOf", field);
-
     /// <summary>Selects a line of a text field.</summary>
     public Task GoToLineAsync(ElementReference editor, int line) => AskAsync<object>("goToLine", editor, line);
 
@@ -34,7 +31,7 @@ public sealed class KeyScript(IJSRuntime js)
     /// <summary>Brings the heading of a key into view where the key has the screen to itself.</summary>
     public Task ShowHeadingAsync(ElementReference heading) => AskAsync<object>("showHeading", heading);
 
-    /// <summary>Copies a text.</summary>
+    /// <summary>Copies a text that the page does not hold in full, and shows the outcome.</summary>
     public Task CopyAsync(string text) => AskAsync<object>("copy", text);
 
     private async Task<T?> AskAsync<T>(string function, params object?[] arguments)

@@ -47,10 +47,6 @@ addEventListener("beforeunload", event => {
     if (editor && !isLost && sessionStorage.getItem(nameOf(editor.dataset.key)) !== null) event.preventDefault();
 });
 
-export function textOf(field) {
-    return field.value;
-}
-
 export function goToLine(field, line) {
     if (!field) return;
     const lines = field.value.split("\n");
@@ -89,8 +85,8 @@ export function showHeading(heading) {
     const list = document.querySelector(".key-list");
     if (heading && list && getComputedStyle(list).visibility === "hidden") {
         scrollTo(0, 0);
-        heading.focus({ preventScroll: true });
+        daprDynamoInputs.focusUnlessTyping(heading, true);
     }
 }
 
-export const copy = text => navigator.clipboard.writeText(text);
+export const copy = text => daprDynamoClipboard.copy(text);

@@ -57,11 +57,15 @@ public sealed record TraceFilter
             FailuresOnly = IsSet(query("failures")),
             ConflictsOnly = IsSet(query("conflicts")),
             HedgedOnly = IsSet(query("hedged")),
-            MinDurationMs = double.TryParse(query("minMs"), NumberStyles.Float, CultureInfo.InvariantCulture, out var ms) && ms > 0 && double.IsFinite(ms) ? ms : null,
+            MinDurationMs = ParseDurationMs(query("minMs")),
             From = TimeOf(query("from")),
             To = TimeOf(query("to")),
         };
     }
+
+    /// <summary>Parses a minimum duration in milliseconds; null unless the text is a positive number.</summary>
+    internal static double? ParseDurationMs(string? text) =>
+        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var ms) && ms > 0 && double.IsFinite(ms) ? ms : null;
 
     /// <summary>The parameters of the query string that say the same; null for those that are not needed.</summary>
     public IReadOnlyDictionary<string, string?> ToQuery() => new Dictionary<string, string?>(StringComparer.Ordinal)

@@ -37,9 +37,9 @@ public sealed class ChangePanelTests : ClusterContext
         Cluster.Change(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Remove, "node-2"));
         panel.WaitForElement("input[type=text]", Patience.Now);
-        await panel.InvokeAsync(() => panel.Find("input[type=text]").Input("node-3"));
+        await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-3"));
         Assert.True(Button(panel, "Remove node-2").HasAttribute("disabled"));
-        await panel.InvokeAsync(() => panel.Find("input[type=text]").Input("node-2"));
+        await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-2"));
         await ClickAsync(panel, "Remove node-2");
         Shows(panel, "node-2 is about to be removed.");
         Assert.Contains("POST /admin/members/node-2/remove", Nodes.Asked);
@@ -52,7 +52,7 @@ public sealed class ChangePanelTests : ClusterContext
         Cluster.Change(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Replace, "node-2", By: "node-4"));
         panel.WaitForElement("input[type=text]", Patience.Now);
-        await panel.InvokeAsync(() => panel.Find("input[type=text]").Input("node-2"));
+        await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-2"));
         await ClickAsync(panel, "Show the command");
         Shows(panel, "--Dynamo:Replaces=node-2");
         Assert.All(Nodes.Asked, asked => Assert.StartsWith("GET ", asked, StringComparison.Ordinal));

@@ -44,7 +44,7 @@ public sealed class TracesPageTests : PortalContext
         Assert.StartsWith("12 ms: only 1 of 2 needed replicas answered", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
         page.Find("[data-closes-pane]").Click();
-        Assert.Empty(page.FindAll(".pane"));
+        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")), Patience.Now);
         Assert.EndsWith("/traces", _navigation.Uri, StringComparison.Ordinal);
     }
 

@@ -1,0 +1,76 @@
+using System.Collections.Concurrent;
+
+namespace DaprDynamo.Portal.Access;
+
+/// <summary>
+/// Diagnoses a page that cannot open its circuit. The page posts the id of the portal instance that served it, and gets 204, 409 from
+/// another instance, or the 403 with which <see cref="RequestGuard"/> also rejects the circuit. Each cause is logged for the operator.
+/// </summary>
+internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck> logger)
+{
+    internal const string Path = "connection-check";
+
+    /// <summary>Any caller can trigger these warnings, so each is logged at most once in this interval.</summary>
+    internal static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    private readonly string _instanceId = Guid.NewGuid().ToString("N");
+    private readonly ConcurrentDictionary<Cause, long> _warnedAt = new();
+
+    private enum Cause
+    {
+        ChangedHost,
+        OtherInstance,
+    }
+
+    /// <summary>The URL that this instance's pages post to, relative to the portal's base URL.</summary>
+    internal string RelativeUrl => $"{Path}?instance={_instanceId}";
+
+    /// <summary>Maps the endpoint. It is anonymous because one instance does not accept the sign-in cookie of another.</summary>
+    internal void Map(IEndpointRouteBuilder routes) => routes.MapPost($"/{Path}", Check).AllowAnonymous().ExcludeFromDescription();
+
+    /// <summary>Logs a request that was rejected because its <c>Origin</c> does not match its <c>Host</c>.</summary>
+    /// <returns>The advice to add to the rejection.</returns>
+    internal string ReportOriginMismatch(HttpRequest request)
+    {
+        const string advice = "If the page is the portal's own, a reverse proxy has changed the Host header or dropped its port. "
+            + "Forward the header unchanged; in nginx, 'proxy_set_header Host $http_host;'.";
+        var isDue = TryStartWarningInterval(Cause.ChangedHost);
+        if (isDue)
+        {
+            logger.LogWarning(
+                "Rejected a request from a page at {Origin}, because its Host header is {Host}. {Advice}",
+                request.Headers.Origin.ToString(),
+                request.Host.Value,
+                advice);
+        }
+
+        return advice;
+    }
+
+    private IResult Check(string instance)
+    {
+        if (instance == _instanceId)
+        {
+            return Results.NoContent();
+        }
+
+        var isDue = TryStartWarningInterval(Cause.OtherInstance);
+        if (isDue)
+        {
+            logger.LogWarning(
+                "A page cannot connect because another portal instance served it. Unless this portal has just restarted, "
+                + "enable sticky sessions at the load balancer, or run a single portal");
+        }
+
+        const string detail = "Another portal instance served the page. Several portals behind a load balancer need sticky sessions.";
+        return Results.Text(detail, statusCode: StatusCodes.Status409Conflict);
+    }
+
+    private bool TryStartWarningInterval(Cause cause)
+    {
+        var now = time.GetTimestamp();
+        return _warnedAt.TryGetValue(cause, out var last)
+            ? time.GetElapsedTime(last, now) >= WarningInterval && _warnedAt.TryUpdate(cause, now, last)
+            : _warnedAt.TryAdd(cause, now);
+    }
+}

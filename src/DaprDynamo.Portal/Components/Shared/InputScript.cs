@@ -1,0 +1,31 @@
+using Microsoft.AspNetCore.Components;
+using Microsoft.JSInterop;
+
+namespace DaprDynamo.Portal.Components.Shared;
+
+/// <summary>Calls <c>inputs.js</c>. A call arrives a round trip after its cause, so each yields to a user who has typed since.</summary>
+internal static class InputScript
+{
+    /// <summary>Replaces the text of an input if it still holds <paramref name="expected"/>.</summary>
+    internal static Task ReplaceTextAsync(this IJSRuntime js, ElementReference input, string expected, string text) =>
+        CallAsync(js, "replaceText", input, expected, text);
+
+    /// <summary>Focuses an element, unless an input has the focus. Within a dialog, only that dialog's inputs count.</summary>
+    internal static Task FocusUnlessTypingAsync(this IJSRuntime js, ElementReference element, bool preventScroll = false) =>
+        CallAsync(js, "focusUnlessTyping", element, preventScroll);
+
+    /// <summary>Focuses the page's heading, unless an input has the focus.</summary>
+    internal static Task FocusHeadingAsync(this IJSRuntime js) => CallAsync(js, "focusHeading");
+
+    private static async Task CallAsync(IJSRuntime js, string function, params object?[] arguments)
+    {
+        try
+        {
+            await js.InvokeVoidAsync($"daprDynamoInputs.{function}", arguments);
+        }
+        catch (Exception left) when (left is JSDisconnectedException or OperationCanceledException)
+        {
+            // The page was closed.
+        }
+    }
+}

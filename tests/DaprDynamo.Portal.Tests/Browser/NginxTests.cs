@@ -1,0 +1,139 @@
+using DaprDynamo.TestKit.Processes;
+using Microsoft.Playwright;
+using Xunit;
+using static Microsoft.Playwright.Assertions;
+
+namespace DaprDynamo.Portal.Tests.Browser;
+
+/// <summary>The documented nginx configurations work, and a page behind a wrong one names the cause.</summary>
+[Trait("Speed", "Slow")]
+[Collection(PortalFixture.Name)]
+public sealed class NginxTests(PortalFixture portal)
+{
+    private const string HostDirective = "proxy_set_header Host $http_host;";
+    private const string ProxyPass = "proxy_pass http://portal;";
+
+    /// <summary>Round robin fails only by chance. This sends the page to one portal and its negotiation to the other every time.</summary>
+    private static string NotSticky => "map $request_method $target { POST 127.0.0.1:5090; default 127.0.0.1:5080; }"
+        + Nginx.OnePortal.Replace(ProxyPass, "proxy_pass http://$target;", StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Documented_configuration_for_one_portal_works()
+    {
+        Needs.Nginx();
+        await using var nginx = await Nginx.StartAsync(Nginx.OnePortal, await portal.GuardedAsync());
+
+        await AssertSignInAndPagesWorkAsync(nginx);
+    }
+
+    [Fact]
+    [Trait("Check", "Release")]
+    public async Task Documented_configuration_for_two_portals_works()
+    {
+        Needs.Nginx();
+        var first = await portal.GuardedAsync();
+        await using var second = await StartPortalAsync("--Portal:Token=operators-secret", "--Portal:Proxies:0=127.0.0.1");
+        await using var nginx = await Nginx.StartAsync(Nginx.TwoPortals, first, second);
+
+        await AssertSignInAndPagesWorkAsync(nginx);
+    }
+
+    [Theory]
+    [Trait("Check", "Release")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Sign_in_page_names_a_wrong_configuration(bool changesHost)
+    {
+        NeedsPrograms();
+        var configuration = changesHost ? Nginx.OnePortal.Replace("$http_host", "$host", StringComparison.Ordinal) : NotSticky;
+        await using var nginx = await Nginx.StartAsync(configuration, await portal.GuardedAsync(), portal.Portal);
+        await using var tab = await portal.Browser.OpenAsync(nginx.Address);
+
+        await tab.Page.GotoAsync("/sign-in");
+
+        await Expect(Notice(tab)).ToContainTextAsync(changesHost ? HostDirective : "Another portal instance responded");
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("proxy_set_header Host $host;")]
+    public async Task Page_names_a_changed_host_header(string directive)
+    {
+        NeedsPrograms();
+        // With an address as the upstream, nginx's default Host header is that address.
+        var configuration = Nginx.OnePortal
+            .Replace(HostDirective, directive, StringComparison.Ordinal)
+            .Replace(ProxyPass, "proxy_pass http://127.0.0.1:5080;", StringComparison.Ordinal);
+        await using var nginx = await Nginx.StartAsync(configuration, portal.Portal);
+
+        await AssertNoticeAsync(nginx, HostDirective);
+    }
+
+    [Fact]
+    [Trait("Check", "Release")]
+    public async Task Page_and_log_name_missing_sticky_sessions()
+    {
+        NeedsPrograms();
+        await using var second = await StartPortalAsync($"--AllowedHosts={BrowserFixture.HostName}");
+        await using var nginx = await Nginx.StartAsync(NotSticky, portal.Portal, second);
+
+        await AssertNoticeAsync(nginx, "Another portal instance responded");
+        await Poll.UntilAsync(
+            () => second.Output(100).Contains("enable sticky sessions", StringComparison.Ordinal), () => second.Output(100));
+    }
+
+    [Theory]
+    [Trait("Check", "Release")]
+    [InlineData("location /_framework/ { return 404; }", "did not load")]
+    [InlineData("location /_blazor { return 404; }", "does not open")]
+    [InlineData("if ($request_method = POST) { return 502; }", "The portal does not respond")]
+    public async Task Page_names_requests_that_the_proxy_does_not_forward(string rule, string cause)
+    {
+        NeedsPrograms();
+        var configuration = Nginx.OnePortal.Replace("location / {", $"{rule} location / {{", StringComparison.Ordinal);
+        await using var nginx = await Nginx.StartAsync(configuration, portal.Portal);
+
+        await AssertNoticeAsync(nginx, cause);
+    }
+
+    private static ILocator Notice(Tab tab) => tab.Page.Locator("#connection-notice p:visible");
+
+    private static void NeedsPrograms()
+    {
+        Needs.Nginx();
+        Needs.Chromium();
+    }
+
+    private Task<PortalProcess> StartPortalAsync(params string[] arguments) =>
+        PortalProcess.StartAsync(portal.Cluster.Http, portal.Cluster.Nodes, arguments);
+
+    private async Task AssertNoticeAsync(Nginx nginx, string cause)
+    {
+        await using var tab = await portal.Browser.OpenAsync(nginx.Address);
+        await tab.Page.GotoAsync("/keys");
+
+        await Expect(Notice(tab)).ToContainTextAsync(cause);
+        await Expect(tab.Field("Find keys")).ToBeDisabledAsync();
+    }
+
+    private async Task AssertSignInAndPagesWorkAsync(Nginx nginx)
+    {
+        await using var tab = await portal.Browser.OpenAsync(nginx.Address);
+        await tab.Page.GotoAsync("/keys");
+        await tab.Field("Token").FillAsync("operators-secret");
+        await tab.Button("Sign in").ClickAsync();
+        await tab.ArrivesAtAsync("/keys");
+
+        // Twice, so that a load balancer has the chance to choose another portal.
+        for (var load = 0; load < 2; load++)
+        {
+            await tab.GoToAsync("/keys");
+            await tab.Button("New key").ClickAsync();
+            await Expect(tab.Page.GetByRole(AriaRole.Dialog)).ToBeVisibleAsync();
+        }
+
+        await Expect(tab.Page.Locator("#connection-notice")).ToBeHiddenAsync();
+        // A fallback to long polling would be a warning.
+        tab.AssertNoErrors();
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text.RegularExpressions;
+using Bunit;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Shared;
+
+public sealed partial class BrowserInputTests : PortalContext
+{
+    private readonly List<string> _reported = [];
+
+    private IEnumerable<string> Replacements =>
+        JSInterop.Invocations["daprDynamoInputs.replaceText"].Select(call => $"{call.Arguments[1]} -> {call.Arguments[2]}");
+
+    [Fact]
+    public void Late_echoes_are_not_written_back()
+    {
+        var input = RenderInput("");
+        string[] typed = ["a", "ab", "a", "", "c"];
+
+        Array.ForEach(typed, text => input.Find("input").Change(text));
+        Array.ForEach(typed, text => SetValue(input, text));
+
+        Assert.Equal(typed, _reported);
+        Assert.Empty(Replacements);
+        Assert.Equal("", input.Find("input").GetAttribute("value"));
+    }
+
+    [Fact]
+    public void External_change_replaces_the_last_reported_text()
+    {
+        var input = RenderInput("");
+        input.Find("input").Change("a");
+        SetValue(input, "a");
+
+        SetValue(input, "");
+        input.Find("input").Change("");
+
+        Assert.Equal(["a -> "], Replacements);
+        Assert.Equal(["a"], _reported);
+    }
+
+    [Fact]
+    public void Normalized_echo_is_not_written_back()
+    {
+        var input = RenderInput("", text => text.TrimEnd('0'));
+
+        input.Find("input").Change("1.50");
+        SetValue(input, "1.5");
+
+        Assert.Empty(Replacements);
+    }
+
+    [Fact]
+    public void Echo_filter_forgets_the_oldest_values_beyond_its_bound()
+    {
+        var echoes = new EchoFilter<int>(0);
+        for (var value = 1; value <= EchoFilter<int>.MaxPending + 2; value++)
+        {
+            echoes.Expect(value);
+        }
+
+        Assert.False(echoes.Receive(3));
+        Assert.True(echoes.Receive(1));
+    }
+
+    [Fact]
+    public void No_component_uses_an_input_whose_text_the_server_renders()
+    {
+        var folder = Path.Combine(Programs.RepositoryRoot, "src", "DaprDynamo.Portal", "Components");
+        var components = Directory.GetFiles(folder, "*.razor", SearchOption.AllDirectories);
+
+        Assert.NotEmpty(components);
+        Assert.DoesNotContain(components, path => BoundInput().IsMatch(File.ReadAllText(path)));
+    }
+
+    private static void SetValue(IRenderedComponent<BrowserInput> input, string value) =>
+        input.Render(parameters => parameters.Add(it => it.Value, value));
+
+    [GeneratedRegex(@"<(Mud(TextField|NumericField|Autocomplete|Slider|Input)|Input(Text|TextArea|Number|Date))\s"
+        + @"|<(input|textarea)\s[^<]*@bind")]
+    private static partial Regex BoundInput();
+
+    private IRenderedComponent<BrowserInput> RenderInput(string value, Func<string, string>? normalize = null) =>
+        Render<BrowserInput>(parameters => parameters
+            .Add(it => it.Value, value)
+            .Add(it => it.Normalize, normalize)
+            .Add(it => it.ValueChanged, (string text) => _reported.Add(text)));
+}
