@@ -22,7 +22,8 @@ public sealed class StaticAssetCheckTests : IDisposable
     public void Missing_asset_is_named(string listed, string expected)
     {
         File.WriteAllText(Path.Combine(_folder.Path, "app.css"), "");
-        File.WriteAllText(Manifest, JsonSerializer.Serialize(new { Endpoints = listed.Split(' ').Select(file => new { AssetFile = file }) }));
+        var endpoints = listed.Split(' ').Select(file => new { AssetFile = file });
+        File.WriteAllText(Manifest, JsonSerializer.Serialize(new { Endpoints = endpoints }));
 
         Assert.Contains(expected, Failure(), StringComparison.Ordinal);
     }

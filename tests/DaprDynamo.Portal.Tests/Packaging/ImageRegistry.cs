@@ -1,19 +1,24 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Net.Http.Headers;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using DaprDynamo.TestKit.Processes;
+using Xunit;
 
-namespace DaprDynamo.IntegrationTests.Kubernetes;
+namespace DaprDynamo.Portal.Tests.Packaging;
 
 /// <summary>A server for container images on loopback, with an image to build on.</summary>
 internal sealed class ImageRegistry : IAsyncDisposable
 {
     private const string ManifestType = "application/vnd.docker.distribution.manifest.v2+json";
+    private const string ManifestListType = "application/vnd.docker.distribution.manifest.list.v2+json";
     private const string ConfigurationType = "application/vnd.docker.container.image.v1+json";
     private const string LayerType = "application/vnd.docker.image.rootfs.diff.tar.gzip";
+
+    private static readonly string[] Architectures = ["amd64", "arm64"];
 
     private readonly HttpClient _http;
     private readonly ChildProcess _server;
@@ -50,13 +55,16 @@ internal sealed class ImageRegistry : IAsyncDisposable
         }
     }
 
-    /// <summary>Unpacks an image into a folder; answers its configuration.</summary>
+    /// <summary>
+    /// Checks that an image exists for both architectures, unpacks the one for this machine, and returns its configuration.
+    /// </summary>
     internal async Task<JsonNode> UnpackAsync(string image, string tag, string folder)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"v2/{image}/manifests/{tag}");
-        request.Headers.Accept.ParseAdd(ManifestType);
-        using var answer = (await _http.SendAsync(request)).EnsureSuccessStatusCode();
-        var manifest = JsonNode.Parse(await answer.Content.ReadAsStringAsync())!;
+        var digests = (await GetManifestAsync(image, tag, ManifestListType))["manifests"]!.AsArray()
+            .ToDictionary(entry => (string)entry!["platform"]!["architecture"]!, entry => (string)entry!["digest"]!);
+        Assert.Equal(Architectures, digests.Keys.Order());
+        var architecture = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64";
+        var manifest = await GetManifestAsync(image, digests[architecture], ManifestType);
         foreach (var layer in manifest["layers"]!.AsArray())
         {
             await using var packed = new GZipStream(await _http.GetStreamAsync($"v2/{image}/blobs/{layer!["digest"]}"), CompressionMode.Decompress);
@@ -85,7 +93,40 @@ internal sealed class ImageRegistry : IAsyncDisposable
         }
     }
 
+    private async Task<JsonNode> GetManifestAsync(string image, string reference, string type)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"v2/{image}/manifests/{reference}");
+        request.Headers.Accept.ParseAdd(type);
+        using var response = (await _http.SendAsync(request)).EnsureSuccessStatusCode();
+        return JsonNode.Parse(await response.Content.ReadAsStringAsync())!;
+    }
+
+    private async Task PutManifestAsync(string tag, string manifest, string type)
+    {
+        using var body = new StringContent(manifest, new MediaTypeHeaderValue(type));
+        using var added = (await _http.PutAsync($"v2/base/manifests/{tag}", body)).EnsureSuccessStatusCode();
+    }
+
     private async Task AddBaseImageAsync()
+    {
+        var entries = new List<string>();
+        foreach (var architecture in Architectures)
+        {
+            var manifest = Encoding.UTF8.GetBytes(await AddBaseImageAsync(architecture));
+            entries.Add($$"""
+                {
+                  "mediaType": "{{ManifestType}}", "size": {{manifest.Length}}, "digest": "{{DigestOf(manifest)}}",
+                  "platform": { "architecture": "{{architecture}}", "os": "linux" }
+                }
+                """);
+        }
+
+        var list = $$"""{ "schemaVersion": 2, "mediaType": "{{ManifestListType}}", "manifests": [{{string.Join(',', entries)}}] }""";
+        await PutManifestAsync("1", list, ManifestListType);
+    }
+
+    /// <returns>The image's manifest.</returns>
+    private async Task<string> AddBaseImageAsync(string architecture)
     {
         using var files = new MemoryStream();
         await using (var tar = new TarWriter(files, leaveOpen: true))
@@ -101,7 +142,8 @@ internal sealed class ImageRegistry : IAsyncDisposable
 
         var configuration = Encoding.UTF8.GetBytes($$"""
             {
-              "architecture": "amd64", "os": "linux", "history": [{}], "rootfs": { "type": "layers", "diff_ids": ["{{DigestOf(files.ToArray())}}"] },
+              "architecture": "{{architecture}}", "os": "linux", "history": [{}],
+              "rootfs": { "type": "layers", "diff_ids": ["{{DigestOf(files.ToArray())}}"] },
               "config": { "User": "1654", "Env": ["PATH=/usr/bin", "APP_UID=1654", "ASPNETCORE_HTTP_PORTS=8080"] }
             }
             """);
@@ -112,8 +154,8 @@ internal sealed class ImageRegistry : IAsyncDisposable
               "layers": [{ "mediaType": "{{LayerType}}", "size": {{packed.Length}}, "digest": "{{await AddAsync(packed.ToArray())}}" }]
             }
             """;
-        using var body = new StringContent(manifest, new MediaTypeHeaderValue(ManifestType));
-        using var added = (await _http.PutAsync("v2/base/manifests/1", body)).EnsureSuccessStatusCode();
+        await PutManifestAsync(architecture, manifest, ManifestType);
+        return manifest;
     }
 
     private async Task<string> AddAsync(byte[] content)

@@ -1,0 +1,87 @@
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Packaging;
+
+/// <summary>
+/// A copy of the sources without build outputs: an earlier restore or build can supply files that the documented command omits.
+/// </summary>
+internal sealed class CleanTree : IDisposable
+{
+    private static readonly string[] Outputs = ["bin", "obj", "data", "node_modules", "TestResults"];
+
+    private static readonly Dictionary<string, string> BuildVariables = new(StringComparer.Ordinal)
+    {
+        // The build of the tests has run the analyzers on these sources. They take half of the time and change no output.
+        ["RunAnalyzers"] = "false",
+        ["MSBUILDDISABLENODEREUSE"] = "1",
+        // The shared compiler server outlives the tree, so its temporary folder must too.
+        [OperatingSystem.IsWindows() ? "TMP" : "TMPDIR"] = System.IO.Path.GetTempPath(),
+    };
+
+    private readonly TempFolder _folder = new();
+
+    internal CleanTree()
+    {
+        var root = new DirectoryInfo(Programs.RepositoryRoot);
+        CopyFiles(root, Path);
+        foreach (var name in (string[])["src", "tests"])
+        {
+            CopyTree(new DirectoryInfo(System.IO.Path.Combine(root.FullName, name)), PathOf(name));
+        }
+    }
+
+    internal string Path => _folder.Path;
+
+    internal string PathOf(params string[] parts) => System.IO.Path.Combine([Path, .. parts]);
+
+    /// <summary>Runs a <c>dotnet</c> command in the tree's root, and fails unless it succeeds.</summary>
+    internal Task DotnetAsync(params string[] arguments) => DotnetAsync(arguments, []);
+
+    /// <inheritdoc cref="DotnetAsync(string[])"/>
+    internal async Task DotnetAsync(string[] arguments, Dictionary<string, string> variables)
+    {
+        var command = $"dotnet {string.Join(' ', arguments)}";
+        var environment = BuildVariables.Concat(variables).ToDictionary();
+        await using var process = ChildProcess.StartProgram(command, "dotnet", arguments, Path, environment);
+        // The timeout applies to each step, because a whole build on a busy machine can exceed it.
+        while (!process.HasExited)
+        {
+            var seen = process.Output.ToString();
+            await Poll.UntilAsync(() => process.HasExited || process.Output.ToString() != seen, () => $"{command} hangs.\n{seen}");
+        }
+
+        var exitCode = await process.WaitForExitAsync();
+        Assert.True(exitCode == 0, $"{command}\n{process.Output}");
+    }
+
+    /// <summary>Publishes a project into a folder outside the tree.</summary>
+    /// <returns>The path of the executable.</returns>
+    internal async Task<string> PublishAsync(string project, TempFolder destination)
+    {
+        var output = System.IO.Path.Combine(destination.Path, project);
+        await DotnetAsync("publish", $"src/{project}", "--output", output);
+        return System.IO.Path.Combine(output, Programs.FileNameOf(project));
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private static void CopyTree(DirectoryInfo source, string destination)
+    {
+        CopyFiles(source, destination);
+        foreach (var folder in source.EnumerateDirectories().Where(folder => !Outputs.Contains(folder.Name)))
+        {
+            CopyTree(folder, System.IO.Path.Combine(destination, folder.Name));
+        }
+    }
+
+    private static void CopyFiles(DirectoryInfo source, string destination)
+    {
+        Directory.CreateDirectory(destination);
+        // In a linked work tree .git is a file.
+        foreach (var file in source.EnumerateFiles().Where(file => file.Name != ".git"))
+        {
+            file.CopyTo(System.IO.Path.Combine(destination, file.Name));
+        }
+    }
+}
