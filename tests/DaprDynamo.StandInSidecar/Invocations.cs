@@ -41,6 +41,13 @@ internal sealed class Invocations(SidecarOptions options, ConsulNames names, Own
         var (answer, error) = await InvokeAsync(context, appId, pathAndQuery, body);
         using (answer)
         {
+            if (answer is { StatusCode: >= HttpStatusCode.BadRequest } && context.Request.Headers.TransferEncoding.Count == 0)
+            {
+                // daprd buffers an error response for its retry policy, unless the request is chunked and cannot be repeated.
+                await answer.Content.LoadIntoBufferAsync(context.RequestAborted);
+                context.Response.ContentLength = (await answer.Content.ReadAsByteArrayAsync(context.RequestAborted)).Length;
+            }
+
             await (answer is not null ? Relay.AnswerAsync(answer, context) : error!.WriteAsync(context, appId));
         }
 

@@ -82,7 +82,7 @@ internal sealed class OwnApp(SidecarOptions options, AppHealth health) : IDispos
 
     /// <summary>
     /// Whether daprd takes its separate path for server-sent events: only if the first Accept header is exactly that media type.
-    /// It relays every other response as it arrives, whatever its status and length.
+    /// With any other header, the application's status is relayed too.
     /// </summary>
     private static bool IsServerSentEvents(HttpRequest request) =>
         string.Equals(request.Headers.Accept.FirstOrDefault()?.Trim(), "text/event-stream", StringComparison.OrdinalIgnoreCase);

@@ -43,7 +43,7 @@ internal static class Relay
         }
     }
 
-    /// <summary>Passes an answer on: without a length, so that it goes out in chunks.</summary>
+    /// <summary>Relays a response without the application's Content-Length, so it is chunked unless the caller has set one.</summary>
     internal static async Task AnswerAsync(HttpResponseMessage from, HttpContext to)
     {
         to.Response.StatusCode = (int)from.StatusCode;

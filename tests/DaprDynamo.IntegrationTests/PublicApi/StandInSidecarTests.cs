@@ -54,14 +54,19 @@ public sealed class StandInSidecarTests(SidecarApi api)
         Assert.Equal("node-1", JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement.GetProperty("id").GetString());
     }
 
-    [Fact]
-    public async Task Responses_are_chunked_without_a_length()
+    [Theory]
+    [InlineData("nodes", HttpStatusCode.OK, true)]
+    [InlineData("v1/nothing", HttpStatusCode.NotFound, false)]
+    public async Task Successful_response_is_chunked_and_an_error_has_a_length(string path, HttpStatusCode status, bool isChunked)
     {
         Needs.Consul();
-        using var answer = await api.Cluster.Http.GetAsync(
-            new Uri(api.Cluster.Nodes[0].Sidecar!.HttpAddress, "/v1.0/invoke/node-2/method/v1/nothing"), HttpCompletionOption.ResponseHeadersRead);
+        var address = new Uri(api.Cluster.Nodes[0].Sidecar!.HttpAddress, $"/v1.0/invoke/node-2/method/{path}");
 
-        Assert.Equal((HttpStatusCode.NotFound, true, null), (answer.StatusCode, answer.Headers.TransferEncodingChunked, answer.Content.Headers.ContentLength));
+        using var response = await api.Cluster.Http.GetAsync(address, HttpCompletionOption.ResponseHeadersRead);
+
+        Assert.Equal(status, response.StatusCode);
+        Assert.Equal(isChunked, response.Headers.TransferEncodingChunked == true);
+        Assert.Equal(isChunked, response.Content.Headers.ContentLength is null);
     }
 
     [Fact]
