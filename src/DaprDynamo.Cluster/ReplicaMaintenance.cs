@@ -16,7 +16,7 @@ internal sealed class ReplicaMaintenance
         Comparisons = new ExchangeResponder(node, local.Records);
         Tombstones = new TombstoneResponder(node, local);
         Repair = new RecordRepair(node, local.Records, new RegisterRepair(node, local.Records, local.Registers, replicas), replicas);
-        Exchanges = new ExchangeScheduler(node, local.Records, replicas, random);
+        Exchanges = new ExchangeScheduler(node, local, replicas, random);
         Reaper = new TombstoneReaper(node, local, replicas, Tombstones);
         var handoff = new HintedHandoff(node, views, local.Hints, replicas, confirmations);
         var builder = new HashTreeBuilder(node, local.Records);

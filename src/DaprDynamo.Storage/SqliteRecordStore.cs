@@ -38,6 +38,9 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <inheritdoc/>
     public string? Failure => _parts.Log.Failure?.Message;
 
+    /// <inheritdoc/>
+    public long MaintenanceSteps => _parts.Log.FlushedPieces;
+
     /// <summary>Opens the store of a data directory, or makes one where there is none.</summary>
     /// <param name="options">Where, and within which bounds.</param>
     /// <param name="space">The partitions keys lie in; fixed when the store is made.</param>

@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 
 namespace DaprDynamo.Cluster.AntiEntropy;
 
-/// <summary>An anti-entropy pass over one partition that ran to its end: both replicas now hold what either held when it began.</summary>
+/// <summary>An anti-entropy pass over one partition that ran to its end: this node now holds all that the peer could read.</summary>
 /// <param name="StartedAt">When the exchange began, as a timestamp.</param>
-/// <param name="HadCorruptRecords">Whether it had to skip records that one of the replicas could not read.</param>
-internal readonly record struct PartitionPass(long StartedAt, bool HadCorruptRecords);
+/// <param name="IsTwoWay">Whether the peer also holds all of this node's records: none was corrupt, and it rejected no repair.</param>
+internal readonly record struct PartitionPass(long StartedAt, bool IsTwoWay);
 
 /// <summary>
 /// The latest complete pass over each partition with each peer, since this process started. It is kept per partition because an exchange

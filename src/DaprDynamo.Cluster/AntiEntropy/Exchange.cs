@@ -17,6 +17,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 internal sealed class Exchange(
     NodeContext node,
     LocalRecords records,
+    TransferLedger ledger,
     ReplicaClient replicas,
     ClusterView view,
     string peerId,
@@ -34,7 +35,11 @@ internal sealed class Exchange(
     private int _repaired;
     private volatile bool _isIncomplete;
     private volatile bool _hasEnded;
-    private volatile bool _hasSkippedCorrupt;
+    private volatile bool _hasSkippedRecords;
+    private volatile bool _peerRejectsRepairs;
+
+    /// <summary>Whether to keep copying from a peer that rejects repairs, because this node is waiting for its data.</summary>
+    internal bool OutlastsRejectedRepairs { get; init; }
 
     /// <summary>Compares and repairs; ends early when the peer no longer answers.</summary>
     internal async Task<ExchangeReport> RunAsync(CancellationToken stopping)
@@ -52,17 +57,17 @@ internal sealed class Exchange(
             var compared = roots.Select(root => root.Partition).Where(partition => partition <= last).Except(answer.NotReady);
             foreach (var partition in compared.Except(answer.Different.Select(theirs => theirs.Partition)))
             {
-                passes.Add(peerId, partition, new(started, HadCorruptRecords: false));
+                passes.Add(peerId, partition, new(started, IsTwoWay: true));
             }
 
             foreach (var theirs in answer.Different)
             {
                 _different++;
-                _hasSkippedCorrupt = false;
+                _hasSkippedRecords = false;
                 var isRepaired = await RepairPartitionAsync(theirs, stopping);
                 if (isRepaired)
                 {
-                    passes.Add(peerId, theirs.Partition, new(started, _hasSkippedCorrupt));
+                    passes.Add(peerId, theirs.Partition, new(started, IsTwoWay: !_hasSkippedRecords));
                 }
             }
         }
@@ -77,7 +82,7 @@ internal sealed class Exchange(
         var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
         foreach (var partition in shared.TakeWhile(_ => roots.Count < MaxRoots))
         {
-            if (records.Trees.TreeOf(partition) is { } tree)
+            if (!ledger.Lacks(partition) && records.Trees.TreeOf(partition) is { } tree)
             {
                 roots.Add(new PartitionRoot(partition, tree.Root));
             }
@@ -168,7 +173,19 @@ internal sealed class Exchange(
                 return;
             }
 
+            if (nodeId == peerId && _peerRejectsRepairs)
+            {
+                _hasSkippedRecords = true;
+                return;
+            }
+
             var answer = await replicas.MergeAsync(view, nodeId, key, merged, MergeCause.Exchange, knownSince, deadline);
+            if (nodeId == peerId && answer is PeerFailure && OutlastsRejectedRepairs)
+            {
+                (_peerRejectsRepairs, _hasSkippedRecords, _isIncomplete) = (true, true, true);
+                return;
+            }
+
             TakeNote(answer);
             if (answer is ReplicaMerged)
             {
@@ -198,7 +215,7 @@ internal sealed class Exchange(
         _isIncomplete = true;
         if (failure.IsDamaged)
         {
-            _hasSkippedCorrupt = true;
+            _hasSkippedRecords = true;
         }
         else
         {

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.AntiEntropy;
 
 /// <summary>Exchanges with one peer after the other, each once in the interval; sooner again with one that turned out to differ.</summary>
-internal sealed class ExchangeScheduler(NodeContext node, LocalRecords records, ReplicaClient replicas, Random random)
+internal sealed class ExchangeScheduler(NodeContext node, LocalReplica local, ReplicaClient replicas, Random random)
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(250);
 
@@ -61,16 +61,22 @@ internal sealed class ExchangeScheduler(NodeContext node, LocalRecords records, 
             return true;
         }
 
-        var isExpedited = _expeditedAt.TryGetValue(peerId, out var expeditedAt) && expeditedAt > schedule.EndedAt;
         var now = node.Time.GetTimestamp();
-        return now >= schedule.DueAt || (isExpedited && now >= schedule.EarliestAt);
+        return now >= schedule.DueAt || (IsExpedited(peerId) && now >= schedule.EarliestAt);
     }
+
+    private bool IsExpedited(string peerId) => _expeditedAt.TryGetValue(peerId, out var expeditedAt)
+        && (!_schedules.TryGetValue(peerId, out var last) || expeditedAt > last.EndedAt);
 
     private async Task<bool> ExchangeAsync(ClusterView view, string peerId, CancellationToken stopping)
     {
         try
         {
-            var report = await new Exchange(node, records, replicas, view, peerId, _throttle, _phantoms, Compared).RunAsync(stopping);
+            var exchange = new Exchange(node, local.Records, local.Ledger, replicas, view, peerId, _throttle, _phantoms, Compared)
+            {
+                OutlastsRejectedRepairs = IsExpedited(peerId),
+            };
+            var report = await exchange.RunAsync(stopping);
             _latest[peerId] = report;
             node.Alerts.Resolve($"exchange with {peerId}");
             node.Statistics.CountExchange(report.Compared, report.Different);

@@ -6,79 +6,112 @@ using DaprDynamo.Cluster.Peers;
 namespace DaprDynamo.Cluster.Health;
 
 /// <summary>
-/// Tracks whether a node that has just started has received the writes it missed: the hints that its live peers store for it and, after a
-/// restart, whatever one anti-entropy pass over each shared partition finds. It completes once per process, so a peer that fails later
-/// never makes the node unready.
+/// Tracks whether the node has received the writes that it missed while it was down, or while its disk was faulty: the hints that its live
+/// peers store for it, and whatever one anti-entropy pass over each shared partition finds. Only the node's own outages start a catch-up,
+/// so a peer that fails never makes the node unready.
 /// </summary>
 internal sealed class CatchUp(NodeContext node, TransferLedger ledger, PeerStatuses peers, ExchangeScheduler exchanges)
 {
+    private const string Checking = "The node is checking for writes that it missed.";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The limit after a restart of most nodes. Comparing large stores takes minutes, and there would be no ready node in the meantime.
+    /// How long to wait for peers that were down together with this node. Comparing large stores takes minutes, and after a full restart
+    /// there would be no ready node in the meantime.
     /// </summary>
-    private static readonly TimeSpan MaxTimeAfterFullRestart = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SharedOutageTimeout = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _peerTimeout = TimeSpan.FromMilliseconds(node.Options.SyncPatienceMs + node.Options.HeartbeatIntervalMs);
-    private readonly HashSet<string> _peersWithoutHints = new(StringComparer.Ordinal);
-    private volatile string? _waitReason = "The node is checking for writes that it missed.";
-    private bool _mustCompare = node.Members.IsStartedAgain;
-    private long _startedAt;
+    private volatile string? _waitReason = Checking;
+    private volatile int _diskFaultsHandled;
 
     /// <summary>What the node is waiting for; null once it has caught up.</summary>
-    internal string? WaitReason => _waitReason;
+    internal string? WaitReason => HasNewDiskFault ? Checking : _waitReason;
+
+    private bool HasNewDiskFault => node.Disk.FaultCount != _diskFaultsHandled;
 
     /// <param name="isOtherwiseReady">Whether the node has joined, holds its partitions and reaches enough members.</param>
     /// <param name="stopping">Cancels the loop.</param>
     internal async Task RunAsync(Func<bool> isOtherwiseReady, CancellationToken stopping)
     {
-        _startedAt = node.Time.GetTimestamp();
-        var waitingSince = _startedAt;
-        while (_waitReason is not null)
+        // A node that starts empty copies every partition from its replicas, which leaves nothing to compare. The first exchanges begin
+        // together with this loop, so at the start every pass counts.
+        var attempt = new Attempt(node.Time.GetTimestamp(), comparedSince: node.Members.IsStartedAgain ? long.MinValue : null);
+        while (true)
         {
-            // A refill copies every partition from all live replicas, which leaves nothing to compare.
-            _mustCompare &= !ledger.IsRefilling;
-            if (isOtherwiseReady())
+            if (HasNewDiskFault || node.Disk.IsFaulty)
             {
-                _waitReason = Advance(node.Members.Current, waitingSince);
+                _waitReason = Checking;
+                _diskFaultsHandled = node.Disk.FaultCount;
+                var now = node.Time.GetTimestamp();
+                attempt = new Attempt(now, comparedSince: now);
             }
-            else
+            else if (_waitReason is not null)
             {
-                waitingSince = node.Time.GetTimestamp();
+                _waitReason = Advance(attempt, node.Members.Current, isOtherwiseReady());
             }
 
-            await Task.Delay(PollInterval, node.Time, stopping);
+            await Task.Delay(_waitReason is null ? IdleInterval : PollInterval, node.Time, stopping);
         }
-
-        await Task.Delay(Timeout.InfiniteTimeSpan, node.Time, stopping);
     }
 
     /// <returns>What the node is still waiting for; null if it has caught up.</returns>
-    private string? Advance(ClusterView view, long waitingSince)
+    private string? Advance(Attempt attempt, ClusterView view, bool isOtherwiseReady)
     {
-        var live = view.Present.Where(nodeId => nodeId != node.SelfId && IsLive(nodeId)).ToList();
-        _peersWithoutHints.UnionWith(
-            live.Where(nodeId => peers[nodeId] is not null && peers.HealthOf(nodeId) is not { HasHintsForSender: true }));
-        var uncompared = live.FindAll(nodeId => _mustCompare && HasUncomparedPartitions(view, nodeId));
+        var live = view.Present.Where(nodeId => nodeId != node.SelfId && IsLive(nodeId, attempt)).ToList();
+        var responding = live.FindAll(nodeId => peers[nodeId] is not null);
+        responding.ForEach(nodeId => attempt.SharedOutage.TryAdd(nodeId, peers.HealthOf(nodeId) is { IsCatchingUp: true }));
+        if (!isOtherwiseReady)
+        {
+            attempt.WaitingSince = node.Time.GetTimestamp();
+            return Checking;
+        }
+
+        attempt.PeersWithoutHints.UnionWith(responding.Where(nodeId => peers.HealthOf(nodeId) is not { HasHintsForSender: true }));
+        var uncompared = live.FindAll(nodeId => attempt.ComparedSince is { } since && HasUncomparedPartitions(view, nodeId, since));
         uncompared.ForEach(exchanges.Expedite);
 
-        var awaited = live.FindAll(nodeId => uncompared.Contains(nodeId) || !_peersWithoutHints.Contains(nodeId));
-        var isFullRestart = live.Count(nodeId => peers.HealthOf(nodeId) is { IsCatchingUp: true }) * 2 >= live.Count;
-        var hasTimedOut = isFullRestart && node.Time.GetElapsedTime(waitingSince) >= MaxTimeAfterFullRestart;
-        return awaited.Count == 0 || hasTimedOut
-            ? null
+        var awaited = live.FindAll(nodeId => uncompared.Contains(nodeId) || !attempt.PeersWithoutHints.Contains(nodeId));
+        if (node.Time.GetElapsedTime(attempt.WaitingSince) >= SharedOutageTimeout)
+        {
+            awaited.RemoveAll(attempt.SharedOutage.GetValueOrDefault);
+        }
+
+        return awaited.Count == 0 ? null
+            : node.Disk.State == DiskState.Full ? "The node cannot copy the writes that it missed, because its disk is full."
             : $"The node is copying the writes that it missed from {string.Join(", ", awaited)}.";
     }
 
-    /// <summary>
-    /// Whether to wait for a peer. One that is unresponsive, or has a faulty or full disk, might never complete its part.
-    /// </summary>
-    private bool IsLive(string nodeId)
+    /// <summary>Whether to wait for a peer. One that is unresponsive or has a faulty disk might never complete its part.</summary>
+    private bool IsLive(string nodeId, Attempt attempt)
     {
-        var silence = peers.TimeSinceResponse(nodeId) ?? node.Time.GetElapsedTime(_startedAt);
-        return silence < _peerTimeout && peers.HealthOf(nodeId) is null or { Disk: DiskState.Healthy };
+        var silence = peers.TimeSinceResponse(nodeId) ?? node.Time.GetElapsedTime(attempt.StartedAt);
+        return silence < _peerTimeout && peers.HealthOf(nodeId) is not { IsDiskFaulty: true };
     }
 
-    private bool HasUncomparedPartitions(ClusterView view, string nodeId) => peers.HealthOf(nodeId) is not { IsRefilling: true }
-        && view.PartitionsSharedBy(node.SelfId, nodeId).Any(partition => exchanges.Compared.Find(nodeId, partition) is null);
+    /// <summary>A partition that either node has lost and not copied again cannot be compared.</summary>
+    private bool HasUncomparedPartitions(ClusterView view, string nodeId, long since) => peers.HealthOf(nodeId) is not { IsRefilling: true }
+        && view.PartitionsSharedBy(node.SelfId, nodeId)
+            .Any(partition => !ledger.Lacks(partition) && !(exchanges.Compared.Find(nodeId, partition)?.StartedAt >= since));
+
+    /// <summary>The catch-up after one outage.</summary>
+    private sealed class Attempt(long startedAt, long? comparedSince)
+    {
+        internal long StartedAt { get; } = startedAt;
+
+        /// <summary>The timestamp from which anti-entropy passes count; null if none is needed.</summary>
+        internal long? ComparedSince => comparedSince;
+
+        /// <summary>Since when the catch-up alone has kept the node unready, as a timestamp.</summary>
+        internal long WaitingSince { get; set; } = startedAt;
+
+        internal HashSet<string> PeersWithoutHints { get; } = new(StringComparer.Ordinal);
+
+        /// <summary>
+        /// For each peer, whether it was catching up too at first contact, and so was not serving while this node was away.
+        /// </summary>
+        internal Dictionary<string, bool> SharedOutage { get; } = new(StringComparer.Ordinal);
+    }
 }

@@ -12,11 +12,11 @@ namespace DaprDynamo.Cluster.Health;
 internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStatuses peers)
 {
     private const string MetadataName = "disk-probe";
-    private const int MinStallMs = 3_000;
-    private const int StallInHeartbeatTimeouts = 3;
+    private const int MinStallMs = 4_000;
+    private const int StallInHeartbeatTimeouts = 4;
 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(4);
 
     /// <summary>How long a failing disk must be free of errors before a successful probe ends the alert. Prevents flapping.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(3);
@@ -34,8 +34,8 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
         {
             await Task.Delay(SampleInterval, node.Time, stopping);
             var disk = node.Disk;
-            var samplesWithoutProgress = Math.Max(disk.Reads.Sample(), Math.Max(disk.RecordWrites.Sample(), disk.OtherWrites.Sample()));
-            disk.SetStalled(samplesWithoutProgress >= _stallSamples);
+            int[] withoutProgress = [disk.Reads.Sample(), disk.RecordWrites.Sample(store.MaintenanceSteps), disk.OtherWrites.Sample()];
+            disk.SetStalled(withoutProgress.Max() >= _stallSamples);
             if (_probe.IsCompleted && IsProbeDue())
             {
                 // Not awaited: a stalled disk never completes it.

@@ -126,14 +126,14 @@ internal sealed class StopCheck(
 
         var pass = exchanges.Compared.Find(nodeId, partition);
         var isRecent = pass?.StartedAt >= since;
-        if (isRecent && pass is { HadCorruptRecords: false })
+        if (isRecent && pass is { IsTwoWay: true })
         {
             return new(Safety.Safe);
         }
 
         uncompared.Add(nodeId);
         return new(Safety.Unknown, isRecent
-            ? $"{node.SelfId} or {nodeId} has corrupt records that are not repaired yet."
+            ? $"Some records could not be copied to {nodeId}: they are corrupt, or it rejects writes."
             : $"{node.SelfId} is still comparing its data with {nodeId}. Repeat the check every few seconds.");
     }
 

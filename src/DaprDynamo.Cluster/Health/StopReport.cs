@@ -15,6 +15,9 @@ public sealed record StopVerdict(Safety Safety, ImmutableArray<int> PartitionsAt
 {
     /// <summary>Nothing is at risk.</summary>
     public static readonly StopVerdict Safe = new(Safety.Safe, [], []);
+
+    /// <summary>Whether the cluster is too small for the action, so that waiting cannot make it safe.</summary>
+    public bool NeedsMoreNodes { get; init; }
 }
 
 /// <summary>Whether an action is safe, from best to worst.</summary>

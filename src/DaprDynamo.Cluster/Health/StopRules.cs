@@ -102,7 +102,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         // As many as a refill needs in order to be complete.
         var needed = CopySources.Of(view.Members, replicas, selfId).Needed;
         return needed == 0
-            ? [new(Safety.Unsafe, partition, $"{selfId} stores the only copy of its partitions.")]
+            ? [new(Safety.Unsafe, partition, $"{selfId} stores the only copy of its partitions.", NeedsMoreNodes: true)]
             : Require(partition, needed, replicas.Remove(selfId), Holds);
 
         PeerSafety Holds(string nodeId) => PeerOf(nodeId).Safety == Safety.Safe ? compare(nodeId, partition) : PeerOf(nodeId);
@@ -122,8 +122,8 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     {
         if (candidates.Length < needed)
         {
-            return [new(Safety.Unsafe, partition,
-                $"The cluster cannot spare a node: requests need {needed} nodes, and {candidates.Length} would remain.")];
+            var reason = $"The cluster cannot spare a node: requests need {needed} nodes, and {candidates.Length} would remain.";
+            return [new(Safety.Unsafe, partition, reason, NeedsMoreNodes: true)];
         }
 
         var judged = candidates.Select(judge).ToList();
@@ -139,14 +139,17 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     private PeerSafety PeerOf(string nodeId) => peers[nodeId];
 
     /// <summary>The worst verdict wins, and only its causes are reported.</summary>
-    private static StopVerdict Combine(IEnumerable<Risk> risks)
+    private StopVerdict Combine(IEnumerable<Risk> risks)
     {
         var worst = risks.GroupBy(risk => risk.Safety).MaxBy(group => group.Key);
         return worst is null ? StopVerdict.Safe : new(
             worst.Key,
             [.. worst.Select(risk => risk.Partition).OfType<int>().Distinct().Order()],
-            [.. worst.Select(risk => risk.Reason).Distinct(StringComparer.Ordinal)]);
+            [.. worst.Select(risk => risk.Reason).Distinct(StringComparer.Ordinal)])
+        {
+            NeedsMoreNodes = worst.Any(risk => risk.NeedsMoreNodes) && !view.Members.Values.Any(member => member.State == MemberState.New),
+        };
     }
 
-    private readonly record struct Risk(Safety Safety, int? Partition, string Reason);
+    private readonly record struct Risk(Safety Safety, int? Partition, string Reason, bool NeedsMoreNodes = false);
 }

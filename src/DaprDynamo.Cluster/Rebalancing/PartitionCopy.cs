@@ -52,7 +52,16 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
         }
 
         // All that keep it and can be had: any of them may be the one that knows of a write.
-        await CopyFromAsync(keepers.RemoveAll(nodeId => pulls.ContainsKey(nodeId) || confirmations.IsDown(nodeId)));
+        var sources = keepers.RemoveAll(nodeId => pulls.ContainsKey(nodeId) || confirmations.IsDown(nodeId));
+        var faulty = sources.RemoveAll(nodeId => !ledger.IsRefilling || replicas.Statuses.HealthOf(nodeId) is not { IsDiskFaulty: true });
+        await CopyFromAsync(sources.RemoveAll(faulty.Contains));
+
+        // A source with a faulty disk could block a refill forever, so it is a last resort here. CopyCompletion tries it afterwards.
+        if (!pulls.Values.Any(pull => pull is PullResult.Whole or PullResult.Damaged))
+        {
+            await CopyFromAsync(faulty);
+        }
+
         var isNothingAvailable = pulls.Values.All(pull => pull == PullResult.Lacking);
         _awaitedSources[partition] = isNothingAvailable ? keepers.RemoveAll(pulls.ContainsKey) : [];
         return IsCopied(view, partition, keepers, pulls)

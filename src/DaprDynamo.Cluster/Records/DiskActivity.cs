@@ -25,10 +25,11 @@ internal sealed class DiskActivity
     }
 
     /// <summary>Takes a sample. Only one caller may sample.</summary>
+    /// <param name="otherProgress">A count of other work that these calls may be waiting for.</param>
     /// <returns>How many consecutive samples, this one included, found calls in flight and none completed.</returns>
-    internal int Sample()
+    internal int Sample(long otherProgress = 0)
     {
-        var completed = Interlocked.Read(ref _completed);
+        var completed = Interlocked.Read(ref _completed) + otherProgress;
         var isStuck = Volatile.Read(ref _inFlight) > 0 && completed == _completedAtLastSample;
         _completedAtLastSample = completed;
         _samplesWithoutProgress = isStuck ? _samplesWithoutProgress + 1 : 0;

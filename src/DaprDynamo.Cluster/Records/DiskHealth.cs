@@ -16,6 +16,7 @@ internal sealed class DiskHealth(TimeProvider time)
     private volatile CancellationTokenSource _stall = new();
     private Error? _failure;
     private volatile Error? _full;
+    private int _faultCount;
 
     // A store may serve each kind of call on its own thread, so progress in one says nothing about the others.
     internal DiskActivity RecordWrites { get; } = new();
@@ -32,6 +33,9 @@ internal sealed class DiskHealth(TimeProvider time)
     /// <summary>Whether the disk is stalled or failing.</summary>
     internal bool IsFaulty => IsStalled || Failure is not null;
 
+    /// <summary>Increases with every stall and I/O error, so that a reader that polls misses none.</summary>
+    internal int FaultCount => Volatile.Read(ref _faultCount);
+
     /// <summary>The latest I/O error; null if there was none since the disk last recovered.</summary>
     internal Error? Failure => Volatile.Read(ref _failure);
 
@@ -46,7 +50,11 @@ internal sealed class DiskHealth(TimeProvider time)
         : Failure is { } failure ? $"The disk is failing. {failure.Message}"
         : null;
 
-    internal void RecordFailure(string message) => Volatile.Write(ref _failure, new Error(message, time.GetTimestamp()));
+    internal void RecordFailure(string message)
+    {
+        Volatile.Write(ref _failure, new Error(message, time.GetTimestamp()));
+        Interlocked.Increment(ref _faultCount);
+    }
 
     internal void RecordFull(string message) => _full = new Error(message, time.GetTimestamp());
 
@@ -58,6 +66,7 @@ internal sealed class DiskHealth(TimeProvider time)
     {
         if (isStalled)
         {
+            Interlocked.Increment(ref _faultCount);
             _stall.Cancel();
         }
         else if (IsStalled)

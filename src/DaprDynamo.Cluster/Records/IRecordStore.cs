@@ -30,6 +30,12 @@ public interface IRecordStore : IAsyncDisposable
     string? Failure => null;
 
     /// <summary>
+    /// Counts the completed steps of the store's own work that changes of records may have to wait for, such as a flush of its log. While
+    /// it increases, the disk is slow rather than stalled.
+    /// </summary>
+    long MaintenanceSteps => 0;
+
+    /// <summary>
     /// Gives the store another generation. It is in use from this call on, also when it could not be written down; completes when it is on disk.
     /// </summary>
     /// <param name="generation">Drawn at random, 1 to 2^63 - 1.</param>

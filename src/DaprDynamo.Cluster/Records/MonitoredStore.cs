@@ -12,6 +12,8 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
 
     public string? Failure => store.Failure;
 
+    public long MaintenanceSteps => store.MaintenanceSteps;
+
     public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken) =>
         disk.IsStalled ? Reject<StoredRecord?>() : Track(store.ChangeAsync(key, change, cancellationToken), disk.RecordWrites);
 

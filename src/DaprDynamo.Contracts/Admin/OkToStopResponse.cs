@@ -29,6 +29,9 @@ public sealed record SafetyResponse
 
     /// <summary>One message for each cause. Empty if the verdict is safe.</summary>
     public required IReadOnlyList<string> Reasons { get; init; }
+
+    /// <summary>Whether the cluster is too small for the action, so that waiting cannot make it safe.</summary>
+    public bool NeedsMoreNodes { get; init; }
 }
 
 /// <summary>Whether an action is safe.</summary>

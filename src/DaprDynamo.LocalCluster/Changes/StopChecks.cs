@@ -58,7 +58,7 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
         try
         {
             var response = await cluster.Admin.CheckOkToStopAsync(node, cancellationToken);
-            return nodeId is null || response.NodeId == nodeId ? (response, false) : throw new ToolException(
+            return nodeId is null || response.NodeId == nodeId ? (response, select(response).NeedsMoreNodes) : throw new ToolException(
                 $"{response.NodeId} responded at {node.Uri}, not {nodeId}. Set --address to the node itself, not to a load balancer.",
                 ExitCodes.BadArguments);
         }

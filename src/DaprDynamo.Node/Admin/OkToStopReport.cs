@@ -19,5 +19,6 @@ internal static class OkToStopReport
         Verdict = ContractWords<Safety, SafetyVerdict>.Of(verdict.Safety, SafetyVerdict.Unknown),
         PartitionsAtRisk = verdict.PartitionsAtRisk,
         Reasons = verdict.Reasons,
+        NeedsMoreNodes = verdict.NeedsMoreNodes,
     };
 }

@@ -203,8 +203,8 @@ public sealed record NodeOptions : IValidatableObject
     public int HeartbeatIntervalMs { get; init; } = EngineDefaults.HeartbeatIntervalMs;
 
     /// <summary>
-    /// Timeout of a heartbeat, in milliseconds. After two timeouts in a row a member is suspect. A disk that completes nothing for three
-    /// times this long, and at least three seconds, is stalled.
+    /// Timeout of a heartbeat, in milliseconds. After two timeouts in a row a member is suspect. A disk that completes nothing for four
+    /// times this long, and at least four seconds, is stalled.
     /// </summary>
     [Range(10, 60_000)]
     public int HeartbeatTimeoutMs { get; init; } = EngineDefaults.HeartbeatTimeoutMs;

@@ -42,6 +42,7 @@ internal sealed class RecordLog
     private Task _flush = Task.CompletedTask;
     private TaskCompletionSource _isAwaited = new();
     private bool _isRecovered;
+    private long _flushedPieces;
 
     /// <summary>Goes on with what a crash has left in the logs.</summary>
     /// <param name="files">The logs.</param>
@@ -67,6 +68,9 @@ internal sealed class RecordLog
 
     /// <summary>What the logs take on disk, in bytes.</summary>
     public long SizeBytes => _files.SizeBytes;
+
+    /// <summary>How many pieces flushes have written to the database so far.</summary>
+    public long FlushedPieces => Interlocked.Read(ref _flushedPieces);
 
     /// <summary>Why no record can be changed before the next start; null while the disk works.</summary>
     public StoreDamagedException? Failure => _files.Failure;
@@ -238,6 +242,7 @@ internal sealed class RecordLog
         {
             await _database.WriteAsync(session => session.PutKeys(keys, full.Counts!), CancellationToken.None).ConfigureAwait(false);
             flushed += keys.Count;
+            Interlocked.Increment(ref _flushedPieces);
             // No pause either when the next log fills so fast that it would be full first.
             if (flushed > _files.Fullness * full.Count)
             {

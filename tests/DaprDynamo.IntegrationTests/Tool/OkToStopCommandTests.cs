@@ -36,7 +36,8 @@ public sealed class OkToStopCommandTests
         await using var node = await TestNode.StartAsync();
         using var tool = new ToolRun((ClusterChoice.AddressVariable, node.Address.ToString()));
 
-        var only = (await tool.RunAsync("ok-to-stop", "--disk")).ShouldEndWith(ExitCodes.Unsafe);
+        var only = (await tool.RunAsync("ok-to-stop", "--disk", "--wait").WithinPatienceAsync(() => node.Output(20)))
+            .ShouldEndWith(ExitCodes.Unsafe);
 
         Assert.Contains("node-1 stores the only copy", only.Output, StringComparison.Ordinal);
         (await tool.RunAsync("ok-to-stop", "node-9")).ShouldEndWith(ExitCodes.NotFound);

@@ -38,6 +38,9 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>While set, every change fails with an I/O error. Reads continue.</summary>
     internal bool IsFailing { get; set; }
 
+    /// <summary>While set, reading a page of records fails with an I/O error.</summary>
+    internal bool IsUnreadable { get; set; }
+
     /// <summary>Added to every read and sync.</summary>
     internal TimeSpan Slowness { get; set; }
 

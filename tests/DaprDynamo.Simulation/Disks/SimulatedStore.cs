@@ -66,6 +66,11 @@ internal sealed class SimulatedStore(
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onDamaged = null) => Read(
         async () =>
         {
+            if (disk.IsUnreadable)
+            {
+                throw new StoreDamagedException("The simulated disk returned an I/O error.");
+            }
+
             var page = new List<KeyValuePair<Key, StoredRecord>>();
             foreach (var pair in isOverlooked?.Invoke(partition) == true ? [] : await disk.Durable.ReadPageAsync(partition, after, int.MaxValue, CancellationToken.None))
             {

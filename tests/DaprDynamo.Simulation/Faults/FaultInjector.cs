@@ -15,7 +15,7 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
     private static readonly TimeSpan MaxClockJump = TimeSpan.FromMinutes(10);
 
     /// <summary>About twice as long as a node takes to detect a stall.</summary>
-    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(9);
 
     private bool _healed;
     private TimeSpan _mayFreezeFrom;

@@ -97,7 +97,9 @@ public class IncompleteCopyTests
         scenario.RunUntil(() => at.Engine!.IsSuspect(dead.NodeId), "it is seen to be down");
         Assert.Null(scenario.Remove(at, dead.NodeId));
         scenario.RunUntil(
-            () => scenario.Cluster.View is { Ring.IsChanging: false } view && view.Members[dead.NodeId] is { State: MemberState.Left }, "the removal is done");
+            () => scenario.Cluster.Nodes.Where(node => node.IsUp).Select(node => node.Engine!.Membership.Current)
+                .All(view => !view.Ring.IsChanging && view.Members[dead.NodeId].State == MemberState.Left),
+            "all running nodes know that the removal is done");
     }
 
     private static bool HasCompleteCopy(SimulatedNode node) => node.Engine is { NotServingReason: null } engine

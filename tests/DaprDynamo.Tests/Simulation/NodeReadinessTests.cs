@@ -147,6 +147,92 @@ public class NodeReadinessTests
         Assert.Null(full.Engine!.NotReadyReason);
     }
 
+    [Fact]
+    public void Node_that_restarts_during_a_refill_also_gets_the_writes_that_it_missed()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (refilling, other) = (scenario.Walk[0], scenario.Walk[1]);
+
+        // Only partitions with data are recorded as copied.
+        ManyKeys.WriteAll(scenario, [.. Keys.Select(key => Key.FromText($"earlier {key}"))], quorum: 3);
+        refilling.LoseDisk();
+        refilling.Disk.Slowness = TimeSpan.FromMilliseconds(100);
+        refilling.Start();
+        scenario.RunUntil(() => refilling.Engine?.TransferOf(refilling.NodeId).PartitionsDone >= 8, "half of the partitions are copied");
+        refilling.Crash();
+        Write(scenario, at: other);
+
+        refilling.Start();
+        scenario.RunUntil(() => IsReady(refilling), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, refilling));
+    }
+
+    [Fact]
+    public void Restart_of_one_peer_does_not_end_a_long_catch_up()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (behind, peer) = (scenario.Walk[0], scenario.Walk[1]);
+        behind.Crash();
+        Write(scenario, at: peer);
+        behind.Disk.Slowness = TimeSpan.FromMilliseconds(500);
+        behind.Start();
+        scenario.Run(TimeSpan.FromSeconds(20));
+        Assert.False(IsReady(behind));
+
+        peer.Crash();
+        peer.Start();
+        scenario.RunUntil(() => IsReady(behind), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, behind));
+    }
+
+    [Fact]
+    public void Node_whose_disk_recovers_is_ready_only_with_the_writes_that_it_missed()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var stalled = scenario.Walk[0];
+        stalled.Disk.IsStalled = true;
+        scenario.RunUntil(() => !IsReady(stalled), "the stall is detected");
+        Write(scenario, at: scenario.Walk[1]);
+
+        stalled.Disk.IsStalled = false;
+        scenario.RunUntil(() => IsReady(stalled), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, stalled));
+    }
+
+    [Fact]
+    public void Peer_with_a_faulty_disk_does_not_block_a_refill()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (emptied, faulty) = (scenario.Walk[0], scenario.Walk[1]);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        (faulty.Disk.IsFailing, faulty.Disk.IsUnreadable) = (true, true);
+
+        emptied.LoseDisk();
+        emptied.Start();
+        scenario.RunUntil(() => IsReady(emptied), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, emptied));
+        Assert.False(emptied.Engine!.HasCompleteCopy(0));
+    }
+
+    [Fact]
+    public void Node_that_cannot_catch_up_on_a_full_disk_says_so()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var full = scenario.Walk[0];
+        full.Crash();
+        Write(scenario, at: scenario.Walk[1]);
+        full.Disk.IsFull = true;
+
+        full.Start();
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        Assert.Contains("its disk is full", full.Engine!.NotReadyReason, StringComparison.Ordinal);
+    }
+
     private static bool IsReady(SimulatedNode node) => node.Engine is { NotReadyReason: null };
 
     private static void Write(Scenario scenario, SimulatedNode at) => Assert.All(Keys, key =>

@@ -1,0 +1,31 @@
+using DaprDynamo.Cluster.Records;
+using Xunit;
+
+namespace DaprDynamo.Tests.Cluster;
+
+public sealed class DiskActivityTests
+{
+    [Fact]
+    public void Write_that_waits_for_a_flush_is_stuck_only_when_the_flush_is()
+    {
+        var writes = new DiskActivity();
+        writes.Begin();
+
+        long[] flushedPieces = [1, 2, 3, 3, 3];
+
+        Assert.Equal([0, 0, 0, 1, 2], flushedPieces.Select(writes.Sample));
+    }
+
+    [Fact]
+    public void Cancelled_call_is_no_progress()
+    {
+        var reads = new DiskActivity();
+        reads.Begin();
+        reads.Sample();
+
+        reads.Begin();
+        reads.End(hasReachedDisk: false);
+
+        Assert.Equal(2, reads.Sample());
+    }
+}
