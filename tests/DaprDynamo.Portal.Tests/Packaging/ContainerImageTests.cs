@@ -15,7 +15,7 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
     private readonly TempFolder _folder = new();
 
     [Fact]
-    public async Task Images_of_node_and_portal_work_together_and_keep_data_in_the_home_of_a_non_root_user()
+    public async Task Images_of_node_and_portal_work_together_as_a_non_root_user()
     {
         Needs.Linux("it runs the files of a Linux image");
         Needs.Chromium();
