@@ -11,10 +11,12 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// </summary>
 internal sealed class DocumentedProcedure(string heading)
 {
-    private readonly string[] _commands =
+    /// <summary>The lines of each of the section's code blocks.</summary>
+    internal IReadOnlyList<string[]> Blocks { get; } =
     [
-        .. File.ReadLines(Path.Combine(Programs.RepositoryRoot, "src", "docs", "procedures.md"))
-            .SkipWhile(line => line != $"## {heading}").SkipWhile(line => line != "```sh").Skip(1).TakeWhile(line => line != "```"),
+        .. File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "src", "docs", "procedures.md")).ReplaceLineEndings("\n")
+            .Split("\n## ").Single(section => section.StartsWith($"{heading}\n", StringComparison.Ordinal))
+            .Split("```sh\n").Skip(1).Select(block => block.Split("\n```")[0].Split('\n')),
     ];
 
     /// <summary>Whether to skip <c>ok-to-stop</c>, as an orchestrator does that knows only readiness.</summary>
@@ -24,9 +26,9 @@ internal sealed class DocumentedProcedure(string heading)
     /// <param name="contact">The node whose address the tool is configured with.</param>
     internal async Task RunAsync(NodeProcess node, NodeProcess contact)
     {
-        Assert.NotEmpty(_commands);
+        Assert.NotEmpty(Blocks);
         using var tool = new ToolRun((ClusterChoice.AddressVariable, contact.Address.ToString()));
-        foreach (var command in _commands)
+        foreach (var command in Blocks.SelectMany(lines => lines).Select(line => line.TrimEnd('&', ' ')))
         {
             await RunAsync(command.Replace("node-2", node.Id, StringComparison.Ordinal).Split(' '), node, tool);
         }

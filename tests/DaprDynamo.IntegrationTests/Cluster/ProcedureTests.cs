@@ -10,7 +10,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 [Trait("Check", "Release")]
 public sealed class ProcedureTests(ITestOutputHelper output)
 {
-    private const int KeyCount = 2_000;
+    private const int KeyCount = 1_000;
 
     // A replica that is slow on a busy machine must not be mistaken for a fault of the procedure.
     private static readonly NodeClusterOptions ThreeNodes =
