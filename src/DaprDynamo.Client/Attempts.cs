@@ -18,11 +18,12 @@ internal sealed class Attempts(FailoverRequest request, int maxAttempts, TimePro
     /// <summary>How many attempts were started.</summary>
     internal int Started { get; private set; }
 
-    /// <summary>
-    /// Whether a node has rejected the request, and only attempts that were slow enough to start another are still in flight.
-    /// </summary>
-    internal bool AreOvertakenByRejection =>
-        _lastResponse?.Verdict.Kind == VerdictKind.Rejected && !_inFlight.Exists(attempt => attempt.Node == request.Nodes[Started - 1]);
+    /// <summary>Whether a node has rejected a request that the caller can safely send again, whatever is still in flight.</summary>
+    internal bool IsRejectedAndRepeatable =>
+        _lastResponse?.Verdict.Kind == VerdictKind.Rejected && request.Safety != RetrySafety.NotIdempotent;
+
+    /// <summary>Whether the newest attempt is in flight. All others were slow enough to start another.</summary>
+    internal bool IsNewestInFlight => _inFlight.Exists(attempt => attempt.Node == request.Nodes[Started - 1]);
 
     /// <summary>Whether a node and time are left, and another attempt cannot apply a write twice.</summary>
     internal bool CanStartNext => Started < Math.Min(request.Nodes.Count, maxAttempts)

@@ -43,6 +43,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     {
         using var attempts = new Attempts(request, MaxAttempts, time, deadline);
         attempts.StartNext();
+        var fullDelay = nodeTimeout + request.Wait;
         var delay = DelayAfter(request, attempts.Started);
         while (attempts.InFlight.Count > 0)
         {
@@ -54,10 +55,11 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
                 cancellationToken.ThrowIfCancellationRequested();
             }
 
+            var isNewestOverdue = completed is null && delay == fullDelay;
             if (completed is null)
             {
                 ReportSlow(attempts);
-                if (!attempts.CanStartNext && attempts.AreOvertakenByRejection)
+                if (!attempts.CanStartNext && attempts.IsRejectedAndRepeatable && (isNewestOverdue || !attempts.IsNewestInFlight))
                 {
                     // Waiting longer for a frozen node would use up the time in which the caller can retry or fall back.
                     break;
@@ -82,7 +84,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
             }
             else
             {
-                delay = completed is null ? Timeout.InfiniteTimeSpan : nodeTimeout + request.Wait;
+                delay = isNewestOverdue ? Timeout.InfiniteTimeSpan : fullDelay;
             }
         }
 

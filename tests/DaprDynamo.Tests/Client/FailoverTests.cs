@@ -39,10 +39,12 @@ public sealed class FailoverTests
         Assert.Equal(new SendResult(Verdict.Lost), await send);
     }
 
-    [Fact]
-    public async Task Rejected_read_does_not_wait_for_a_frozen_node_until_the_deadline()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Rejected_read_does_not_wait_for_a_frozen_node_until_the_deadline(int rejectingNode)
     {
-        _responses[1].SetResult(ScriptedNodes.Refusal());
+        _responses[rejectingNode].SetResult(ScriptedNodes.Refusal());
         var send = SendAsync(RetrySafety.ReadOnly);
 
         await PassUntilAsync(() => send.IsCompleted);
