@@ -121,7 +121,22 @@ public sealed class DaprDynamoAdminClient : IDisposable
     private Task<ChangeResponse> PostAsync(NodeAddress node, string pathAndQuery, CancellationToken cancellationToken) =>
         SendAsync<ChangeResponse>(node, HttpMethod.Post, pathAndQuery, _timeout, cancellationToken);
 
-    private async Task<T> SendAsync<T>(NodeAddress node, HttpMethod method, string pathAndQuery, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<T> SendAsync<T>(
+        NodeAddress node, HttpMethod method, string pathAndQuery, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ExchangeAsync<T>(node, method, pathAndQuery, timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (DaprDynamoException failure) when (method == HttpMethod.Get)
+        {
+            failure.Outcome = OperationOutcome.NotApplied;
+            throw;
+        }
+    }
+
+    private async Task<T> ExchangeAsync<T>(
+        NodeAddress node, HttpMethod method, string pathAndQuery, TimeSpan timeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(node);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);

@@ -38,7 +38,7 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         {
             await cluster.Admin.LeaveAsync(leaver, cancellationToken);
         }
-        catch (DaprDynamoUnavailableException silence) when (!member.IsSelf)
+        catch (DaprDynamoUnavailableException silence) when (!member.IsSelf && silence.Outcome == OperationOutcome.NotApplied)
         {
             throw new ToolException($"{silence.Message} Its address is {member.Address}. If it has another one here, set that with --address. A dead node is removed with 'remove'.", ExitCodes.Unavailable);
         }
@@ -105,6 +105,11 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         {
             // The next step has just begun.
             return false;
+        }
+        catch (DaprDynamoException failure)
+        {
+            // This read changed nothing, but the rebalance has started.
+            throw new ToolException($"{failure.Message} See 'members' for how far the change is.", ExitCodes.OutcomeUnknown);
         }
     }
 
