@@ -9,7 +9,11 @@ internal delegate Task<HttpResponseMessage> SendToNode(NodeAddress node, Cancell
 /// The response, which the receiver disposes; null exactly if the verdict is <see cref="VerdictKind.NoResponse"/>.
 /// </param>
 /// <param name="Failure">Why there is no response; null if there is one, or if time ran out.</param>
-internal readonly record struct SendResult(Verdict Verdict, HttpResponseMessage? Response = null, Exception? Failure = null);
+internal readonly record struct SendResult(Verdict Verdict, HttpResponseMessage? Response = null, Exception? Failure = null)
+{
+    /// <summary>Whether another attempt of the same request may have been applied.</summary>
+    internal bool FollowsUnknownAttempt { get; init; }
+}
 
 /// <summary>One request in flight to one node.</summary>
 internal sealed class Attempt : IDisposable

@@ -86,11 +86,9 @@ internal sealed class Attempts(FailoverRequest request, int maxAttempts, TimePro
         }
 
         _lastResponse = null;
-        return last;
+        return last with { FollowsUnknownAttempt = MayHaveArrived };
     }
 
     /// <summary>Whether a response says "nothing was changed" although another attempt of the same write may have been applied.</summary>
-    private bool IsMisleading(Verdict verdict) => request.Safety != RetrySafety.ReadOnly
-        && MayHaveArrived
-        && verdict is { Kind: not VerdictKind.Result, Outcome: OperationOutcome.NotApplied };
+    private bool IsMisleading(Verdict verdict) => request.Safety != RetrySafety.ReadOnly && MayHaveArrived && verdict.IsRefusal;
 }

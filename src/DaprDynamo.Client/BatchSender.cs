@@ -26,9 +26,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             {
                 foreach (var (part, result) in parts.Zip(await SendAsync(parts, cancellationToken).ConfigureAwait(false)))
                 {
-                    var verdict = result.Verdict;
-                    var isInDoubtNow = verdict.Kind != VerdictKind.Result
-                        && (part.Doubt is not null || verdict.Outcome == OperationOutcome.Unknown);
+                    var isInDoubtNow = result.Verdict.Kind != VerdictKind.Result && (part.Doubt is not null || result.IsOutcomeUnknown);
                     if (result.IsLeftOut)
                     {
                         again.Add(part);
@@ -64,14 +62,19 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
 
     private async Task<IReadOnlyList<KeyAnswer>> SendAsync(IReadOnlyList<Part> parts, CancellationToken cancellationToken)
     {
-        var request = new KeyRequest(HttpMethod.Post, Key: "", Quorum: null) { Address = KeyApi.Path, Body = BodyOf(parts), IdempotencyKey = _idempotencyKey };
+        var request = new KeyRequest(HttpMethod.Post, Key: "", Quorum: null)
+        {
+            Address = KeyApi.Path,
+            Body = BodyOf(parts),
+            IdempotencyKey = _idempotencyKey,
+            ChangesNothing = parts.All(static part => part.Request.IsReadOnly),
+        };
         try
         {
             using var answer = await (parts.All(static part => part.IsRepeatable || part.Request.Method == HttpMethod.Get)
                 ? store.SendUntilKnownAsync(request, cancellationToken)
                 : store.SendOnceAsync(request, cancellationToken)).ConfigureAwait(false);
-            var results = answer.Results;
-            return results.Count == parts.Count ? results : throw answer.Failure();
+            return answer.ResultsOf([.. parts.Select(static part => part.Request)]);
         }
         catch (DaprDynamoException failure)
         {

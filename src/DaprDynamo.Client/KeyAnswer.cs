@@ -9,7 +9,9 @@ namespace DaprDynamo.Client;
 /// <param name="response">The answer.</param>
 /// <param name="body">Its body; null when it has none that is JSON.</param>
 /// <param name="isReadOnly">Whether the request could not change anything.</param>
-internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body, bool isReadOnly = false) : IDisposable
+/// <param name="followsUnknownAttempt">Whether another attempt of the same request may have been applied.</param>
+internal sealed class KeyAnswer(
+    HttpResponseMessage response, JsonElement? body, bool isReadOnly = false, bool followsUnknownAttempt = false) : IDisposable
 {
     internal HttpStatusCode Status => response.StatusCode;
 
@@ -25,6 +27,11 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body,
     /// <summary>The response's classification.</summary>
     internal Verdict Verdict => Verdict.Of(response, body);
 
+    /// <summary>Whether the request may have changed the store, in this attempt or another, although the response does not say.</summary>
+    internal bool IsOutcomeUnknown => !isReadOnly && (Verdict.Outcome == OperationOutcome.Unknown || IsMisleading);
+
+    private bool IsMisleading => followsUnknownAttempt && Verdict.IsRefusal;
+
     /// <summary>One of <see cref="ProblemTypes"/>; null unless the response is an error of the store.</summary>
     internal string? ProblemType => Problems.TypeOf(body);
 
@@ -34,15 +41,23 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body,
     /// <summary>Whether a batch's answer had no room for the values, which can be asked for again.</summary>
     internal bool IsLeftOut => IsProblem(HttpStatusCode.RequestEntityTooLarge, ProblemTypes.AnswerFull);
 
-    /// <summary>The answers to the operations of a batch, each as its own request would have been answered.</summary>
-    internal IReadOnlyList<KeyAnswer> Results =>
-        Status == HttpStatusCode.OK && body is { ValueKind: JsonValueKind.Object } answer && answer.TryGetProperty("results", out var results)
-            ? [.. results.EnumerateArray().Select(ResultOf)]
-            : throw Failure();
-
     /// <summary>Parses a response whose body is already buffered.</summary>
-    internal static async Task<KeyAnswer> ReadAsync(HttpResponseMessage response, bool isReadOnly, CancellationToken cancellationToken) =>
-        new(response, Problems.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false)), isReadOnly);
+    internal static async Task<KeyAnswer> ReadAsync(
+        HttpResponseMessage response, bool isReadOnly, bool followsUnknownAttempt, CancellationToken cancellationToken)
+    {
+        var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
+        return new(response, Problems.Parse(body), isReadOnly, followsUnknownAttempt);
+    }
+
+    /// <summary>The responses to the operations of a batch, each as if it had been a request of its own.</summary>
+    /// <exception cref="DaprDynamoException">The batch failed as a whole.</exception>
+    internal IReadOnlyList<KeyAnswer> ResultsOf(IReadOnlyList<KeyRequest> operations) =>
+        Status == HttpStatusCode.OK
+        && body is { ValueKind: JsonValueKind.Object } answer
+        && answer.TryGetProperty("results", out var results)
+        && results.GetArrayLength() == operations.Count
+            ? [.. results.EnumerateArray().Zip(operations, ResultOf)]
+            : throw Failure();
 
     /// <summary>What the key holds, as the answer shows it.</summary>
     internal Versioned<T> Read<T>(JsonSerializerOptions json) =>
@@ -72,6 +87,11 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body,
         {
             failure.Outcome = OperationOutcome.NotApplied;
         }
+        else if (IsMisleading)
+        {
+            failure.Outcome = OperationOutcome.Unknown;
+            failure.Reword($"An earlier attempt may have taken effect, and the retry failed: {failure.Message}");
+        }
 
         return failure;
     }
@@ -79,7 +99,7 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body,
     /// <inheritdoc/>
     public void Dispose() => response.Dispose();
 
-    private KeyAnswer ResultOf(JsonElement result)
+    private KeyAnswer ResultOf(JsonElement result, KeyRequest operation)
     {
         var told = new HttpResponseMessage((HttpStatusCode)result.GetProperty("status").GetInt32());
         if (Coordinator is { } coordinator)
@@ -92,7 +112,7 @@ internal sealed class KeyAnswer(HttpResponseMessage response, JsonElement? body,
             told.Headers.TryAddWithoutValidation("ETag", tag.GetString());
         }
 
-        return new KeyAnswer(told, result);
+        return new KeyAnswer(told, result, operation.IsReadOnly, followsUnknownAttempt);
     }
 
     private string? Coordinator => response.Headers.TryGetValues(KeyApi.CoordinatorHeader, out var values) ? values.FirstOrDefault() : null;

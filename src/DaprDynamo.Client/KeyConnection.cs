@@ -62,7 +62,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             return response;
         }
 
-        using var refusal = await KeyAnswer.ReadAsync(response, isReadOnly: true, cancellationToken).ConfigureAwait(false);
+        using var refusal = await KeyAnswer.ReadAsync(response, isReadOnly: true, followsUnknownAttempt: false, cancellationToken)
+            .ConfigureAwait(false);
         throw refusal.Failure();
 
         async Task<HttpResponseMessage> OpenAsync(NodeAddress node, CancellationToken token)
@@ -94,9 +95,11 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         deadline.CancelAfter(timeout);
         var startedAt = time.GetTimestamp();
         DaprDynamoException? unknown = null;
+        var mayHaveArrived = false;
         for (var rounds = 1; ; rounds++)
         {
-            var round = await SendRoundAsync(request, safety, deadline.Token, cancellationToken).ConfigureAwait(false);
+            var round = await SendRoundAsync(request, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
+            mayHaveArrived = round.MayHaveArrived;
             if (IsFinal(round, request, safety, rounds, isAfterUnknown: unknown is not null))
             {
                 return round.Answer ?? throw round.Failure!;
@@ -169,7 +172,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     /// <summary>Sends a request at most once to each node.</summary>
     private async Task<Round> SendRoundAsync(
-        KeyRequest request, RetrySafety safety, CancellationToken deadline, CancellationToken cancellationToken)
+        KeyRequest request, RetrySafety safety, bool mayHaveArrived, CancellationToken deadline, CancellationToken cancellationToken)
     {
         var order = cluster.Route(request.Key);
         var send = new FailoverRequest(order, safety, (node, token) => SendToAsync(request, node, token))
@@ -177,33 +180,37 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             Wait = TimeSpan.FromSeconds(request.WaitSeconds),
             IsSingleKey = request.Address is null,
         };
-        var result = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
+        var sent = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
+        var result = sent with { FollowsUnknownAttempt = sent.FollowsUnknownAttempt || mayHaveArrived };
+        var isAnyUnknown = result.FollowsUnknownAttempt || result.Verdict.Outcome == OperationOutcome.Unknown;
         if (result.Response is not { } response)
         {
-            return new Round(result.Verdict, Answer: null, Unavailable(order, result, request.IsReadOnly));
+            return new Round(result.Verdict, Answer: null, Unavailable(order, result, request.IsReadOnly), isAnyUnknown);
         }
 
-        var answer = await KeyAnswer.ReadAsync(response, request.IsReadOnly, cancellationToken).ConfigureAwait(false);
-        return new Round(answer.Verdict, answer, Failure: null);
+        var answer = await KeyAnswer.ReadAsync(response, request.IsReadOnly, result.FollowsUnknownAttempt, cancellationToken)
+            .ConfigureAwait(false);
+        return new Round(answer.Verdict, answer, Failure: null, isAnyUnknown);
     }
 
     private DaprDynamoUnavailableException Unavailable(IReadOnlyList<NodeAddress> order, SendResult result, bool isReadOnly)
     {
-        var wasNeverSent = result.Verdict.Outcome == OperationOutcome.NotApplied;
+        var isUndelivered = result.Verdict.Outcome == OperationOutcome.NotApplied;
+        var wasNeverSent = isUndelivered && !result.FollowsUnknownAttempt;
         var status = (result.Failure as HttpRequestException)?.StatusCode;
         var isTimeout = result.Failure is null or OperationCanceledException || result.Failure.InnerException is OperationCanceledException;
         var timeoutMs = result.Failure is HttpRequestException ? (int)http.Timeout.TotalMilliseconds : options.TimeoutMs;
-        var connectTimeout = wasNeverSent ? result.Failure?.InnerException as TimeoutException : null;
+        var connectTimeout = isUndelivered ? result.Failure?.InnerException as TimeoutException : null;
         var reason = connectTimeout is not null ? $"and cannot be reached: {connectTimeout.Message}"
             : isTimeout ? $"within {timeoutMs} ms."
             : status is not null ? $"but a proxy or sidecar did. {result.Failure!.Message}"
-            : wasNeverSent ? $"and cannot be reached: {result.Failure!.Message}"
+            : isUndelivered ? $"and cannot be reached: {result.Failure!.Message}"
             : $"and the connection was lost: {result.Failure!.Message}";
         var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes, {order[0].Name} first,";
         return new DaprDynamoUnavailableException($"{nodes} did not answer {reason}", status, result.Failure)
         {
             WasNeverSent = wasNeverSent,
-            Outcome = isReadOnly ? OperationOutcome.NotApplied : result.Verdict.Outcome,
+            Outcome = isReadOnly || wasNeverSent ? OperationOutcome.NotApplied : OperationOutcome.Unknown,
         };
     }
 
@@ -226,5 +233,6 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <param name="Verdict">The classification of all attempts of the round together.</param>
     /// <param name="Answer">The response; null if there is none.</param>
     /// <param name="Failure">Why there is no response; null if there is one.</param>
-    private readonly record struct Round(Verdict Verdict, KeyAnswer? Answer, DaprDynamoException? Failure);
+    /// <param name="MayHaveArrived">Whether any attempt so far, in this round or an earlier one, has an unknown outcome.</param>
+    private readonly record struct Round(Verdict Verdict, KeyAnswer? Answer, DaprDynamoException? Failure, bool MayHaveArrived);
 }

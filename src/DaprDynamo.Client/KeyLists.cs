@@ -65,7 +65,8 @@ internal sealed class KeyLists(KeyConnection store)
                 (KeyApi.DryRunParameter, isDryRun ? "true" : ""));
             try
             {
-                using var answer = await store.SendOnceAsync(request with { IsDryRun = isDryRun }, cancellationToken).ConfigureAwait(false);
+                using var answer = await store.SendOnceAsync(request with { ChangesNothing = isDryRun }, cancellationToken)
+                    .ConfigureAwait(false);
                 count += MemberOf(answer, "count").GetInt64();
                 next = MemberOf(answer, "next").GetString();
             }

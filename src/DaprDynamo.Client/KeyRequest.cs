@@ -47,11 +47,11 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The problem types for which the caller has a fallback. They are returned at once instead of being retried.</summary>
     internal IReadOnlyList<string> HandledProblems { get; init; } = [];
 
-    /// <summary>Whether a delete by prefix only counts the keys.</summary>
-    internal bool IsDryRun { get; init; }
+    /// <summary>Whether it only reads although its method is not GET: a dry run, or a batch of reads.</summary>
+    internal bool ChangesNothing { get; init; }
 
     /// <summary>Whether the request cannot change anything. A read with a TTL extends the expiry.</summary>
-    internal bool IsReadOnly => IsDryRun || (Method == HttpMethod.Get && TimeToLive is null);
+    internal bool IsReadOnly => ChangesNothing || (Method == HttpMethod.Get && TimeToLive is null);
 
     /// <summary>A read.</summary>
     internal static KeyRequest Read(string key, ReadConsistency consistency, int? quorum) =>

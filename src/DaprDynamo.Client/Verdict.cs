@@ -38,6 +38,9 @@ internal readonly record struct Verdict(VerdictKind Kind, OperationOutcome Outco
     /// <summary>The request reached no node.</summary>
     internal static Verdict NotDelivered { get; } = new(VerdictKind.NoResponse, OperationOutcome.NotApplied);
 
+    /// <summary>Whether it says "nothing was changed" about this attempt only, and nothing about other attempts.</summary>
+    internal bool IsRefusal => Kind != VerdictKind.Result && Outcome == OperationOutcome.NotApplied;
+
     /// <summary>Whether <see cref="Of(HttpResponseMessage, JsonElement?)"/> needs the body of a response with this status.</summary>
     internal static bool NeedsBody(HttpStatusCode status) =>
         status is HttpStatusCode.RequestTimeout or >= HttpStatusCode.InternalServerError;

@@ -58,13 +58,18 @@ internal sealed class FailoverHandler(
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + wait);
         var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
-        if (result.Response is { } response)
+
+        // A read with a TTL is sent like any read, but extends the expiry: 503 would be false if another attempt arrived.
+        var isRenewal = isRead && QueryHelpers.ParseQuery(request.RequestUri.Query).ContainsKey(KeyApi.TimeToLiveParameter);
+        var isMisleading = isRenewal && result is { FollowsUnknownAttempt: true, Verdict.Kind: VerdictKind.Rejected };
+        if (result.Response is { } response && !isMisleading)
         {
             return response;
         }
 
-        var problem = result.Verdict.Outcome == OperationOutcome.NotApplied ? Problem.Unreachable
-            : isRead ? Problem.ReadTimedOut
+        result.Response?.Dispose();
+        var problem = result.Verdict == Verdict.NotDelivered ? Problem.Unreachable
+            : isRead && !isRenewal ? Problem.ReadTimedOut
             : deadline.IsCancellationRequested ? Problem.WriteTimedOut
             : Problem.WriteLost;
         logger.LogWarning("Failed to forward a request: {Problem} {Cause}", problem.Detail, result.Failure?.Message);

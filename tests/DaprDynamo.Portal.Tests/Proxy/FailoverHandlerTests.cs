@@ -65,6 +65,18 @@ public sealed class FailoverHandlerTests
         Assert.Equal((tries, tries == 2 ? HttpStatusCode.OK : HttpStatusCode.BadGateway), (handler.Tries, response.StatusCode));
     }
 
+    [Theory]
+    [InlineData("", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("?ttl=60", HttpStatusCode.BadGateway)]
+    public async Task Rejection_after_a_lost_read_is_forwarded_unless_the_read_renews(string query, HttpStatusCode expected)
+    {
+        var handler = new Script(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), _ => NotServing(), _ => NotServing());
+
+        var response = await SendAsync(handler, isRead: true, query: query);
+
+        Assert.Equal(expected, response.StatusCode);
+    }
+
     [Fact]
     public async Task Lost_write_is_not_called_undone_by_the_nodes_asked_later()
     {

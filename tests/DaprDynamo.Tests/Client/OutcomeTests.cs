@@ -123,8 +123,63 @@ public sealed class OutcomeTests
         Assert.Equal(OperationOutcome.Unknown, write.Failure!.Outcome);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Operation_rejected_in_the_retry_of_a_lost_batch_is_unknown(bool failsOver)
+    {
+        var requests = 0;
+
+        // From the third request on, only the write is sent again.
+        HttpResponseMessage Respond() =>
+            ++requests == 1 ? ScriptedNodes.Lose() : BatchOf(503, ProblemTypes.NoMajority, count: requests == 2 ? 2 : 1);
+        var nodes = new ScriptedNodes { Answers = { ["n1"] = Respond, ["n2"] = Respond }, TellRing = false };
+        var batch = new KeyBatch();
+        var write = batch.TryCreate("cart", 1);
+        var read = batch.Get<int>("other");
+
+        await (failsOver ? Client(nodes) : Client(_ => Respond())).BatchAsync(batch);
+
+        Assert.Equal((OperationOutcome.Unknown, OperationOutcome.NotApplied), (write.Failure!.Outcome, read.Failure!.Outcome));
+    }
+
+    [Fact]
+    public async Task Failed_reads_of_a_batch_change_nothing()
+    {
+        var nodes = new ScriptedNodes { Answers = { ["n1"] = ScriptedNodes.Lose, ["n2"] = ScriptedNodes.Lose }, TellRing = false };
+        var batch = new KeyBatch();
+        var read = batch.Get<int>("cart");
+
+        var lost = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => Client(nodes).BatchAsync(batch));
+        await Client(_ => BatchOf(504, ProblemTypes.QuorumNotReached, count: 1)).BatchAsync(batch);
+
+        Assert.Equal((OperationOutcome.NotApplied, OperationOutcome.NotApplied), (lost.Outcome, read.Failure!.Outcome));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejected_retry_of_a_lost_renewal_is_unknown(bool diesAfterRejecting)
+    {
+        var requests = 0;
+        HttpResponseMessage Respond() => ++requests == 1 ? ScriptedNodes.Lose()
+            : requests > 2 && diesAfterRejecting ? throw new HttpRequestException(HttpRequestError.ConnectionError)
+            : ScriptedNodes.Refusal();
+        var nodes = new ScriptedNodes { Answers = { ["n1"] = Respond, ["n2"] = Respond }, TellRing = false };
+
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => Client(nodes).RenewAsync<int>("cart", TimeSpan.FromHours(1)));
+
+        Assert.Equal(OperationOutcome.Unknown, failure.Outcome);
+    }
+
+    private static HttpResponseMessage BatchOf(int status, string type, int count)
+    {
+        var results = string.Join(',', Enumerable.Repeat($$"""{"status":{{status}},"type":"{{type}}"}""", count));
+        return ScriptedNodes.Answer(HttpStatusCode.OK, $$"""{"results":[{{results}}]}""");
+    }
+
     private static DaprDynamoClient Client(Func<HttpRequestMessage, HttpResponseMessage> answer) =>
-        new(new HttpClient(new Answering(answer)), new() { BaseAddress = new Uri("http://store") });
+        new(new HttpClient(new Answering(answer)), new() { BaseAddress = new Uri("http://store") }, new ImpatientTime());
 
     private static DaprDynamoClient Client(ScriptedNodes nodes) =>
         new(new HttpClient(nodes), new() { Nodes = ["http://n1", "http://n2"] }, new ImpatientTime());
