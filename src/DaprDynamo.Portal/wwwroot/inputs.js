@@ -1,20 +1,45 @@
 // The browser's half of BrowserInput.razor: it owns the text and reports it to the server as a change event.
 (() => {
     const timers = new WeakMap();
+    // The fields whose text came from the user, not from the server.
+    const edited = new WeakSet();
+    const roundTripTimeoutMs = 5000;
+    // Resolves once the server has responded to the latest report; null if it already has.
+    let unanswered = null;
+
+    const trackResponse = () => {
+        const response = DotNet.invokeMethodAsync("DaprDynamo.Portal", "CompleteRoundTrip").catch(() => {});
+        const timeout = new Promise(resolve => setTimeout(resolve, roundTripTimeoutMs));
+        const tracked = unanswered = Promise.race([response, timeout]).then(() => {
+            if (unanswered === tracked) unanswered = null;
+        });
+    };
     const report = field => {
         clearTimeout(timers.get(field));
         timers.delete(field);
         field.dispatchEvent(new Event("change", { bubbles: true }));
+        trackResponse();
     };
     const flush = field => timers.has(field) && report(field);
+
+    // Chromium keeps the undo history when a script sets the value, and Ctrl-Z then mixes both texts. Removing the element discards it.
+    const discardUndoHistory = field => {
+        const { parentNode, nextSibling, scrollTop } = field;
+        const hasFocus = document.activeElement === field;
+        parentNode.insertBefore(field, nextSibling);
+        field.scrollTop = scrollTop;
+        if (hasFocus) field.focus({ preventScroll: true });
+    };
     const setText = (field, text) => {
         field.value = text;
+        if (field instanceof HTMLTextAreaElement) discardUndoHistory(field);
         field.dispatchEvent(new Event("input", { bubbles: true }));
         flush(field);
     };
 
     document.addEventListener("input", ({ target: field }) => {
         const delay = field.dataset?.reportDelay;
+        edited.add(field);
         if (delay === "0") {
             report(field);
         } else if (delay) {
@@ -26,6 +51,24 @@
     // The server must have the text before the click or the submission that uses it.
     document.addEventListener("focusout", ({ target }) => flush(target), true);
     document.addEventListener("keydown", ({ target, key }) => key === "Enter" && target instanceof HTMLInputElement && flush(target), true);
+
+    // The server responds to a filter's text by replacing the URL, which would undo a navigation made in the meantime. So links wait.
+    document.addEventListener("click", event => {
+        const link = event.target.closest?.("a[href]:not([target], [download])");
+        const isPlain = !event.ctrlKey && !event.metaKey && !event.shiftKey && !event.altKey;
+        if (unanswered && link && isPlain) {
+            const { href } = link;
+            event.preventDefault();
+            unanswered.then(() => Blazor.navigateTo(href));
+        }
+    }, true);
+
+    // Blazor drops the events of a broken connection. Without a new report, the server would save an older text than the page shows.
+    document.addEventListener("components-reconnect-state-changed", ({ detail }) => {
+        if (detail.state === "hide") {
+            [...document.querySelectorAll("[data-report-delay]")].filter(field => edited.has(field)).forEach(report);
+        }
+    }, true);
 
     document.addEventListener("click", ({ target }) => {
         const field = document.getElementById(target.closest?.("[data-clears]")?.dataset.clears ?? "");
@@ -53,6 +96,7 @@
             const normalized = Object.assign(field.cloneNode(), { value: expected }).value;
             if (field.value === normalized) {
                 setText(field, text);
+                edited.delete(field);
             } else {
                 report(field);
             }

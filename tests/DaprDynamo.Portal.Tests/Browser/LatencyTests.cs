@@ -144,6 +144,24 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         tab.AssertNoErrors();
     }
 
+    [Theory]
+    [Trait("Check", "Release")]
+    [InlineData("/keys", "Find keys")]
+    [InlineData("/traces", "Key contains")]
+    [InlineData("/cluster?tab=audit", "Filter")]
+    public async Task Link_clicked_right_after_typing_a_filter_is_followed(string page, string label)
+    {
+        var tab = await OpenAsync(page);
+
+        await tab.Field(label).FillAsync("ab");
+        await tab.Page.Locator("nav a[href=events]:visible").ClickAsync();
+
+        // The heading arrives after the response to the filter, which would have replaced the URL by then.
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Events");
+        await tab.ArrivesAtAsync("/events");
+        tab.AssertNoErrors();
+    }
+
     [Fact]
     [Trait("Check", "Release")]
     public async Task Overview_inputs_lose_no_keystroke()
