@@ -6,12 +6,12 @@ Read such values as (.Values.serviceAccount).name, and repeat their default here
 {{/* What all names begin with. Node ids, app ids and names of pods come of it, and have at most 63 characters. */}}
 {{- define "daprdynamo.fullname" -}}
 {{- $name := .Values.fullnameOverride | default (contains .Chart.Name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name)) -}}
-{{- $name | replace "." "-" | trunc 40 | trimSuffix "-" -}}
+{{- $name | lower | replace "." "-" | trunc 40 | trimSuffix "-" -}}
 {{- end }}
 
 {{- define "daprdynamo.selector" -}}
 app.kubernetes.io/name: {{ .root.Chart.Name }}
-app.kubernetes.io/instance: {{ .root.Release.Name }}
+app.kubernetes.io/instance: {{ .root.Release.Name | quote }}
 app.kubernetes.io/component: {{ .component }}
 {{- end }}
 
@@ -65,7 +65,7 @@ serviceAccountName: {{ . | quote }}
 {{- end }}
 {{- range $name, $value := merge (dict) .users .charts }}
 {{- /* Helm reads numbers as fractions, and would write large ones with an exponent. */}}
-{{- if kindIs "float64" $value }}
+{{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}
 {{- $value = int64 $value }}
 {{- end }}
 - name: {{ $section }}__{{ $name | replace ":" "__" }}

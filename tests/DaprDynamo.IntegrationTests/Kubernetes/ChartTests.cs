@@ -161,6 +161,32 @@ public sealed class ChartTests
         Assert.Equal(isIncluded, output.Contains("kind: StatefulSet", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Alias_in_camel_case_gives_valid_names_and_values_keep_their_meaning()
+    {
+        using var parent = new TempFolder();
+        await File.WriteAllTextAsync(Path.Combine(parent.Path, "Chart.yaml"), """
+            apiVersion: v2
+            name: shop
+            version: 1.0.0
+            dependencies: [{name: daprdynamo, version: "*", alias: cartStore}]
+            """);
+        await File.WriteAllTextAsync(
+            Path.Combine(parent.Path, "values.yaml"), "cartStore: {nodes: {settings: {MaxHints: 2000000, RequestTimeoutMs: 1.5}}}");
+        var packed = await RenderedChart.HelmAsync("package", RenderedChart.Folder, "--destination", Path.Combine(parent.Path, "charts"));
+        Assert.True(packed.ExitCode == 0, packed.Output);
+
+        // YAML reads an unquoted "no" as false.
+        var (exitCode, output) = await RenderedChart.HelmAsync("template", "no", parent.Path);
+
+        Assert.True(exitCode == 0, output);
+        Assert.Contains("serviceName: no-cartstore-nodes", output, StringComparison.Ordinal);
+        Assert.DoesNotMatch("instance: (no|false)", output);
+        Assert.Contains("value: \"2000000\"", output, StringComparison.Ordinal);
+        // The node rejects a fraction with a message; the chart must not truncate it silently.
+        Assert.Contains("value: \"1.5\"", output, StringComparison.Ordinal);
+    }
+
     private static JsonNode MetadataOf(JsonNode workload) => workload["spec"]!["template"]!["metadata"]!;
 
     private static JsonNode PodSpecOf(JsonNode workload) => workload["spec"]!["template"]!["spec"]!;
