@@ -27,8 +27,9 @@ nodes:
   count: 3
   image:
     repository: daprdynamo-node
-  # Lets "helm upgrade" start a rollout although it would stop a ready node while another node is not ready.
-  skipUpgradeCheck: false
+  # The one revision of the release that may start a rollout although it would stop a ready node while another is not ready. 0: none.
+  # Not a switch, because Helm carries values over to later upgrades.
+  skipUpgradeCheckForRevision: 0
   # How nodes reach each other: Direct, or Dapr for through their sidecars alone. Fixed when the chart is installed.
   transport: Direct
   # Settings of all nodes, as src/DaprDynamo.Node/SETTINGS.md lists them below "Dynamo:", such as {SloppyQuorum: false}.

@@ -12,7 +12,8 @@ With Parallel, a rollout goes from the highest ordinal down and waits only for p
 It would stop a ready pod while a lower one is not ready, and keys on both would lose their majority. Unready pods above all ready ones
 are safe, because they are replaced first; that is what a failed rollout leaves behind.
 */}}
-{{- if and .Release.IsUpgrade (eq .Values.nodes.transport "Direct") (not .Values.nodes.skipUpgradeCheck) }}
+{{- $isSkipped := eq (int .Values.nodes.skipUpgradeCheckForRevision) (int .Release.Revision) }}
+{{- if and .Release.IsUpgrade (eq .Values.nodes.transport "Direct") (not $isSkipped) }}
 {{- $unready := list }}
 {{- range $index := until (int .Values.nodes.count) }}
 {{- $name := printf "%s-%d" (include "daprdynamo.fullname" $) $index }}
@@ -27,7 +28,7 @@ are safe, because they are replaced first; that is what a failed rollout leaves 
 {{- $unready = append $unready $name }}
 {{- else if $unready }}
 {{- $risk := printf "Not ready: %s. A rollout would also stop %s, and keys could lose their majority." (join ", " $unready) $name }}
-{{- fail (printf "%s Wait until all pods are ready, or set nodes.skipUpgradeCheck=true for this upgrade." $risk) }}
+{{- fail (printf "%s Wait until all pods are ready, or add --set nodes.skipUpgradeCheckForRevision=%d." $risk $.Release.Revision) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -70,7 +70,10 @@ public sealed class ChartUpgradeTests
     public async Task Values_of_the_released_chart_render_the_same_workloads()
     {
         string[] added =
-            ["enabled", "serviceAccount", "nodes.image", "nodes.podLabels", "nodes.skipUpgradeCheck", "portal.image", "portal.podLabels"];
+        [
+            "enabled", "serviceAccount", "nodes.image", "nodes.podLabels", "nodes.skipUpgradeCheckForRevision", "portal.image",
+            "portal.podLabels",
+        ];
 
         var current = await RenderedChart.RenderAsync("dapr.enabled=true");
         var reused = await RenderedChart.RenderAsync(["dapr.enabled=true", .. added.Select(value => $"{value}=null")]);
@@ -96,12 +99,22 @@ public sealed class ChartUpgradeTests
     [InlineData("RRU", "image.tag=corrects-a-failed-rollout")]
     [InlineData("UUU", "image.tag=corrects-a-failed-installation")]
     [InlineData("RRRU", "nodes.count=3")]
-    [InlineData("URR", "nodes.skipUpgradeCheck=true")]
+    [InlineData("URR", "nodes.skipUpgradeCheckForRevision=1")]
     public async Task Upgrade_proceeds_if_it_is_safe_or_forced(string pods, string value)
     {
         var (exitCode, output) = await UpgradeAsync(pods, value);
 
         Assert.True(exitCode == 0, output);
+    }
+
+    /// <summary>Helm carries values over to later upgrades. <c>helm template</c> always renders revision 1.</summary>
+    [Fact]
+    public async Task Check_that_was_skipped_for_another_revision_applies_again()
+    {
+        var (exitCode, output) = await UpgradeAsync("URR", "nodes.skipUpgradeCheckForRevision=7");
+
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains("add --set nodes.skipUpgradeCheckForRevision=1.", output, StringComparison.Ordinal);
     }
 
     private static async Task<(int ExitCode, string Output)> UpgradeAsync(string pods, string value)
