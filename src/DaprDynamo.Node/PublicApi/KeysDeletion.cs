@@ -75,8 +75,8 @@ internal sealed class KeysDeletion(KeyPages pages, RunningNode running, RequestL
         var results = new OperationResult?[keys.Count];
         var (taken, hasFailed) = (-1, false);
         await Task.WhenAll(Enumerable.Range(0, Math.Min(DeletesAtOnce, keys.Count)).Select(_ => DeleteSomeAsync()));
-        var failedAt = Array.FindIndex(results, static result => result is { Status: not (OperationStatus.Deleted or OperationStatus.NotFound) });
-        return (results.LongCount(static result => result is { Status: OperationStatus.Deleted }), failedAt, failedAt < 0 ? null : ProblemOf(results[failedAt]!));
+        var deleted = results.LongCount(static result => result is { Status: OperationStatus.Deleted });
+        return (deleted, Array.FindIndex(results, IsFailure), FailureToReport(results) is { } failure ? ProblemOf(failure) : null);
 
         async Task DeleteSomeAsync()
         {
@@ -84,13 +84,21 @@ internal sealed class KeysDeletion(KeyPages pages, RunningNode running, RequestL
             {
                 var result = await running.Node.DeleteListedAsync(keys[i].Key, deadline, cancellationToken);
                 results[i] = result;
-                if (result.Status is not (OperationStatus.Deleted or OperationStatus.NotFound))
+                if (IsFailure(result))
                 {
                     Volatile.Write(ref hasFailed, true);
                 }
             }
         }
     }
+
+    /// <summary>Selects the failure for the response. A 503 says that nothing was changed, so any other failure takes precedence.</summary>
+    /// <returns>The failure; null if there is none.</returns>
+    internal static OperationResult? FailureToReport(IEnumerable<OperationResult?> results) => results.Where(IsFailure)
+        .OrderBy(static result => result!.Status is OperationStatus.Overloaded or OperationStatus.NotServing).FirstOrDefault();
+
+    private static bool IsFailure(OperationResult? result) =>
+        result is { Status: not (OperationStatus.Deleted or OperationStatus.NotFound) };
 
     private Problem ProblemOf(OperationResult result) => result.Status switch
     {

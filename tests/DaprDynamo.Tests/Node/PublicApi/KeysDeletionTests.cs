@@ -1,0 +1,15 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Node.PublicApi;
+using Xunit;
+
+namespace DaprDynamo.Tests.Node.PublicApi;
+
+public sealed class KeysDeletionTests
+{
+    [Theory]
+    [InlineData(OperationStatus.Overloaded, OperationStatus.QuorumNotReached, OperationStatus.QuorumNotReached)]
+    [InlineData(OperationStatus.Deleted, OperationStatus.Overloaded, OperationStatus.Overloaded)]
+    [InlineData(OperationStatus.Deleted, OperationStatus.NotFound, null)]
+    public void Unknown_outcome_is_reported_before_a_rejection(OperationStatus first, OperationStatus second, OperationStatus? reported) =>
+        Assert.Equal(reported, KeysDeletion.FailureToReport([new(first, "node-1"), new(second, "node-1"), null])?.Status);
+}
