@@ -148,7 +148,10 @@ public sealed class DaprDynamoAdminClient : IDisposable
             if (!response.IsSuccessStatusCode)
             {
                 var body = Problems.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false));
-                throw Problems.From(response, body, string.Create(CultureInfo.InvariantCulture, $"{node.Name} answered {(int)response.StatusCode}."));
+
+                // A sidecar explains its own failure in "message", which is then quoted instead.
+                var bare = string.Create(CultureInfo.InvariantCulture, $"{node.Name} answered {(int)response.StatusCode}.");
+                throw Problems.From(response, body, Problems.Text(body, "message") is null ? bare : null);
             }
 
             return await response.Content.ReadFromJsonAsync<T>(AdminJson.Options, limit.Token).ConfigureAwait(false)

@@ -51,6 +51,18 @@ public sealed partial class RequestShapeTests(RunningStore store) : IClassFixtur
     }
 
     [Fact]
+    public async Task Admin_client_quotes_the_explanation_of_a_sidecar()
+    {
+        using var admin = new DaprDynamoAdminClient(new Dapr.StubHandler(_ => Dapr.StubHandler.Json(
+            """{"errorCode":"ERR_DIRECT_INVOKE","message":"no healthy services found"}""", System.Net.HttpStatusCode.InternalServerError)));
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(
+            () => admin.ReadStatsAsync(new NodeAddress("node-1", new Uri("http://node-1"))));
+
+        Assert.Contains("no healthy services found", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Http_client_in_use_serves_several_stores_unchanged()
     {
         var sent = new List<Uri?>();
