@@ -31,7 +31,12 @@ internal static class StartCommand
             ?
             [
                 "dapr", "run", "--app-id", change.ChangingId, "--app-port", (port + NodeDefaults.PeerPortDistance).ToString(CultureInfo.InvariantCulture), "--app-protocol", "h2c",
-                "--config", "dapr/config.yaml", "--dapr-listen-addresses", "127.0.0.1", "--resources-path", "components", "--max-body-size", "64Mi", "--read-buffer-size", "64Ki", "--enable-app-health-check", "--app-health-check-path", "/healthz/live", "--",
+                "--config", "dapr/config.yaml", "--dapr-listen-addresses", "127.0.0.1", "--resources-path", "components",
+                "--max-body-size", "64Mi", "--read-buffer-size", "64Ki", "--enable-app-health-check", "--app-health-check-path",
+                "/healthz/live",
+
+                // One space disables each: Dapr's CLI replaces an empty address with its default.
+                "--placement-host-address", " ", "--scheduler-host-address", " ", "--",
             ]
             : [];
         words.AddRange(["dotnet", "run", "--project", "src/DaprDynamo.Node", "--"]);

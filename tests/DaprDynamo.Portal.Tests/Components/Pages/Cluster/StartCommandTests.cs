@@ -39,6 +39,7 @@ public sealed class StartCommandTests
     {
         var command = StartCommand.Of(new RingChange(RingChangeKind.Join, "node-4"), Ordinary(), new PortalOptions { Transport = TransportKind.Dapr }, 5081);
         Assert.StartsWith("dapr run --app-id node-4 --app-port 6081 --app-protocol h2c ", command, StringComparison.Ordinal);
+        Assert.Contains(" --placement-host-address ' ' --scheduler-host-address ' ' -- ", command, StringComparison.Ordinal);
         Assert.EndsWith(" -- dotnet run --project src/DaprDynamo.Node -- --urls http://127.0.0.1:5081 --Dynamo:Transport=Dapr --Dynamo:Seeds:0=node-1 --Dynamo:Seeds:1=node-2", command, StringComparison.Ordinal);
     }
 
