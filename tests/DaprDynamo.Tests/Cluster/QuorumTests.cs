@@ -49,7 +49,11 @@ public class QuorumTests
 
         Assert.Equal(OperationStatus.Created, (await cluster.CreateAsync(outsider, "1", quorum: 1)).Status);
         Assert.Equal(["1"], LinkedCluster.ValuesOf(await cluster.GetAsync(outsider, quorum: 1)));
-        foreach (var refused in (OperationResult[])[await cluster.GetAsync(outsider, quorum: 2), await cluster.PutAsync(outsider, "2", VersionVector.Empty, quorum: 2)])
+
+        // The live replica reads its own copy first. On another node, both failures could end the read before that copy arrives.
+        var read = await cluster.GetAsync(cluster.Walk[2], quorum: 2);
+        var write = await cluster.PutAsync(outsider, "2", VersionVector.Empty, quorum: 2);
+        foreach (var refused in (OperationResult[])[read, write])
         {
             Assert.Equal((OperationStatus.QuorumNotReached, 1, 2, 3), (refused.Status, refused.Answered.Length, refused.Needed, refused.Replicas));
         }
