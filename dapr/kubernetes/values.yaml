@@ -32,7 +32,7 @@ nodes:
   skipUpgradeCheckForRevision: 0
   # How nodes reach each other: Direct, or Dapr for through their sidecars alone. Fixed when the chart is installed.
   transport: Direct
-  # Settings of all nodes, as src/DaprDynamo.Node/SETTINGS.md lists them below "Dynamo:", such as {SloppyQuorum: false}.
+  # Settings of all nodes, as src/docs/node-settings.md lists them below "Dynamo:", such as {SloppyQuorum: false}.
   settings: {}
   # More environment variables: Serilog, OpenTelemetry, Kestrel.
   env: []
@@ -80,7 +80,7 @@ portal:
   enabled: true
   image:
     repository: daprdynamo-portal
-  # Settings of the portal, as src/DaprDynamo.Portal/SETTINGS.md lists them below "Portal:", such as {ReadOnly: true}.
+  # Settings of the portal, as src/docs/portal-settings.md lists them below "Portal:", such as {ReadOnly: true}.
   settings: {}
   env: []
   # An existing volume claim for the audit log and for who is signed in. Empty: both are lost when the portal restarts.

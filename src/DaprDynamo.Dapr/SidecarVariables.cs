@@ -3,29 +3,32 @@ namespace DaprDynamo.Dapr;
 /// <summary>Names of the variables that say where the sidecar is. <c>dapr run</c> sets them.</summary>
 public static class SidecarVariables
 {
-    /// <summary>Address of the sidecar's HTTP API, such as <c>http://localhost:3500</c>. It overrides the port.</summary>
+    /// <summary>URL of the sidecar's HTTP API, such as <c>http://localhost:3500</c>. Overrides <c>DAPR_HTTP_PORT</c>.</summary>
     public const string HttpEndpoint = "DAPR_HTTP_ENDPOINT";
 
     /// <summary>Port of the sidecar's HTTP API; 3500 by default.</summary>
     public const string HttpPort = "DAPR_HTTP_PORT";
 
-    /// <summary>Address of the sidecar's gRPC API, such as <c>http://localhost:50001</c>. It overrides the port.</summary>
+    /// <summary>URL of the sidecar's gRPC API, such as <c>http://localhost:50001</c>. Overrides <c>DAPR_GRPC_PORT</c>.</summary>
     public const string GrpcEndpoint = "DAPR_GRPC_ENDPOINT";
 
     /// <summary>Port of the sidecar's gRPC API; 50001 by default.</summary>
     public const string GrpcPort = "DAPR_GRPC_PORT";
 
-    /// <summary>Id that the sidecar gives the application; <c>dapr run</c> sets it. Through Dapr it is also a node's id.</summary>
+    /// <summary>The Dapr app id, set by <c>dapr run</c>. With the Dapr transport, it is also the node id.</summary>
     public const string AppId = "APP_ID";
 
     /// <summary>
-    /// Port at which the sidecar calls the application; <c>dapr run</c> sets it. A node and a portal listen there beside their own address.
+    /// Port on which the sidecar calls the application, set by <c>dapr run</c>. Nodes and the portal listen on this port in addition to
+    /// their own addresses.
     /// </summary>
     public const string AppPort = "APP_PORT";
 
     /// <summary>Token for calls to the sidecar.</summary>
     public const string ApiToken = "DAPR_API_TOKEN";
 
-    /// <summary>Token that the sidecar sends with its calls. Calls that claim to come through the sidecar and lack it are rejected.</summary>
+    /// <summary>
+    /// Token that the sidecar sends to the application. Requests that claim to come from the sidecar are rejected without it.
+    /// </summary>
     public const string AppApiToken = "APP_API_TOKEN";
 }

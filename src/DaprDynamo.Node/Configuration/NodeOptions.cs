@@ -24,22 +24,22 @@ public enum StorageKind
 /// <summary>How nodes reach each other.</summary>
 public enum TransportKind
 {
-    /// <summary>Directly, at their own addresses.</summary>
+    /// <summary>Directly, at their advertised addresses.</summary>
     Direct,
 
-    /// <summary>Only through their Dapr sidecars, by app id.</summary>
+    /// <summary>Through their Dapr sidecars, by app id.</summary>
     Dapr,
 }
 
 /// <summary>How a node that knows no other finds its cluster.</summary>
 public enum DiscoveryKind
 {
-    /// <summary>It asks its seeds.</summary>
+    /// <summary>It contacts its seeds.</summary>
     Seeds,
 
     /// <summary>
-    /// It registers with the Consul agent on its machine, with health checks, and finds the others there. Consul's key
-    /// <c>daprdynamo/{cluster}/founder</c> decides which node creates the cluster.
+    /// It registers itself and its health checks with the local Consul agent, and finds the other nodes there. The Consul key
+    /// <c>daprdynamo/{cluster}/founder</c> determines which node creates the cluster.
     /// </summary>
     Consul,
 }
@@ -53,148 +53,160 @@ public sealed record NodeOptions : IValidatableObject
     private static readonly StorageNodeOptions EngineDefaults = new();
 
     /// <summary>
-    /// Unique id of this node in its cluster: 1 to 63 lower-case letters, digits and inner hyphens. With Dapr it is the app id, which is
-    /// used when this is not set.
+    /// Unique id of this node in its cluster: 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end. With Dapr, it
+    /// must equal the app id, and defaults to it.
     /// </summary>
     public string NodeId { get; init; } = "node-1";
 
-    /// <summary>Name of the cluster: 1 to 64 characters, the same on every node. Nodes of clusters with other names are rejected.</summary>
+    /// <summary>
+    /// Name of the cluster: 1 to 64 characters, the same on every node. Nodes with a different cluster name are rejected.
+    /// </summary>
     [StringLength(64, MinimumLength = 1)]
     public string ClusterName { get; init; } = NodeDefaults.ClusterName;
 
     /// <summary>
-    /// Failure domain of this node, such as a rack or an availability zone. Replicas of a key are spread over zones. Fixed once the node
-    /// has joined.
+    /// Failure domain of this node, such as a rack or an availability zone. The replicas of a key are spread across zones. Cannot be
+    /// changed after the node has joined.
     /// </summary>
     [StringLength(64, MinimumLength = 1)]
     public string Zone { get; init; } = NodeDefaults.Zone;
 
-    /// <summary>How nodes reach each other. The same on every node.</summary>
+    /// <summary>How nodes communicate with each other. Must be the same on every node.</summary>
     public TransportKind Transport { get; init; } = TransportKind.Direct;
 
     /// <summary>How a new node finds its cluster.</summary>
     public DiscoveryKind Discovery { get; init; } = DiscoveryKind.Seeds;
 
     /// <summary>
-    /// Members that a new node asks for the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or with Dapr an app id. All nodes
-    /// may have the same list, their own address included. Without an id a name may stand for several nodes, as that of a headless service
-    /// does; all of them must answer before a cluster is created. If no cluster exists yet, a node that is first in its own list creates it,
-    /// or else the node with the lowest id. Empty: the node creates a cluster of its own. Keep them after the first start: a node
-    /// needs them when it has lost its data, and while members have moved to new addresses.
+    /// Members that a new node contacts to find the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or an app id with Dapr.
+    /// All nodes can use the same list, including their own address. A host name without an id can resolve to several nodes, as with a
+    /// headless service; all of them must respond before a cluster is created. If no cluster exists yet, it is created by the node that is
+    /// first in its own list, or else by the node with the lowest id. If the list is empty, the node creates its own cluster. Keep the seeds
+    /// after the first start: the node needs them if it loses its data or if other members change their addresses.
     /// </summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
     /// <summary>
-    /// Address of the Consul agent, <c>http://host:port</c>. Empty: <c>CONSUL_HTTP_ADDR</c>, or else the agent on this machine.
+    /// Address of the Consul agent, as <c>http://host:port</c>. If empty, the node uses <c>CONSUL_HTTP_ADDR</c>, or else the agent on this
+    /// machine.
     /// </summary>
     public string ConsulAddress { get; init; } = "";
 
-    /// <summary>Access token for Consul. Empty: <c>CONSUL_HTTP_TOKEN</c>, or else none.</summary>
+    /// <summary>Access token for Consul. If empty, the node uses <c>CONSUL_HTTP_TOKEN</c> if that is set.</summary>
     public string ConsulToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Whether Consul's health checks accept any certificate of this node. Set it when the node serves HTTPS with a certificate whose authority
-    /// the Consul agent does not know; without it, the check never passes.
+    /// Whether Consul's health checks skip verification of this node's certificate. Set it if the node serves HTTPS with a certificate that
+    /// the Consul agent does not trust; otherwise the checks never pass.
     /// </summary>
     public bool ConsulSkipTlsVerify { get; init; }
 
     /// <summary>
-    /// Address at which other nodes reach this one, <c>http://host:port</c>. Empty: the first address the node listens on, or if that is
-    /// every address, the one that faces the seeds. Required with Consul and without Dapr when the node listens on every address.
+    /// Address at which other nodes reach this node, as <c>http://host:port</c>. If empty, it is the first address that the node listens
+    /// on. If that is a wildcard address, the node uses the local address that routes to the seeds. With Consul and the direct transport, a
+    /// node that listens on a wildcard address requires this setting.
     /// </summary>
     public string AdvertisedAddress { get; init; } = "";
 
     /// <summary>
-    /// Port for connections from other nodes; with Dapr, the port that the sidecar calls. 0: any free port. Not set: 1000 above the first
-    /// port the node listens on; with Dapr, <c>APP_PORT</c>.
+    /// Port for connections from other nodes; with Dapr, the port that the sidecar calls. 0 selects any free port. The default is the
+    /// node's first HTTP port plus 1000, or <c>APP_PORT</c> with Dapr.
     /// </summary>
     [Range(0, 65_535)]
     public int? PeerPort { get; init; }
 
     /// <summary>
-    /// PEM file with the certificate authorities that sign the nodes' certificates. Empty: those the machine trusts. Connections between
-    /// nodes use TLS when <c>Kestrel:Endpoints:Peer:Certificate:Path</c> and <c>KeyPath</c> are set. The certificate must be valid for the
-    /// advertised host, as server and as client. <c>Kestrel:Endpoints:Peer:ClientCertificateMode=RequireCertificate</c> makes it mutual.
+    /// PEM file with the certificate authorities that sign the nodes' certificates. If empty, the machine's trust store is used.
+    /// Connections between nodes use TLS when <c>Kestrel:Endpoints:Peer:Certificate:Path</c> and <c>KeyPath</c> are set. The certificate
+    /// must be valid for the advertised host, and for both server and client authentication. For mutual TLS, set
+    /// <c>Kestrel:Endpoints:Peer:ClientCertificateMode=RequireCertificate</c>.
     /// </summary>
     public string PeerAuthority { get; init; } = "";
 
     /// <summary>
-    /// Whether the node connects to other nodes only with TLS. Set it once all nodes have certificates. Until then an attacker on the
-    /// network could turn TLS off.
+    /// Whether the node requires TLS when it connects to other nodes. Set it once all nodes have certificates. Without it, an attacker on
+    /// the network could downgrade connections to plain text.
     /// </summary>
     public bool PeerTlsOnly { get; init; }
 
-    /// <summary>Id of a dead member that this new node replaces. It takes over the same tokens.</summary>
+    /// <summary>Id of a dead member that this new node replaces. The new node takes over that member's ring tokens.</summary>
     public string Replaces { get; init; } = "";
 
     /// <summary>
-    /// Whether the node leaves the cluster when it is stopped, after it has handed over its data. No effect under <c>dapr run</c>, which kills
-    /// the sidecars first and gives the node five seconds.
+    /// Whether the node transfers its data and leaves the cluster when it is stopped. Has no effect under <c>dapr run</c>, which stops the
+    /// sidecars first and gives the node only five seconds to exit.
     /// </summary>
     public bool LeaveOnShutdown { get; init; }
 
     /// <summary>
-    /// How long leaving may delay the shutdown, in seconds. If it takes longer, the node continues to leave at its next start.
+    /// How long leaving may delay the shutdown, in seconds. If leaving takes longer, it resumes when the node next starts.
     /// </summary>
     [Range(1, 86_400)]
     public int LeaveTimeoutSeconds { get; init; } = 60;
 
-    /// <summary>How long a member must be silent, in seconds, before other members join or leave without its confirmation.</summary>
+    /// <summary>
+    /// How long a member must be unresponsive, in seconds, before it is considered down. Other members can then join or leave without its
+    /// confirmation.
+    /// </summary>
     [Range(1, 3600)]
     public int DownAfterSeconds { get; init; } = EngineDefaults.DownAfterMs / 1000;
 
-    /// <summary>How many partitions a node copies at once when it takes them over.</summary>
+    /// <summary>Maximum number of partitions that the node copies from other nodes concurrently.</summary>
     [Range(1, 64)]
     public int MaxTransfers { get; init; } = EngineDefaults.MaxTransfers;
 
-    /// <summary>Q: number of partitions, a power of two. Fixed when the cluster is created.</summary>
+    /// <summary>Q: the number of partitions, a power of two. Cannot be changed after the cluster is created.</summary>
     public int Partitions { get; init; } = NodeDefaults.Partitions;
 
-    /// <summary>N: how many nodes keep each key.</summary>
+    /// <summary>N: how many nodes store each key.</summary>
     [Range(1, QuorumSettings.MaxReplicas)]
     public int Replicas { get; init; } = NodeDefaults.Replicas;
 
-    /// <summary>R: how many replicas must answer a read, 1 to N.</summary>
+    /// <summary>R: how many replicas must respond to a read, from 1 to N.</summary>
     public int ReadQuorum { get; init; } = NodeDefaults.ReadQuorum;
 
-    /// <summary>W: how many replicas must have a write on disk before it is acknowledged, 1 to N.</summary>
+    /// <summary>W: how many replicas must have a write on disk before it is acknowledged, from 1 to N.</summary>
     public int WriteQuorum { get; init; } = NodeDefaults.WriteQuorum;
 
-    /// <summary>Where the node keeps its data.</summary>
+    /// <summary>Where the node stores its data.</summary>
     public StorageKind Storage { get; init; } = StorageKind.Sqlite;
 
-    /// <summary>Folder of the node's database. Empty: <c>data/{NodeId}</c> below the working directory.</summary>
+    /// <summary>Directory of the node's database. If empty, it is <c>data/{NodeId}</c> under the working directory.</summary>
     public string DataDirectory { get; init; } = "";
 
     /// <summary>
-    /// Set this for the first start after restoring the data folder of a single-node cluster from a backup. The node then writes under a
-    /// new identity, so that new versions are not mistaken for old ones. In a larger cluster a node detects an old folder by itself and
-    /// copies what it missed from the other replicas.
+    /// Set this for the first start after restoring the data directory of a single-node cluster from a backup. The node then writes under a
+    /// new identity, so that new versions are not mistaken for old ones. In a larger cluster, a node detects a restored directory
+    /// automatically and copies the missing data from the other replicas.
     /// </summary>
     public bool RenewGeneration { get; init; }
 
-    /// <summary>How long a client's request may take, in milliseconds.</summary>
+    /// <summary>Timeout for a client request, in milliseconds.</summary>
     [Range(10, 600_000)]
     public int RequestTimeoutMs { get; init; } = 5000;
 
     /// <summary>
-    /// Maximum number of client requests in progress. More are answered with 503 and <c>Retry-After</c>. A busy node accepts fewer, so that
-    /// requests take a twentieth of <c>RequestTimeoutMs</c> on average.
+    /// Maximum number of concurrent client requests. Further requests get 503 with <c>Retry-After</c>. Under load, the node lowers this
+    /// limit to keep the average latency at about 5% of <c>RequestTimeoutMs</c>.
     /// </summary>
     [Range(1, 1_000_000)]
     public int MaxConcurrentRequests { get; init; } = 2048;
 
-    /// <summary>Minimum wait for a slow replica, in milliseconds, before another one is asked too (hedging).</summary>
+    /// <summary>
+    /// Minimum time to wait for a slow replica, in milliseconds, before also sending the request to another node (hedging).
+    /// </summary>
     [Range(1, 60_000)]
     public int MinHedgeDelayMs { get; init; } = EngineDefaults.MinHedgeDelayMs;
 
-    /// <summary>Maximum wait for a slow replica, in milliseconds, before another one is asked too (hedging).</summary>
+    /// <summary>
+    /// Maximum time to wait for a slow replica, in milliseconds, before also sending the request to another node (hedging).
+    /// </summary>
     [Range(1, 60_000)]
     public int MaxHedgeDelayMs { get; init; } = EngineDefaults.MaxHedgeDelayMs;
 
     /// <summary>
-    /// Whether other members stand in for replicas that cannot be reached. False: only the replicas themselves count, and requests fail
-    /// when too few of them answer.
+    /// Whether other members act as fallbacks for unreachable replicas. If false, only a key's replicas count towards a quorum, and
+    /// requests fail when too few of them respond.
     /// </summary>
     public bool SloppyQuorum { get; init; } = EngineDefaults.SloppyQuorum;
 
@@ -203,23 +215,24 @@ public sealed record NodeOptions : IValidatableObject
     public int HeartbeatIntervalMs { get; init; } = EngineDefaults.HeartbeatIntervalMs;
 
     /// <summary>
-    /// Timeout of a heartbeat, in milliseconds. After two timeouts in a row a member is suspect. A disk that completes nothing for four
-    /// times this long, and at least four seconds, is stalled.
+    /// Timeout for a heartbeat, in milliseconds. A member is suspect after two consecutive timeouts. A disk is considered stalled if it
+    /// completes no operation for four times this timeout (at least four seconds).
     /// </summary>
     [Range(10, 60_000)]
     public int HeartbeatTimeoutMs { get; init; } = EngineDefaults.HeartbeatTimeoutMs;
 
-    /// <summary>Maximum number of hints: records kept for members that cannot be reached. Beyond it, no more are accepted.</summary>
+    /// <summary>Maximum number of hints (records held for unreachable members) that the node stores. Further hints are rejected.</summary>
     [Range(0, 1_000_000_000)]
     public long MaxHints { get; init; } = EngineDefaults.MaxHints;
 
     /// <summary>
-    /// Maximum age of a hint, in seconds. Older ones are given to another replica, and anti-entropy brings the member up to date.
+    /// Maximum age of a hint, in seconds. Older hints are delivered to another replica instead, and anti-entropy updates the unreachable
+    /// member when it returns.
     /// </summary>
     [Range(1, 31_536_000)]
     public int MaxHintAgeSeconds { get; init; } = (int)(EngineDefaults.MaxHintAgeMs / 1000);
 
-    /// <summary>Maximum number of hints sent to one member at a time.</summary>
+    /// <summary>Maximum number of hints that are sent to one member concurrently.</summary>
     [Range(1, 1024)]
     public int MaxHandoffInFlight { get; init; } = EngineDefaults.MaxHandoffInFlight;
 
@@ -228,33 +241,34 @@ public sealed record NodeOptions : IValidatableObject
     public int ExchangeIntervalMs { get; init; } = EngineDefaults.ExchangeIntervalMs;
 
     /// <summary>
-    /// Time in which the node reads all its data once, in hours, to find damaged records. It replaces them from the other replicas.
+    /// Time, in hours, over which the node reads all its data to detect corrupt records. Corrupt records are restored from the other
+    /// replicas.
     /// </summary>
     [Range(1, 87_600)]
     public int ScrubIntervalHours { get; init; } = (int)(EngineDefaults.ScrubIntervalMs / 3_600_000);
 
-    /// <summary>Minimum time that a deleted key is remembered, in seconds.</summary>
+    /// <summary>Minimum time that the tombstone of a deleted key is retained, in seconds.</summary>
     [Range(0, 31_536_000)]
     public int TombstoneGraceSeconds { get; init; } = (int)(EngineDefaults.TombstoneGraceMs / 1000);
 
     /// <summary>
-    /// Name of the Dapr secret store that holds this section's tokens, under the names of the settings. Read at start; it overrides tokens
-    /// set elsewhere. Empty: none.
+    /// Name of a Dapr secret store from which the node reads its tokens at startup. Each secret has the name of its setting, and overrides
+    /// a token that is set elsewhere. If empty, no secret store is used.
     /// </summary>
     public string SecretStore { get; init; } = "";
 
     /// <summary>
-    /// Secret shared by all nodes; it also protects <c>/admin</c>, <c>/telemetry</c> and <c>/metrics</c>. Empty: no protection. After a
-    /// change, clocks that clients read before are rejected.
+    /// Secret with which nodes authenticate each other. It also protects <c>/admin</c>, <c>/telemetry</c> and <c>/metrics</c>. If empty, no
+    /// authentication is required. Changing it invalidates the clocks that clients have already read.
     /// </summary>
     public string ClusterToken { get; init => field = Secrets.Trim(value); } = "";
 
-    /// <summary>Secret that clients send as <c>Authorization: Bearer</c>. Empty: no authentication.</summary>
+    /// <summary>Secret that clients send as <c>Authorization: Bearer</c>. If empty, no authentication is required.</summary>
     public string ApiToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Whether the node may start without <c>ClusterToken</c> or <c>ApiToken</c> when other machines can reach it. Anybody can then do what
-    /// the missing token would protect.
+    /// Whether a node that other machines can reach may start without <c>ClusterToken</c> or <c>ApiToken</c>. The routes that the missing
+    /// token would protect are then open to anyone.
     /// </summary>
     public bool AllowAnonymous { get; init; }
 
@@ -284,7 +298,8 @@ public sealed record NodeOptions : IValidatableObject
     {
         if (!Core.Ring.NodeId.IsValid(NodeId))
         {
-            yield return Invalid(nameof(NodeId), $"'{NodeId}' must be 1 to 63 lower-case letters, digits and inner hyphens");
+            yield return Invalid(nameof(NodeId),
+                $"'{NodeId}' must be 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end");
         }
 
         if (Partitions is < 1 or > PartitionSpace.MaxCount || !BitOperations.IsPow2(Partitions))
@@ -294,17 +309,18 @@ public sealed record NodeOptions : IValidatableObject
 
         if (ReadQuorum < 1 || ReadQuorum > Replicas)
         {
-            yield return Invalid(nameof(ReadQuorum), Text($"{ReadQuorum} is not 1 to {Replicas}, the number of replicas"));
+            yield return Invalid(nameof(ReadQuorum), Text($"{ReadQuorum} must be from 1 to {Replicas}, the number of replicas"));
         }
 
         if (WriteQuorum < 1 || WriteQuorum > Replicas)
         {
-            yield return Invalid(nameof(WriteQuorum), Text($"{WriteQuorum} is not 1 to {Replicas}, the number of replicas"));
+            yield return Invalid(nameof(WriteQuorum), Text($"{WriteQuorum} must be from 1 to {Replicas}, the number of replicas"));
         }
 
         if (MinHedgeDelayMs > MaxHedgeDelayMs)
         {
-            yield return Invalid(nameof(MinHedgeDelayMs), Text($"{MinHedgeDelayMs} is more than {nameof(MaxHedgeDelayMs)}, {MaxHedgeDelayMs}"));
+            yield return Invalid(nameof(MinHedgeDelayMs), Text(
+                $"{MinHedgeDelayMs} must not exceed {nameof(MaxHedgeDelayMs)} ({MaxHedgeDelayMs})"));
         }
 
         if (AdvertisedAddress.Length > 0 && !HostAddress.TryParse(AdvertisedAddress, out _))
@@ -319,7 +335,8 @@ public sealed record NodeOptions : IValidatableObject
 
         if (Transport == TransportKind.Dapr && (PeerAuthority.Length > 0 || PeerTlsOnly))
         {
-            yield return Invalid(PeerTlsOnly ? nameof(PeerTlsOnly) : nameof(PeerAuthority), "with Dapr the sidecars encrypt, with mTLS of their own");
+            yield return Invalid(PeerTlsOnly ? nameof(PeerTlsOnly) : nameof(PeerAuthority),
+                "it is not used with Dapr, where the sidecars provide mTLS: remove it");
         }
 
         if (Replaces.Length > 0 && (!Core.Ring.NodeId.IsValid(Replaces) || Replaces == NodeId))

@@ -56,8 +56,8 @@ internal static class BatchBody
                 Operations when items is null => ReadItems(ref reader),
                 Operations => throw new JsonException("Duplicate property 'operations'."),
                 Atomic when reader.TokenType == JsonTokenType.False => items,
-                Atomic => throw new JsonException("'atomic' is not supported yet: each operation of a batch is carried out by itself."),
-                _ => throw new JsonException($"Unknown property '{name}'. A batch has 'operations'."),
+                Atomic => throw new JsonException("'atomic' is not supported: the operations of a batch succeed or fail independently."),
+                _ => throw new JsonException($"Unknown property '{name}'. The body of a batch must contain only 'operations'."),
             };
         }
 
@@ -79,7 +79,8 @@ internal static class BatchBody
         {
             if (items.Count == KeyApi.MaxBatchOperations)
             {
-                throw new JsonException($"A batch has at most {KeyApi.MaxBatchOperations} operations.");
+                throw new JsonException(
+                    $"A batch can contain at most {KeyApi.MaxBatchOperations} operations. Split it into smaller batches.");
             }
 
             if (reader.TokenType == JsonTokenType.StartObject)
@@ -132,7 +133,7 @@ internal static class BatchBody
             }
 
             _problem ??= _method is null ? Problem.BadRequest("An operation must have 'get', 'put', 'create' or 'delete' with a key.")
-                : _value is not null && _method is "GET" or "DELETE" ? Problem.BadRequest("'value' belongs to 'put' and 'create' only.")
+                : _value is not null && _method is "GET" or "DELETE" ? Problem.BadRequest("'value' is valid only with 'put' and 'create'.")
                 : null;
             return new(_method ?? "", _key, _options with { Conditions = conditions }, new WriteBody(_value, _clock), _problem);
         }

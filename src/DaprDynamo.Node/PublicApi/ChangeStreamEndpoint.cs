@@ -21,11 +21,13 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
     private const string MediaType = "text/event-stream";
 
     private static readonly Problem BadId = Problem.BadRequest(
-        $"'{KeyApi.LastEventIdHeader}' or '{KeyApi.FromParameter}' must be the id of an event, as it came. Leave it out to begin now.");
+        $"'{KeyApi.LastEventIdHeader}' or '{KeyApi.FromParameter}' must be an unmodified event id. Omit it to watch from now on.");
 
     private static readonly Problem Gap = new(410, ProblemTypes.ChangesForgotten, GapDetail);
 
-    private const string GapDetail = "The nodes no longer remember all changes since this id. List the keys again, and go on from the id of that list.";
+    private const string GapDetail =
+        "The watch cannot resume, because some changes since this event id are no longer available. "
+        + "List the keys again, and watch from the list's 'changesFrom'.";
 
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 

@@ -16,7 +16,9 @@ internal sealed class ChangeWaits(RunningNode running, WatchPlaces places, TimeP
     private static readonly TimeSpan EndsAreSeenAfter = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    private static readonly Problem BadWait = Problem.BadRequest($"'wait' must be a whole number of seconds from 1 to {KeyApi.MaxWaitSeconds}, and belongs to reads only, without 'ttl'.");
+    private static readonly Problem BadWait = Problem.BadRequest(
+        $"'wait' must be a whole number of seconds from 1 to {KeyApi.MaxWaitSeconds}. "
+        + $"It is valid only on reads, and cannot be combined with 'ttl'.");
 
     /// <summary>Reads how long a request may wait; false when it says so in a wrong way.</summary>
     /// <param name="request">The request.</param>

@@ -22,7 +22,10 @@ internal sealed class KeyList(KeyPages pages, RunningNode running, KeyStateJson 
     /// <summary>What a key takes besides its values: a guess, by which as many are read as are likely to fit.</summary>
     private const int EntryOverheadSizeBytes = 200;
 
-    private static readonly Problem NotRead = new(504, ProblemTypes.QuorumNotReached, "Too few replicas answered for one of the keys. Try again shortly.");
+    private static readonly Problem NotRead = new(
+        504,
+        ProblemTypes.QuorumNotReached,
+        "Too few replicas responded for one of the keys. Try again shortly.");
 
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 

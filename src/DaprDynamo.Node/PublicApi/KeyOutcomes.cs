@@ -97,9 +97,15 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,
         OperationStatus.LeftOut => Problem.AnswerFull,
-        OperationStatus.StoreFull => new(507, ProblemTypes.StoreFull, "The disk of the coordinating node is full. Reads still work."),
-        OperationStatus.TooManySiblings => new(413, ProblemTypes.TooManySiblings, "The key has too many concurrent values. Read them, merge them, and PUT the result with the clock of that read."),
-        _ => new(500, ProblemTypes.Internal, "Internal error. See the node's log for this trace id."),
+        OperationStatus.StoreFull => new(
+            507,
+            ProblemTypes.StoreFull,
+            "The coordinating node's disk is full. Free disk space on that node. Reads still work."),
+        OperationStatus.TooManySiblings => new(
+            413,
+            ProblemTypes.TooManySiblings,
+            "The key has too many siblings (concurrent values). Read them, merge them, and PUT the result with the clock from that read."),
+        _ => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace id."),
     };
 
     private Problem AlreadyExists(KeyOperation operation, OperationResult result) =>
@@ -120,13 +126,17 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
 
         var (type, detail) = (isMet, hasValue) switch
         {
-            (true, _) => (ProblemTypes.ConditionFailed, "The key was not as this request expects when it first came, so that it has changed nothing."),
-            (_, false) => (ProblemTypes.ConditionFailed, "The key has no value, and the request expects one."),
+            (true, _) => (ProblemTypes.ConditionFailed,
+                "The condition was not met when this request was first received, so nothing was changed."),
+            (_, false) => (ProblemTypes.ConditionFailed, "The condition was not met: the key has no value."),
             _ when conditions.NoneMatch?.HasValue == false =>
                 (ProblemTypes.AlreadyExists, "The key already has a value, returned here with its ETag. To replace it, use PUT with 'If-Match' and this ETag."),
             _ when conditions.HasWeakMatch =>
-                (ProblemTypes.ConditionFailed, "Weak ETags never match. Proxies that compress answers make them of strong ones: send the ETag without 'W/'."),
-            _ => (ProblemTypes.ConditionFailed, "The key has other values than the request expects. They are returned here with their ETag and clock."),
+                (ProblemTypes.ConditionFailed,
+                    "A weak ETag never satisfies 'If-Match'. "
+                    + "Send the ETag without the 'W/' prefix, which a compressing proxy may have added."),
+            _ => (ProblemTypes.ConditionFailed,
+                "The condition was not met. The key's current values are returned here with their ETag and clock."),
         };
         return new(412, type, detail) { WriteMembers = writer => states.WriteMembers(writer, operation.Key, result.Versions, result.Seen) };
     }

@@ -60,6 +60,7 @@ internal sealed class KeyPages(NodeOptions options, RunningNode running, TimePro
         var partitions = running.Membership.Current.Settings.Space.Count;
         return new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,
-            $"Too few replicas answered for {page.UncertainPartitions.Length} of the {partitions} partitions, so that keys could be missing. Try again shortly."));
+            $"Too few replicas responded for {page.UncertainPartitions.Length} of the {partitions} partitions, so the list could be "
+            + $"incomplete. Try again shortly."));
     }
 }

@@ -51,7 +51,8 @@ internal sealed class KeyRequestLog(OperationMetrics metrics, RefusedRequests re
         {
             logger.Log(
                 level,
-                "{Verb} of key {KeyHash}: {Status}, {Answered} of {Replicas} answered, {Needed} needed, coordinated by {Coordinator} in {TookMs:0.0} ms",
+                "{Verb} of key {KeyHash}: {Status}, {Answered} of {Replicas} responded, {Needed} needed, coordinated by {Coordinator} in "
+                + "{TookMs:0.0} ms",
                 OperationMetrics.VerbOf(operation), operation.Key.HashText, result.Status, result.Answered.Length, result.Replicas, result.Needed, result.Coordinator, took.TotalMilliseconds);
         }
     }

@@ -69,14 +69,18 @@ internal sealed class ListEndpoints(NodeOptions options, KeyList list, KeysDelet
         if (deleted.Problem is { } failure)
         {
             var done = string.Create(
-                CultureInfo.InvariantCulture, $"{failure.Detail} {deleted.Count} keys were {(request.IsDryRun ? "counted" : "deleted")} before. Send the request again to go on.");
+                CultureInfo.InvariantCulture,
+                $"{failure.Detail} {deleted.Count} keys were {(request.IsDryRun ? "counted" : "deleted")} before the failure. "
+                + $"Send the request again to continue.");
             await (deleted.Count == 0 ? failure : failure with { Detail = done, WriteMembers = writer => writer.WriteNumber("count", deleted.Count) }).WriteAsync(context);
             return;
         }
 
         await context.Response.WriteAsJsonAsync(
             new KeysDeletedResponse(
-                deleted.Next is not null ? "The time is up, and there may be more keys. Send the request again, with 'next' as 'after'."
+                deleted.Next is not null
+                    ? "The time limit was reached, and more keys may remain. "
+                        + "To continue, send the request again with 'after' set to the value of 'next'."
                 : request.IsDryRun ? "Counted. Nothing was deleted."
                 : "Deleted.",
                 deleted.Count,

@@ -13,10 +13,12 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     private static readonly string[] OfDelete = [KeyApi.PrefixParameter, KeyApi.AfterParameter, KeyApi.DryRunParameter];
 
     private static readonly Problem BadLimit = Problem.BadRequest("'limit' must be a whole number from 1 to 1,000.");
-    private static readonly Problem MissingPrefix = Problem.BadRequest("Missing 'prefix'. Say what the keys that you want to delete begin with.");
-    private static readonly Problem NotOfStreams = Problem.BadRequest("A stream of changes takes only 'prefix' and 'from'. For a list of keys, leave out 'Accept: text/event-stream'.");
+    private static readonly Problem MissingPrefix = Problem.BadRequest(
+        "Missing parameter 'prefix'. Specify the prefix of the keys to delete.");
+    private static readonly Problem NotOfStreams = Problem.BadRequest(
+        "A watch accepts only the parameters 'prefix' and 'from'. To list keys, omit 'Accept: text/event-stream'.");
     private static readonly Problem Conditions = new(
-        400, ProblemTypes.UnknownPrecondition, "'If-Match' and 'If-None-Match' work with single keys only. Nothing was deleted.");
+        400, ProblemTypes.UnknownPrecondition, "'If-Match' and 'If-None-Match' are valid only for a single key. Nothing was deleted.");
 
     /// <summary>At most so many keys.</summary>
     internal int Limit { get; private init; } = KeyApi.PageLimitDefault;
@@ -62,7 +64,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     {
         if (!TryReadParameters(request.QueryString.Value, out parameters, out var twice))
         {
-            return (null, Problem.BadRequest($"'{twice}' must be given once."));
+            return (null, Problem.BadRequest($"'{twice}' must not be specified more than once."));
         }
 
         return !TryReadKey(parameters, KeyApi.PrefixParameter, out var prefix) ? (null, BadText(KeyApi.PrefixParameter))
@@ -115,5 +117,6 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     private static Problem BadFlag(string name) => Problem.BadRequest($"'{name}' must be 'true' or 'false'.");
 
     private static Problem Unknown(string name) => Problem.BadRequest(
-        $"Unknown parameter '{(name.Length > 40 ? name[..40] + "..." : name)}'. Nothing was deleted. Known are 'prefix', 'after' and 'dryRun'.");
+        $"Unknown parameter '{(name.Length > 40 ? name[..40] + "..." : name)}'. Nothing was deleted. "
+        + "The valid parameters are 'prefix', 'after' and 'dryRun'.");
 }

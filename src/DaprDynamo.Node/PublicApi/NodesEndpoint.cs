@@ -17,14 +17,14 @@ internal sealed class NodesEndpoint(RunningNode running)
     internal void Map(IEndpointRouteBuilder routes, IEndpointFilter access) =>
         routes.MapGet(KeyApi.NodesPath, Answer).AddEndpointFilter(access).WithTags("Nodes").WithName("getNodes")
             .Produces<NodesResponse>().Produces(StatusCodes.Status304NotModified).Produces(StatusCodes.Status503ServiceUnavailable)
-            .WithSummary("The nodes, and which of them keep which keys");
+            .WithSummary("List the nodes and the replicas of each partition");
 
     private IResult Answer(HttpContext context)
     {
         var reason = running.Node.NotServingReason;
         if (reason is not null || running.Node.Formation is not { } formation)
         {
-            return new ProblemResult(Problem.NotServing(reason ?? "The node belongs to no cluster yet."));
+            return new ProblemResult(Problem.NotServing(reason ?? "The node has not joined a cluster yet."));
         }
 
         var view = running.Membership.Current;

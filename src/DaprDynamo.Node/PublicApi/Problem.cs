@@ -17,26 +17,46 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
 
     internal static Problem BadClock { get; } = new(400, ProblemTypes.BadClock, "Invalid clock: it is malformed, or belongs to another key or cluster. Read the key and send the clock of that read.");
 
-    internal static Problem BadConsistency { get; } = new(400, ProblemTypes.BadRequest, "'consistency' must be 'strong', and belongs to reads only.");
+    internal static Problem BadConsistency { get; } = new(
+        400,
+        ProblemTypes.BadRequest,
+        "'consistency' must be 'strong', and is valid only on reads.");
 
-    internal static Problem BadOverwrite { get; } = new(400, ProblemTypes.BadRequest, "'overwrite' must be 'true', and belongs to PUT only.");
+    internal static Problem BadOverwrite { get; } = new(
+        400,
+        ProblemTypes.BadRequest,
+        "'overwrite' must be 'true', and is valid only on PUT.");
 
     internal static Problem BadCondition { get; } = new(
-        400, ProblemTypes.UnknownPrecondition, "'If-Match' and 'If-None-Match' must be '*' or a list of ETags, each in double quotes as it came.");
+        400,
+        ProblemTypes.UnknownPrecondition,
+        "'If-Match' and 'If-None-Match' must be '*' or a list of ETags, each enclosed in double quotes.");
 
     internal static Problem ImpossibleCondition { get; } = new(
         400,
         ProblemTypes.UnknownPrecondition,
-        "No key can be as this request expects. To replace or delete a value, send PUT or DELETE with 'If-Match'; to create a key, POST or PUT with 'If-None-Match: *'.");
+        "The request's conditions can never be met. To replace or delete a value, send PUT or DELETE with 'If-Match'. "
+        + "To create a key, send POST or PUT with 'If-None-Match: *'.");
 
     internal static Problem BadIdempotencyKey { get; } = new(
         400, ProblemTypes.BadRequest, "'Idempotency-Key' must have 1 to 255 visible ASCII characters, without spaces.");
 
     internal static Problem BadTimeToLive { get; } = new(
-        400, ProblemTypes.BadRequest, "'ttl' must be a whole number of seconds, 1 to 315360000 (ten years); or 'keep' on PUT; or on GET the place of that number in the value, a JSON pointer such as '/seconds'. It does not belong to DELETE.");
+        400,
+        ProblemTypes.BadRequest,
+        "'ttl' must be a whole number of seconds from 1 to 315360000 (ten years). "
+        + "PUT also accepts 'keep', and GET also accepts a JSON Pointer to a number in the value, such as '/seconds'. "
+        + "'ttl' is not valid on DELETE.");
+
+    internal static Problem NoExpiryToKeep { get; } = BadRequest(
+        "'ttl=keep' is not valid when creating a key (POST, or 'If-None-Match: *'), because a new key has no expiry to keep. "
+        + "Set 'ttl' to a number of seconds, or omit it.");
 
     internal static Problem TimeUnknown { get; } = new(
-        503, ProblemTypes.NotServing, "The node does not know yet what time it is at most others: it has just started, or their clocks differ. Nothing was changed; try again shortly, or use another node.")
+        503,
+        ProblemTypes.NotServing,
+        "Cluster time is not available yet: this node has just started, or the members' clocks disagree. Nothing was changed; "
+        + "try again shortly, or use another node.")
     {
         RetryAfterSeconds = 1,
     };
@@ -45,7 +65,10 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
 
     internal static Problem MissingValue { get; } = new(400, ProblemTypes.MissingValue, "Missing property 'value'.");
 
-    internal static Problem WrongContentType { get; } = new(415, ProblemTypes.UnsupportedMediaType, "The body must be 'Content-Type: application/json', in UTF-8 and not compressed.");
+    internal static Problem WrongContentType { get; } = new(
+        415,
+        ProblemTypes.UnsupportedMediaType,
+        "The body must be uncompressed UTF-8 JSON, sent with 'Content-Type: application/json'.");
 
     internal static Problem BrokenBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 
@@ -54,7 +77,10 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
     internal static Problem AnswerFull { get; } = new(
-        413, ProblemTypes.AnswerFull, "The values of this key no longer fit the answer, which has at most 4,194,304 bytes of them. Ask for it again, alone or in another batch.");
+        413,
+        ProblemTypes.AnswerFull,
+        "This key's values do not fit in the response, which is limited to 4,194,304 bytes of values. "
+        + "Request the key again, alone or in another batch.");
 
     internal static Problem Unauthorized { get; } = new(401, ProblemTypes.Unauthorized, "Missing or invalid token. Send it as 'Authorization: Bearer'.");
 
@@ -71,7 +97,10 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
         new(503, ProblemTypes.NotServing, $"{trouble ?? "The node has just started."} Nothing was changed; try again shortly, or use another node.") { RetryAfterSeconds = 1 };
 
     internal static Problem NotSupportedYet { get; } = new(
-        503, ProblemTypes.NotSupportedYet, "Some node runs an older release, which cannot do this yet: conditional writes, strong reads, times to live. Nothing was changed; try again when all are upgraded.")
+        503,
+        ProblemTypes.NotSupportedYet,
+        "A node runs an older release that does not support conditional writes, strong reads or TTLs. Nothing was changed; "
+        + "try again after all nodes are upgraded.")
     {
         RetryAfterSeconds = 10,
     };

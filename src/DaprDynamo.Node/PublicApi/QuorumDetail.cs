@@ -14,12 +14,16 @@ internal static class QuorumDetail
     {
         var standIns = result.Answered.Length - replicas;
         var counts = operation.IsDecided && result.Answered.IsEmpty
-            ? string.Create(CultureInfo.InvariantCulture, $"No majority of the key's {result.Replicas} replicas could be reached.")
+            ? string.Create(CultureInfo.InvariantCulture, $"A majority of the key's {result.Replicas} replicas could not be reached.")
             : standIns == 0
-                ? string.Create(CultureInfo.InvariantCulture, $"{replicas} of {result.Replicas} replicas answered, but {result.Needed} were needed.")
+                ? string.Create(CultureInfo.InvariantCulture,
+                    $"{replicas} of {result.Replicas} replicas responded, but {result.Needed} were needed.")
                 : replicas == 0 && standIns >= result.Needed
-                    ? string.Create(CultureInfo.InvariantCulture, $"None of the {result.Replicas} replicas answered. Those that stand in for them cannot tell whether the key has a value.")
-                    : string.Create(CultureInfo.InvariantCulture, $"{replicas} of {result.Replicas} replicas answered, and {standIns} in place of others, but {result.Needed} were needed.");
+                    ? string.Create(CultureInfo.InvariantCulture,
+                        $"None of the {result.Replicas} replicas responded. Fallback nodes cannot confirm whether the key has a value.")
+                    : string.Create(CultureInfo.InvariantCulture,
+                        $"{replicas} of {result.Replicas} replicas and {standIns} of the fallback nodes responded, but {result.Needed} "
+                        + $"responses were needed.");
         return counts + WhatNow(operation, result);
     }
 
@@ -28,7 +32,7 @@ internal static class QuorumDetail
         ReadKey => operation.IsDecided ? " Try again shortly, or read without 'consistency=strong'." : "",
         _ when result.HasChangedNothing && operation.IsDecided => " Nothing was changed; try again shortly.",
         _ when result.HasChangedNothing => " Nothing was changed.",
-        WriteKey { RequestId: not 0 } => " The write may still take effect. Repeat it with the same 'Idempotency-Key' to learn whether it does.",
+        WriteKey { RequestId: not 0 } => " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",
         { IsDecided: true } => " The write may still take effect. Read the key with '?consistency=strong' before you write again.",
         _ => " The write may still take effect.",
     };

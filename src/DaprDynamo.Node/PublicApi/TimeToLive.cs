@@ -35,6 +35,12 @@ internal sealed class TimeToLive(RunningNode running)
             return true;
         }
 
+        if (text == KeyApi.KeepEnd && write is { Verb: Verb.Create })
+        {
+            problem = Problem.NoExpiryToKeep;
+            return false;
+        }
+
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) || seconds is 0 or > KeyApi.MaxTimeToLiveSeconds || operation.Verb == Verb.Delete)
         {
             problem = Problem.BadTimeToLive;

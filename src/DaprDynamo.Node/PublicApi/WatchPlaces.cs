@@ -24,7 +24,10 @@ internal sealed class WatchPlaces
         });
     }
 
-    internal static Problem NotSupportedYet { get; } = new(503, ProblemTypes.NotSupportedYet, "Some node runs an older release, which cannot tell what changes. Try again when all are upgraded.")
+    internal static Problem NotSupportedYet { get; } = new(
+        503,
+        ProblemTypes.NotSupportedYet,
+        "A node runs an older release that does not support watches. Try again after all nodes are upgraded.")
     {
         RetryAfterSeconds = 10,
     };

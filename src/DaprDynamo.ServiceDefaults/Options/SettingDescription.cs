@@ -5,7 +5,7 @@ using System.Xml.Linq;
 
 namespace DaprDynamo.ServiceDefaults.Options;
 
-/// <summary>A setting as its XML documentation describes it: the source of <c>--help</c> and of the file <c>SETTINGS.md</c>.</summary>
+/// <summary>A setting as its XML documentation describes it: the source of <c>--help</c> and of the settings pages.</summary>
 /// <param name="Key">Name in the configuration, such as <c>Dynamo:NodeId</c>. A list has its first element's, which ends in <c>:0</c>.</param>
 /// <param name="Type">What it takes: text, a number or its unit, true or false, or the names to choose from.</param>
 /// <param name="Default">Value when it is not set; empty for none.</param>

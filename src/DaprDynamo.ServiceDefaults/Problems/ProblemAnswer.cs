@@ -24,10 +24,12 @@ public abstract record ProblemAnswer(int Status, string Type, string Detail)
     protected const string WrongAppTokenDetail = "The request came through a Dapr sidecar without this application's APP_API_TOKEN.";
 
     /// <summary>The detail of a body above the limit.</summary>
-    protected const string ValueTooLargeDetail = "The value is too large: the limit is 1,048,576 bytes of JSON without insignificant white space, or of binary data in a base64 data URL.";
+    protected const string ValueTooLargeDetail =
+        "The value is too large: the limit is 1,048,576 bytes. "
+        + "JSON is measured without insignificant white space, and a base64 data URL by its decoded size.";
 
     /// <summary>The detail of a batch above the limit.</summary>
-    protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Send several.";
+    protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Split it into smaller batches.";
 
     /// <summary>The detail of a body that ends too early.</summary>
     protected const string BrokenBodyDetail = "The body is incomplete.";

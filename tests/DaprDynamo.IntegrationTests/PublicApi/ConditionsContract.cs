@@ -30,8 +30,8 @@ public abstract class ConditionsContract(IApiUnderTest target, ITestOutputHelper
     }
 
     [Theory]
-    [InlineData("W/TAG", "Weak")]
-    [InlineData("\"other\"", "other values")]
+    [InlineData("W/TAG", "weak ETag")]
+    [InlineData("\"other\"", "current values")]
     public async Task Weak_and_unknown_tags_never_match(string tag, string reason)
     {
         var key = NewKey();

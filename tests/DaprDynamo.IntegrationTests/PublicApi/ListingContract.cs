@@ -135,8 +135,8 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     [InlineData("limit=", "'limit' must be a whole number from 1 to 1,000.")]
     [InlineData("limit=-1", "'limit' must be a whole number from 1 to 1,000.")]
     [InlineData("limit=99999999999999999999", "'limit' must be a whole number from 1 to 1,000.")]
-    [InlineData("limit=1&limit=2", "'limit' must be given once.")]
-    [InlineData("prefix=a&PREFIX=b", "'PREFIX' must be given once.")]
+    [InlineData("limit=1&limit=2", "'limit' must not be specified more than once.")]
+    [InlineData("prefix=a&PREFIX=b", "'PREFIX' must not be specified more than once.")]
     [InlineData("prefix=%FF", "'prefix' must be at most 1,024 bytes of UTF-8, percent-encoded.")]
     [InlineData("after=%C3", "'after' must be at most 1,024 bytes of UTF-8, percent-encoded.")]
     [InlineData("values=yes", "'values' must be 'true' or 'false'.")]
@@ -144,11 +144,12 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
         Assert.Equal(detail, (await Api.SendAsync(HttpMethod.Get, "/v1?" + query)).ShouldBeProblem(400).Json.GetProperty("detail").GetString());
 
     [Theory]
-    [InlineData("", "Missing 'prefix'. Say what the keys that you want to delete begin with.")]
-    [InlineData("?prefix=", "Missing 'prefix'. Say what the keys that you want to delete begin with.")]
+    [InlineData("", "Missing parameter 'prefix'. Specify the prefix of the keys to delete.")]
+    [InlineData("?prefix=", "Missing parameter 'prefix'. Specify the prefix of the keys to delete.")]
     [InlineData("?prefix=kept&dryRun=1", "'dryRun' must be 'true' or 'false'.")]
-    [InlineData("?prefix=kept&dry_run=true", "Unknown parameter 'dry_run'. Nothing was deleted. Known are 'prefix', 'after' and 'dryRun'.")]
-    [InlineData("?prefix=kept&prefix=kept", "'prefix' must be given once.")]
+    [InlineData("?prefix=kept&dry_run=true",
+        "Unknown parameter 'dry_run'. Nothing was deleted. The valid parameters are 'prefix', 'after' and 'dryRun'.")]
+    [InlineData("?prefix=kept&prefix=kept", "'prefix' must not be specified more than once.")]
     public async Task Delete_below_a_bad_prefix_answers_400_and_deletes_nothing(string query, string detail)
     {
         var key = NewKey("kept");

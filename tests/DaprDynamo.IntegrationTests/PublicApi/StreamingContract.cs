@@ -102,8 +102,8 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     [InlineData("?from=", "'from'")]
     [InlineData("?prefix=a&prefix=b", "'prefix'")]
     [InlineData("?prefix=%FF", "'prefix'")]
-    [InlineData("?prefix=a&limit=5", "takes only")]
-    [InlineData("?prefix=a&after=b", "takes only")]
+    [InlineData("?prefix=a&limit=5", "accepts only")]
+    [InlineData("?prefix=a&after=b", "accepts only")]
     public async Task Bad_request_for_a_stream_is_refused(string query, string told) => ShouldBeRefused(await AskAsync(query), told);
 
     [Fact]

@@ -115,5 +115,17 @@ public abstract class TimeToLiveContract(IApiUnderTest target, ITestOutputHelper
         (await Api.GetAsync(key)).ShouldHold("1");
     }
 
+    [Fact]
+    public async Task Keeping_the_expiry_of_a_new_key_is_rejected_with_the_reason()
+    {
+        var key = NewKey();
+
+        var rejected = await Api.SendAsync(HttpMethod.Put, KeyApi.PathOf(key) + "?ttl=keep", """{"value":1}""", ("If-None-Match", "*"));
+
+        var detail = rejected.ShouldBeProblem(400).Json.GetProperty("detail").GetString();
+        Assert.Contains("a new key has no expiry to keep", detail, StringComparison.Ordinal);
+        (await Api.GetAsync(key)).ShouldBeProblem(404);
+    }
+
     private static DateTime EndOf(ApiAnswer answer) => answer.Json.GetProperty("expiresAt").GetDateTime();
 }

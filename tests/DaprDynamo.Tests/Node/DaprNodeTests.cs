@@ -13,7 +13,7 @@ public class DaprNodeTests
     [InlineData("Dynamo:NodeId=node-1;APP_ID=node-2", "APP_ID is 'node-2'")]
     [InlineData("Dynamo:NodeId=node-1;DAPR_APP_ID=node-2", "DAPR_APP_ID is 'node-2'")]
     [InlineData("APP_ID=node-1;DAPR_APP_ID=node-2", "DAPR_APP_ID is 'node-2'")]
-    [InlineData("APP_ID=Node_1", "'Node_1' must be 1 to 63 lower-case letters, digits and inner hyphens")]
+    [InlineData("APP_ID=Node_1", "'Node_1' must be 1 to 63 lower-case letters, digits and hyphens")]
     [InlineData("APP_ID=12", "IP address")]
     [InlineData("APP_ID=node-1;DAPR_HTTP_PORT=many", "DAPR_HTTP_PORT is 'many'")]
     [InlineData("APP_ID=node-1;Dynamo:Seeds:0=http://a:1", "not an app id")]

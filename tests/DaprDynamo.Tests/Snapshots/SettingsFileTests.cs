@@ -7,16 +7,20 @@ using Xunit;
 
 namespace DaprDynamo.Tests.Snapshots;
 
-/// <summary>The files <c>SETTINGS.md</c> say what the documentation of the options says.</summary>
+/// <summary>The settings pages match the XML documentation of the options.</summary>
 public class SettingsFileTests
 {
     [Fact]
     public void Node_settings_file_matches_its_options() =>
-        Snapshot.AssertUpToDate("src/DaprDynamo.Node/SETTINGS.md", TextOf<NodeOptions>("a storage node", NodeOptions.Section, "NodeId", "node-1"));
+        Snapshot.AssertUpToDate(
+            "src/docs/node-settings.md",
+            TextOf<NodeOptions>("a storage node", NodeOptions.Section, "NodeId", "node-1"));
 
     [Fact]
     public void Portal_settings_file_matches_its_options() =>
-        Snapshot.AssertUpToDate("src/DaprDynamo.Portal/SETTINGS.md", TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));
+        Snapshot.AssertUpToDate(
+            "src/docs/portal-settings.md",
+            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));
 
     [Fact]
     public void Every_setting_is_documented() => Assert.All(
@@ -33,9 +37,9 @@ public class SettingsFileTests
             # Settings of {host}
 
             Set them on the command line (`--{section}:{example}={value}`), as environment variables (`{section}__{example}={value}`), or in
-            `appsettings.json`. The host does not start with an unknown or invalid setting, and says which one it is.
+            `appsettings.json`. An unknown or invalid setting prevents startup, with an error that names the setting.
 
-            This file is generated from the documentation of `{typeof(TOptions).Name}`.
+            This page is generated from the XML documentation of `{typeof(TOptions).Name}`.
 
             | Setting | Type | Default | Range | Description |
             |---|---|---|---|---|

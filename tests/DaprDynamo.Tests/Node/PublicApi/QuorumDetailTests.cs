@@ -11,9 +11,9 @@ public class QuorumDetailTests
     private static readonly Key SomeKey = Key.FromText("key");
 
     [Theory]
-    [InlineData(1, 0, "1 of 3 replicas answered, but 2 were needed.")]
-    [InlineData(0, 1, "0 of 3 replicas answered, and 1 in place of others, but 2 were needed.")]
-    [InlineData(0, 2, "None of the 3 replicas answered. Those that stand in for them cannot tell whether the key has a value.")]
+    [InlineData(1, 0, "1 of 3 replicas responded, but 2 were needed.")]
+    [InlineData(0, 1, "0 of 3 replicas and 1 of the fallback nodes responded, but 2 responses were needed.")]
+    [InlineData(0, 2, "None of the 3 replicas responded. Fallback nodes cannot confirm whether the key has a value.")]
     public void Replicas_and_stand_ins_are_counted_apart(int replicas, int standIns, string expected) =>
         Assert.Equal(expected, QuorumDetail.Of(new ReadKey(SomeKey, null), ResultOf(replicas + standIns, hasChangedNothing: false), replicas));
 
@@ -26,11 +26,11 @@ public class QuorumDetailTests
     [Theory]
     [InlineData(true, 0, "Nothing was changed; try again shortly.")]
     [InlineData(false, 0, "Read the key with '?consistency=strong' before you write again.")]
-    [InlineData(false, 1, "Repeat it with the same 'Idempotency-Key' to learn whether it does.")]
+    [InlineData(false, 1, "Retry it with the same 'Idempotency-Key' to get its outcome.")]
     public void Failed_conditional_write_says_what_to_do(bool hasChangedNothing, ulong requestId, string expected)
     {
         var detail = QuorumDetail.Of(WriteKey.Decide(SomeKey, null, value: null, Condition.AnyValue, requestId), ResultOf(0, hasChangedNothing), 0);
-        Assert.StartsWith("No majority of the key's 3 replicas could be reached.", detail, StringComparison.Ordinal);
+        Assert.StartsWith("A majority of the key's 3 replicas could not be reached.", detail, StringComparison.Ordinal);
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);
     }
 
