@@ -55,7 +55,7 @@ public static class SecretStore
         }
         catch (OperationCanceledException)
         {
-            throw Unreadable(section, store, $"cannot be read: the Dapr sidecar at {sidecar.HttpEndpoint} does not answer");
+            throw Unreadable(section, store, $"cannot be read: the Dapr sidecar at {sidecar.HttpEndpoint} is not responding");
         }
     }
 

@@ -5,6 +5,6 @@ using DaprDynamo.ServiceDefaults.Startup;
 
 return await HostCommand.RunAsync<NodeOptions>(
     args,
-    "A storage node of DaprDynamo.",
+    "Runs a DaprDynamo storage node.",
     NodeOptions.Section,
     () => HostRunner.RunAsync(() => NodeHost.Build(args), NodeStartupFailure.Recognize));

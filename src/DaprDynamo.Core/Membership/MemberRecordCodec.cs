@@ -62,7 +62,7 @@ public static class MemberRecordCodec
             using var reader = new BinaryReader(new MemoryStream(encoded.ToArray()), Encoding.UTF8);
             if (reader.ReadByte() != Format)
             {
-                throw new InvalidDataException("Unknown format of a member record.");
+                throw new InvalidDataException("Unknown member record format.");
             }
 
             var (nodeId, address, zone) = (reader.ReadString(), new Uri(reader.ReadString()), reader.ReadString());
@@ -93,7 +93,7 @@ public static class MemberRecordCodec
         }
         catch (Exception failure) when (failure is IOException or UriFormatException or FormatException or DecoderFallbackException)
         {
-            throw new InvalidDataException("Damaged member record.", failure);
+            throw new InvalidDataException("Corrupt member record.", failure);
         }
     }
 

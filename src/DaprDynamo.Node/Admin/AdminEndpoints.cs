@@ -11,13 +11,17 @@ internal sealed class AdminEndpoints(RunningNode running, StatsReport stats, Rep
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
-        admin.MapGet("/ring", GetRing).WithName("getRing").Produces<RingResponse>().Produces(400).WithSummary("The ring: members, tokens and preference lists. With 'key', also the key's replicas");
-        admin.MapGet("/members", GetMembers).WithName("getMembers").WithSummary("The members and their health, as this node sees them");
+        admin.MapGet("/ring", GetRing).WithName("getRing").Produces<RingResponse>().Produces(400).WithSummary(
+            "Get the ring's members, tokens and preference lists. With 'key', also get that key's replicas");
+        admin.MapGet("/members", GetMembers).WithName("getMembers").WithSummary(
+            "List the members and their health, as this node sees them");
         admin.MapGet("/ok-to-stop", GetOkToStopAsync).WithName("getOkToStop")
-            .WithSummary("Whether this node can be stopped, and whether its disk can be lost, right now");
-        admin.MapGet("/replica", GetReplicaAsync).WithName("getReplica").Produces<ReplicaResponse>().Produces(400).WithSummary("This node's own replica of a key");
-        admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).WithSummary("Keys of the whole cluster, by prefix and in pages");
-        admin.MapGet("/stats", stats.ReadAsync).WithName("getStats").WithSummary("Counters of this node since it started");
+            .WithSummary("Check whether it is currently safe to stop this node, and whether it is safe to lose its disk");
+        admin.MapGet("/replica", GetReplicaAsync).WithName("getReplica").Produces<ReplicaResponse>().Produces(400).WithSummary(
+            "Get this node's local copy of a key");
+        admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).WithSummary(
+            "List the keys of the whole cluster, by prefix and in pages");
+        admin.MapGet("/stats", stats.ReadAsync).WithName("getStats").WithSummary("Get this node's counters since it started");
     }
 
     private IResult GetRing(string? key = null)
@@ -38,7 +42,8 @@ internal sealed class AdminEndpoints(RunningNode running, StatsReport stats, Rep
     {
         Key? first = null;
         Key? known = null;
-        return limit is < 1 or > Cluster.StorageNode.MaxKeysPerPage ? new ProblemResult(Problem.BadRequest("'limit' must be 1 to 500."))
+        return limit is < 1 or > Cluster.StorageNode.MaxKeysPerPage ? new ProblemResult(Problem.BadRequest(
+            "'limit' must be from 1 to 500."))
             : (string.IsNullOrEmpty(prefix) || TryParse(prefix, out first)) && (string.IsNullOrEmpty(after) || TryParse(after, out known))
                 ? Results.Ok(await keys.ReadAsync(first, known, limit, cancellationToken))
                 : new ProblemResult(Problem.BadKey("'prefix' and 'after' must be at most 1,024 bytes of UTF-8."));

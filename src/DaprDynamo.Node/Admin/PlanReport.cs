@@ -27,7 +27,7 @@ internal sealed class PlanReport(RunningNode running)
         var view = running.Membership.Current;
         if (view.Changing is [var changing, ..])
         {
-            throw new InvalidOperationException($"{changing.NodeId} is already changing the ring.");
+            throw new InvalidOperationException($"A ring change for {changing.NodeId} is already in progress.");
         }
 
         var steps = new List<MemberRecord>();
@@ -83,7 +83,8 @@ internal sealed class PlanReport(RunningNode running)
             { Join: null, Leave: null, Remove: null, Replace: { } nodeId, By: { } by, Rebalance: false } =>
                 [RingPlans.Replace(records, Newcomer(view, by, request.Zone ?? Member(view, nodeId).Zone), nodeId)],
             { Join: null, Leave: null, Remove: null, Replace: null, Rebalance: true } => RingPlans.RebalanceSteps(space, replicas, records),
-            _ => throw new ArgumentException("Use one of: join=ID with zone=ZONE, leave=ID, remove=ID, replace=ID with by=ID, rebalance=true."),
+            _ => throw new ArgumentException(
+                "Specify exactly one of: join=ID with zone=ZONE, leave=ID, remove=ID, replace=ID with by=ID, rebalance=true."),
         };
     }
 
@@ -94,7 +95,8 @@ internal sealed class PlanReport(RunningNode running)
     {
         if (!NodeId.IsValid(nodeId))
         {
-            throw new ArgumentException($"'{nodeId}' must be 1 to 63 lower-case letters, digits and inner hyphens.");
+            throw new ArgumentException(
+                $"'{nodeId}' must be 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end.");
         }
 
         var earlier = view.Members.GetValueOrDefault(nodeId);
@@ -113,7 +115,7 @@ internal sealed class PlanReport(RunningNode running)
 
     private static string Describe(IReadOnlyList<MemberRecord> steps) => steps switch
     {
-        [] => "The cluster is balanced already.",
+        [] => "The cluster is already balanced.",
         [{ Replaces: { } dead } newcomer] => $"{newcomer.NodeId} replaces {dead}.",
         [{ IsRemoved: true } removed] => $"{removed.NodeId} is removed from the cluster.",
         [{ State: MemberState.Pending } newcomer] => $"{newcomer.NodeId} joins.",
@@ -126,7 +128,7 @@ internal sealed class PlanReport(RunningNode running)
     {
         var members = takers.Distinct(StringComparer.Ordinal).Count();
         return members == takers.Count
-            ? $"{members} members claim more tokens, one after the other, starting with {takers[0]}."
+            ? $"{members} members claim more tokens, one at a time, starting with {takers[0]}."
             : $"{members} members claim more tokens in {takers.Count} steps, starting with {takers[0]}.";
     }
 

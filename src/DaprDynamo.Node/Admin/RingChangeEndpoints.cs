@@ -11,11 +11,14 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
-        admin.MapGet("/plan", GetPlanAsync).WithName("getPlan").Produces<PlanResponse>().Produces(400).Produces(409).WithSummary("Preview of a join, leave, removal, replacement or rebalance");
-        admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(409).WithSummary("Hands over this node's data, then removes it from the cluster");
+        admin.MapGet("/plan", GetPlanAsync).WithName("getPlan").Produces<PlanResponse>().Produces(400).Produces(409).WithSummary(
+            "Preview a join, leave, removal, replacement or rebalance");
+        admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(409).WithSummary(
+            "Transfer this node's data to other members and leave the cluster");
         admin.MapPost("/members/{id}/remove", RemoveAsync).WithName("removeMember").Produces<ChangeResponse>(202).Produces(400).Produces(404).Produces(409)
-            .WithSummary("Removes a dead member. With 'force', also one that is alive, or whose data has no other replica left");
-        admin.MapPost("/rebalance", RebalanceAsync).WithName("rebalance").Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(409).WithSummary("Rebalances the cluster");
+            .WithSummary("Remove a dead member. With 'force', remove it even if it is alive or its data has no other replica");
+        admin.MapPost("/rebalance", RebalanceAsync).WithName("rebalance").Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(409).WithSummary(
+            "Rebalance the cluster");
     }
 
     private async Task<IResult> GetPlanAsync(
@@ -53,7 +56,8 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         var own = view.Members.GetValueOrDefault(running.Membership.SelfId);
         if (own?.State is not (MemberState.Ready or MemberState.Leaving))
         {
-            return new ProblemResult(Problem.Conflict($"The node is {own?.State.ToString() ?? "no member"}. Only a Ready member can leave."));
+            return new ProblemResult(Problem.Conflict(
+                $"The node is {own?.State.ToString() ?? "not a member"}. Only a Ready member can leave."));
         }
 
         if (own.State == MemberState.Ready && view.Ring.To.Members.Length < 2)
@@ -74,7 +78,7 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 
         if (await running.Node.RemoveAsync(id, force) is not { } reason)
         {
-            return Begun($"{id} is being removed. See /admin/members for the progress.");
+            return Begun($"{id} is being removed. See /admin/members for progress.");
         }
 
         var isMember = running.Membership.Current.Members.GetValueOrDefault(id) is { IsPresent: true };
@@ -85,7 +89,7 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
     {
         ({ } nodeId, _) => Begun($"Rebalancing has started with {nodeId}."),
         (_, { } reason) => new ProblemResult(Problem.Conflict(reason)),
-        _ => Results.Ok(new ChangeResponse("The cluster is balanced already.")),
+        _ => Results.Ok(new ChangeResponse("The cluster is already balanced.")),
     };
 
     /// <summary>The answer of a node that belongs to no cluster yet: there is no ring to change. Null when there is.</summary>

@@ -13,7 +13,7 @@ internal sealed class AnonymousAccess(NodeOptions options, ILogger<AnonymousAcce
         var (missing, open) = (options.ClusterToken.Length, options.ApiToken.Length) switch
         {
             (0, 0) => ($"{Name(nameof(NodeOptions.ClusterToken))} and {Name(nameof(NodeOptions.ApiToken))}", "administer the node, and read and write every key"),
-            (0, _) => (Name(nameof(NodeOptions.ClusterToken)), "administer the node, and read and write every key as a member would"),
+            (0, _) => (Name(nameof(NodeOptions.ClusterToken)), "administer the node, and read and write every key by posing as a member"),
             (_, 0) => (Name(nameof(NodeOptions.ApiToken)), "read and write every key"),
             _ => (null, null),
         };
@@ -25,13 +25,15 @@ internal sealed class AnonymousAccess(NodeOptions options, ILogger<AnonymousAcce
         if (!options.AllowAnonymous)
         {
             throw new StartupFailureException(
-                $"The node would listen on {address}, where other machines can reach it, and anybody could {open}. "
-                + $"Set {missing}, or listen on a loopback address such as http://127.0.0.1:5081; "
-                + $"to allow it anyway, set {Name(nameof(NodeOptions.AllowAnonymous))} to true.",
+                $"The node would listen on {address}, where other machines can reach it, and anyone could {open}. "
+                + $"Set {missing}, or listen on a loopback address such as http://127.0.0.1:5081. "
+                + $"To allow anonymous access, set {Name(nameof(NodeOptions.AllowAnonymous))} to true.",
                 StartupFailure.ExitCodeBadOptions);
         }
 
-        logger.LogWarning("Anybody who can reach {Address} can {Open}, because {Setting} is true. To prevent this, set {Missing}", address, open, Name(nameof(NodeOptions.AllowAnonymous)), missing);
+        logger.LogWarning(
+            "Anyone who can reach {Address} can {Open}, because {Setting} is true. To prevent this, set {Missing}",
+            address, open, Name(nameof(NodeOptions.AllowAnonymous)), missing);
     }
 
     private static string Name(string setting) => $"{NodeOptions.Section}:{setting}";

@@ -81,7 +81,8 @@ internal sealed class PeerEndpoint
         if (port != 0 && port == address.Port)
         {
             throw new StartupFailureException(
-                $"{PeerPortKey}{(throughDapr ? ", or APP_PORT," : "")} is {port}, which is also the port for clients. Set another port.",
+                $"{PeerPortKey}{(throughDapr ? ", or APP_PORT," : "")} is {port}, which is also the port for clients. "
+                + "Use a different port.",
                 StartupFailure.ExitCodeBadOptions);
         }
 

@@ -132,7 +132,8 @@ internal static class PeerTransport
         if (options.Discovery == DiscoveryKind.Consul)
         {
             return !isEverywhere && listening.Port != 0 ? listening : throw new StartupFailureException(
-                $"The node listens on {(isEverywhere ? "every address" : "any free port")}, but Consul needs the address where other nodes reach it: "
+                $"The node listens on {(isEverywhere ? "a wildcard address" : "a dynamic port")}, "
+                + "but Consul needs the address where other nodes reach it: "
                 + $"set {NodeOptions.Section}:{nameof(NodeOptions.AdvertisedAddress)}, for example to http://10.0.0.1:5081.",
                 StartupFailure.ExitCodeBadOptions);
         }

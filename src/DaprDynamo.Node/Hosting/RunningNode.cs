@@ -101,7 +101,9 @@ internal sealed class RunningNode(
 
         if (!node.HasLeft)
         {
-            _logger.LogWarning("Stopped before the node had left the cluster: {WaitsFor}", node.ChangeWaitReason ?? "it is still leaving");
+            _logger.LogWarning(
+                "The node stopped before it finished leaving the cluster: {WaitsFor}",
+                node.ChangeWaitReason ?? "it is still leaving");
         }
     }
 

@@ -8,7 +8,7 @@ namespace DaprDynamo.Node.Hosting;
 internal sealed class SidecarHealthCheck(NodeOptions options, IServiceProvider services) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(
-        options.Transport != TransportKind.Dapr ? HealthCheckResult.Healthy("The node does not use one.")
+        options.Transport != TransportKind.Dapr ? HealthCheckResult.Healthy("The node does not use a Dapr sidecar.")
         : services.GetRequiredService<SidecarReadiness>().Outage is { } outage ? HealthCheckResult.Unhealthy(outage)
         : HealthCheckResult.Healthy("The sidecar is available."));
 }

@@ -30,7 +30,9 @@ internal sealed class OperationMetrics : IDisposable
     public OperationMetrics(IMeterFactory meters, ServiceIdentity identity)
     {
         _meter = meters.Create(NodeMeter.Options("DaprDynamo.Requests", identity));
-        _durations = _meter.CreateHistogram<double>("dynamo.request.duration", "s", "Duration of clients' requests for keys.", tags: null, Seconds);
+        _durations = _meter.CreateHistogram<double>("dynamo.request.duration", "s",
+            "Duration of client requests to the key API.",
+            tags: null, Seconds);
     }
 
     internal static string VerbOf(KeyOperation operation) => Names[operation.Verb];

@@ -38,7 +38,7 @@ internal sealed class RefusedRequests(
             return;
         }
 
-        _alerts.Warn(Flood, "Overloaded: excess requests are answered with 503. /admin/stats counts them as failures.");
+        _alerts.Warn(Flood, "The node is overloaded and is rejecting excess requests with 503. /admin/stats counts them as failures.");
         events.Add(new RequestEvent
         {
             At = time.GetUtcNow(),

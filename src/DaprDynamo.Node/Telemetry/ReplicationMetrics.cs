@@ -16,20 +16,26 @@ internal sealed class ReplicationMetrics : IDisposable
     {
         _running = running;
         _meter = meters.Create(NodeMeter.Options("DaprDynamo.Replication", identity));
-        _meter.CreateObservableGauge("dynamo.hints.pending", HintsPending, "{hint}", "Records kept for members that cannot be reached.");
-        _meter.CreateObservableGauge("dynamo.members.suspect", MembersSuspect, "{member}", "Members that do not answer this node.");
+        _meter.CreateObservableGauge("dynamo.hints.pending", HintsPending, "{hint}", "Records held for unreachable members.");
+        _meter.CreateObservableGauge("dynamo.members.suspect", MembersSuspect, "{member}", "Members that are not responding to this node.");
         _meter.CreateObservableGauge(
             "dynamo.disk.faulty", DiskFaulty, "{disk}", "1 while this node's disk is stalled or failing, otherwise 0.");
         _meter.CreateObservableGauge("dynamo.tombstones.pending", TombstonesPending, "{tombstone}", "Tombstones waiting to be reaped, by reason.");
-        _meter.CreateObservableCounter("dynamo.repairs", Repairs, "{record}", "Records sent to replicas that were behind.");
+        _meter.CreateObservableCounter("dynamo.repairs", Repairs, "{record}", "Records sent to stale replicas.");
         Count("dynamo.tombstones.reaped", "{tombstone}", "Tombstones reaped.", done => done.TombstonesReaped);
         Count("dynamo.exchanges", "{exchange}", "Anti-entropy exchanges with other replicas.", done => done.Exchanges);
-        Count("dynamo.exchanges.partitions.compared", "{partition}", "Partitions compared in exchanges.", done => done.PartitionsCompared);
-        Count("dynamo.exchanges.partitions.different", "{partition}", "Partitions that differed.", done => done.PartitionsDifferent);
-        Count("dynamo.fallback.writes", "{record}", "Records sent to a fallback in place of a replica.", done => done.FallbackWrites);
-        Count("dynamo.reads.conflicts", "{request}", "Reads answered with more than one value.", done => done.ReadsWithSiblings);
-        Count("dynamo.hedges", "{request}", "Requests that asked one more replica because another was slow.", done => done.Hedges);
-        Count("dynamo.records.lost", "{record}", "Damaged records that no other replica could restore.", done => done.RecordsLost);
+        Count(
+            "Partitions compared in anti-entropy exchanges.",
+            "{partition}", "Partitions compared in exchanges.", done => done.PartitionsCompared);
+        Count(
+            "Partitions that differed in anti-entropy exchanges.",
+            "{partition}", "Partitions that differed.", done => done.PartitionsDifferent);
+        Count("dynamo.fallback.writes", "{record}", "Records sent to a fallback node instead of a replica.", done => done.FallbackWrites);
+        Count("dynamo.reads.conflicts", "{request}", "Reads that returned siblings (more than one value).", done => done.ReadsWithSiblings);
+        Count("dynamo.hedges", "{request}",
+            "Requests that were also sent to another node because a replica was slow.",
+            done => done.Hedges);
+        Count("dynamo.records.lost", "{record}", "Corrupt records that no other replica could restore.", done => done.RecordsLost);
     }
 
     public void Dispose() => _meter.Dispose();

@@ -15,13 +15,13 @@ internal static class ApiDocument
     private static readonly ApiAnswer[] Refusals =
     [
         new(401, "The token is missing or wrong"),
-        new(403, "The token does not allow this, or the request comes from another site's web page"),
-        new(500, "Internal error; see the host's log for the trace id"),
+        new(403, "The token does not permit this operation, or the request is a cross-origin request that is not allowed"),
+        new(500, "Internal error. Search the server's log for the trace id"),
     ];
 
     private static readonly (string Name, OpenApiHeader Header) Tag = ("ETag", new OpenApiHeader
     {
-        Description = "Names the values that the key has now; missing when it has none, or others than the answer shows",
+        Description = "Identifies the key's current values. Absent if the key has no value, or if a write left siblings",
         Schema = new OpenApiSchema { Type = JsonSchemaType.String },
     });
 
@@ -37,7 +37,7 @@ internal static class ApiDocument
         {
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
-            Description = "Needed where a token is configured. Users who are signed in to the portal need none on its pages.",
+            Description = "Required if a token is configured. Users who are signed in to the portal do not need one on its pages.",
         });
         foreach (var operation in document.Paths.Values.SelectMany(path => path.Operations ?? []).Select(verb => verb.Value))
         {

@@ -42,10 +42,10 @@ public static class ApiSchemas
     internal static IReadOnlyDictionary<string, OpenApiSchema> All { get; } = new Dictionary<string, OpenApiSchema>(StringComparer.Ordinal)
     {
         [Problem] = Object(
-            "Problem details (RFC 9457). If the key already has values, they are included as in Values.",
+            "Problem details (RFC 9457). A 409 or 412 response also includes the key's current values, as in the Values schema.",
             $$"""{"type":"urn:daprdynamo:problem:not-found","title":"Not Found","status":404,"detail":"The key has no value.","traceId":"4bf92f3577b34da6a3ce929d0e0e4736"}""",
             ("type", Text("Stable identifier of the kind of error")),
-            ("title", Text("The status in words")),
+            ("title", Text("The HTTP reason phrase")),
             ("status", new OpenApiSchema { Type = JsonSchemaType.Integer }),
             ("detail", Text("What went wrong, and what to do about it")),
             ("traceId", Text("Trace id to look up in the logs"))),
@@ -56,7 +56,7 @@ public static class ApiSchemas
             Required = new HashSet<string> { "value", "clock" },
             Properties = Members(
                 ("value", new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchema { Description = "Any JSON value" } }),
-                ("clock", Text("To be sent with a write that replaces the values")),
+                ("clock", Text("Opaque vector clock. Send it with a write to replace these values")),
                 ("expiresAt", End)),
             Examples = [JsonNode.Parse($$"""{"value":[{{AnyValue}}],"clock":"{{SomeClock}}"}""")!],
         },
@@ -65,17 +65,21 @@ public static class ApiSchemas
             Type = JsonSchemaType.Object,
             Description = "Result of a write",
             Required = new HashSet<string> { "message" },
-            Properties = Members(("message", Text("What was done")), ("clock", Text("For the next write; missing after a delete that leaves no value")), ("expiresAt", End)),
+            Properties = Members(
+                ("message", Text("Description of the result")),
+                ("clock", Text("Clock for the next write. Absent after a delete that leaves no value")),
+                ("expiresAt", End)),
             Examples = [JsonNode.Parse($$"""{"message":"Written.","clock":"{{SomeClock}}"}""")!],
         },
-        [FirstValue] = Object("A key's first value", $$"""{"value":{{AnyValue}}}""", ("value", new OpenApiSchema { Description = "Any JSON value" })),
+        [FirstValue] = Object("The value of a new key", $$"""{"value":{{AnyValue}}}""", ("value", new OpenApiSchema { Description = "Any JSON value" })),
         [NextValue] = new OpenApiSchema
         {
             Type = JsonSchemaType.Object,
-            Description = "A value that replaces what was read",
+            Description = "A value that replaces the values that were read",
             Required = new HashSet<string> { "value" },
             Properties = Members(
-                ("value", new OpenApiSchema { Description = "Any JSON value" }), ("clock", Text("The clock of the read; not needed with a condition or 'overwrite'"))),
+                ("value", new OpenApiSchema { Description = "Any JSON value" }),
+                ("clock", Text("The clock from the last read. Not required for a conditional write or an overwrite"))),
             Examples = [JsonNode.Parse($$"""{"value":{{AnyValue}},"clock":"{{SomeClock}}"}""")!],
         },
         [KeyPage] = Object(
@@ -84,37 +88,82 @@ public static class ApiSchemas
             ("keys", new OpenApiSchema
             {
                 Type = JsonSchemaType.Array,
-                Description = "Each a string; with 'values=true' an object with the key and what a GET of it shows: value, clock, etag and expiresAt",
+                Description = "The keys, as strings. With 'values=true', objects with 'key', 'value', 'clock', 'etag' and 'expiresAt'",
                 Items = new OpenApiSchema { Description = "A key" },
             }),
-            ("next", new OpenApiSchema { Type = JsonSchemaType.String | JsonSchemaType.Null, Description = "Send it as 'after' for the next page. null: there are no more keys" }),
-            ("changesFrom", Text("Of the first page: the id, sent as 'from', with which a stream of changes begins that misses nothing since this list"))),
+            ("next", new OpenApiSchema
+            {
+                Type = JsonSchemaType.String | JsonSchemaType.Null,
+                Description =
+                "Send it as 'after' to get the next page. Null if there are no more keys"
+            }),
+            ("changesFrom", Text("First page only: the event id to send as 'from' to watch for changes made since this list"))),
         [KeyCount] = Object(
-            "Number of keys",
+            "Result of a delete by prefix",
             """{"message":"Deleted.","count":42,"next":null}""",
-            ("message", Text("What was done")),
-            ("count", new OpenApiSchema { Type = JsonSchemaType.Integer, Description = "How many keys this request has deleted, or counted" }),
-            ("next", new OpenApiSchema { Type = JsonSchemaType.String | JsonSchemaType.Null, Description = "Not null: the time was up. Send the request again, with this as 'after'" })),
+            ("message", Text("Description of the result")),
+            ("count", new OpenApiSchema
+            {
+                Type = JsonSchemaType.Integer,
+                Description =
+                "Number of keys that this request deleted, or counted in a dry run"
+            }),
+            ("next", new OpenApiSchema
+            {
+                Type = JsonSchemaType.String | JsonSchemaType.Null,
+                Description =
+                "If not null, more keys may remain: send the request again with this value as 'after'"
+            })),
         [Batch] = Object(
-            "Operations on keys, each by itself",
+            "Independent operations on keys",
             $$"""{"operations":[{"get":"cart"},{"put":"stock/tea","value":{{AnyValue}},"clock":"{{SomeClock}}"},{"create":"orders/17","value":{{AnyValue}},"ifNoneMatch":"*"},{"delete":"offer"}]}""",
-            ("operations", new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchema { Type = JsonSchemaType.Object, Description = "'get', 'create', 'put' or 'delete' with a key, and what its own request may have" } })),
+            ("operations", new OpenApiSchema
+            {
+                Type = JsonSchemaType.Array,
+                Items = new OpenApiSchema
+                {
+                    Type = JsonSchemaType.Object,
+                    Description =
+                "Has 'get', 'create', 'put' or 'delete' with a key, and the options of the equivalent single request"
+                }
+            })),
         [BatchResults] = Object(
-            "What came of the operations, in their order",
+            "The results, in the order of the operations",
             $$"""{"results":[{"status":200,"value":[{{AnyValue}}],"clock":"{{SomeClock}}","etag":"\"Vd9vBq4p2sYdJ0Xr5n1tQw\""},{"status":404,"type":"urn:daprdynamo:problem:not-found","detail":"The key has no value."}]}""",
-            ("results", new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchema { Type = JsonSchemaType.Object, Description = "'status', and what the operation's own request would have answered: 'value', 'clock', 'etag', or 'type' and 'detail'" } })),
+            ("results", new OpenApiSchema
+            {
+                Type = JsonSchemaType.Array,
+                Items = new OpenApiSchema
+                {
+                    Type = JsonSchemaType.Object,
+                    Description =
+                "Has the 'status' of the equivalent single request, and either 'value', 'clock' and 'etag', "
+                + "or an error's 'type' and 'detail'"
+                }
+            })),
         [Health] = Object(
-            "State of the host and its checks",
+            "Health of the server and the results of its checks",
             """{"status":"ready","checks":{"node":{"status":"healthy","description":""}}}""",
             ("status", Text("live, ready or not ready")),
             ("checks", new OpenApiSchema
             {
                 Type = JsonSchemaType.Object,
-                AdditionalProperties = new OpenApiSchema { Type = JsonSchemaType.Object, Properties = Members(("status", Text("healthy, degraded or unhealthy")), ("description", Text("Why"))) },
+                AdditionalProperties = new OpenApiSchema
+                {
+                    Type = JsonSchemaType.Object,
+                    Properties = Members(("status", Text(
+                    "healthy, degraded or unhealthy")), ("description", Text("The reason for the status")))
+                },
             })),
     };
 
-    private static OpenApiSchema End => new() { Type = JsonSchemaType.String, Format = "date-time", Description = "When the last of the values ends by itself; missing when one stays" };
+    private static OpenApiSchema End => new()
+    {
+        Type = JsonSchemaType.String,
+        Format = "date-time",
+        Description =
+        "When the last of the values expires. Absent if any value has no expiry"
+    };
 
     private static OpenApiSchema Object(string description, string example, params (string Name, OpenApiSchema Schema)[] members) => new()
     {

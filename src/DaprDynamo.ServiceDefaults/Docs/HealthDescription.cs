@@ -9,15 +9,15 @@ internal static class HealthDescription
 
     internal static IReadOnlyList<ApiOperation> Operations { get; } =
     [
-        new(HttpMethod.Get, HealthExtensions.LivePath, "getLiveness", Tag, "Whether the process is alive")
+        new(HttpMethod.Get, HealthExtensions.LivePath, "getLiveness", Tag, "Check whether the process is alive")
         {
             IsOpen = true,
-            Answers = [new(200, "It is alive", ApiSchemas.Health)],
+            Answers = [new(200, "The process is alive", ApiSchemas.Health)],
         },
-        new(HttpMethod.Get, HealthExtensions.ReadyPath, "getReadiness", Tag, "Whether the host can serve")
+        new(HttpMethod.Get, HealthExtensions.ReadyPath, "getReadiness", Tag, "Check whether the server is ready for requests")
         {
             IsOpen = true,
-            Answers = [new(200, "Every check passes", ApiSchemas.Health), new(503, "A check fails, and says why", ApiSchemas.Health)],
+            Answers = [new(200, "All checks passed", ApiSchemas.Health), new(503, "At least one check failed", ApiSchemas.Health)],
         },
     ];
 }

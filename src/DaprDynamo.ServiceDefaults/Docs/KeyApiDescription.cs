@@ -9,45 +9,61 @@ public static class KeyApiDescription
 
     private static readonly ApiParameter[] Common =
     [
-        new("key", "The key, percent-encoded: 1 to 1,024 bytes of UTF-8, slashes included"),
-        new("quorum", "How many replicas must answer, 1 or more; more than N counts as N", IsNumber: true),
-        new("encoding", "'base64url' when the path holds the key in base64url"),
+        new("key", "The key, percent-encoded: 1 to 1,024 bytes of UTF-8. It may contain slashes"),
+        new("quorum", "How many nodes must respond, 1 or more. A value above N (the number of replicas) means N", IsNumber: true),
+        new("encoding", "'base64url' if the key in the path is base64url-encoded"),
     ];
 
-    private static readonly ApiParameter TimeToLive = new("ttl", "For how many seconds the value lasts, 1 to 315360000 (ten years); without it the value stays");
+    private static readonly ApiParameter TimeToLive = new("ttl",
+        "Seconds until the value expires, from 1 to 315360000 (ten years). If omitted, the value never expires");
 
     private static readonly ApiParameter Wait = new(
         "wait",
-        "Seconds to wait, 1 to 50, as long as nothing is new: the key still has the values of 'If-None-Match', or, without that header, no value",
+        "Maximum time to wait for a change, from 1 to 50 seconds. With 'If-None-Match', waits until the key's ETag changes. "
+        + "Without it, waits until the key has a value",
         IsNumber: true);
 
     private static readonly ApiParameter IfMatch =
-        new("If-Match", "An ETag, or a list: succeed only if the key still has these values. *: only if it has any. A weak ETag (W/) never matches", IsHeader: true);
+        new("If-Match",
+            "One or more ETags: succeed only if the key's current ETag is among them. '*': succeed only if the key has a value. "
+            + "A weak ETag (W/) never matches",
+            IsHeader: true);
 
     private static readonly ApiParameter IfNoneMatch =
-        new("If-None-Match", "*: succeed only if the key has no value. An ETag, or a list: only if it has not these values", IsHeader: true);
+        new("If-None-Match",
+            "'*': succeed only if the key has no value. One or more ETags: succeed only if the key's current ETag is not among them",
+            IsHeader: true);
 
     private static readonly ApiParameter IdempotencyKey =
-        new("Idempotency-Key", "Any 1 to 255 visible ASCII characters. A conditional write that is sent again with the same key and content is done once, and hears what became of the first. Ignored on other writes", IsHeader: true);
+        new("Idempotency-Key",
+            "1 to 255 visible ASCII characters. A conditional write or overwrite that is resent with the same idempotency key and content "
+            + "is executed at most once, and returns the outcome of the first attempt. Other writes ignore this header",
+            IsHeader: true);
 
     private static readonly ApiAnswer[] Everywhere =
     [
         new(400, "Invalid key, parameter, header, clock or body"),
         new(431, "The headers are too large"),
-        new(503, "Overloaded, still starting, or no majority for a conditional write or strong read; nothing was changed"),
-        new(504, "Too few replicas answered in time; a write may still take effect"),
+        new(
+            503,
+            "The node is overloaded or still starting, or a linearizable operation could not reach a majority of the replicas; "
+            + "nothing was changed"),
+        new(504, "Too few replicas responded in time; a write may still take effect"),
     ];
 
     private static readonly ApiAnswer[] WithBody =
     [
         new(408, "The body did not arrive in time"),
-        new(413, "The value is too large, or the key has too many concurrent values"),
+        new(413, "The value is too large, or the key has too many siblings (concurrent values)"),
         new(415, "The body is not JSON"),
     ];
 
-    private static readonly ApiAnswer DiskFull = new(507, "The disk of the coordinating node is full; reads still work");
+    private static readonly ApiAnswer DiskFull = new(507, "The coordinating node's disk is full; reads still work");
     private static readonly ApiAnswer ConditionFailed =
-        new(412, "The key is not as the condition expects. Its values are returned with their clock; a write never takes effect", HasTag: true);
+        new(
+            412,
+            "The condition was not met, and nothing was written. The response contains the key's current values and clock",
+            HasTag: true);
 
     private static readonly ApiAnswer NoValue = new(404, "The key has no value");
 
@@ -59,54 +75,65 @@ public static class KeyApiDescription
     ];
 
     private const string Conditional = """
-        With `If-Match` or `If-None-Match` a majority of the key's replicas decides: of all clients that send the same `ETag`, one at most succeeds.
-        Such a write replaces all values and needs no clock.
+        With `If-Match` or `If-None-Match`, the write is a linearizable compare-and-swap: of several clients that send the same `ETag`,
+        at most one succeeds. A conditional write replaces all values, needs no clock, and requires a majority of the key's replicas.
 
-        Locks, counters and unique names take conditional writes only: a plain write that comes in between may stand beside the result.
+        Use only conditional writes for locks, counters and unique names. A concurrent unconditional write creates a sibling.
         """;
 
-    private static readonly ApiParameter Prefix = new("prefix", "What the keys begin with: up to 1,024 bytes of UTF-8");
+    private static readonly ApiParameter Prefix = new("prefix", "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)");
 
-    private static readonly ApiParameter After = new("after", "Only keys after this one: the 'next' of the answer before");
+    private static readonly ApiParameter After = new("after", "Only keys after this one. Use 'next' from the previous response");
 
     private static readonly ApiAnswer[] OfManyKeys =
     [
         new(400, "Invalid parameter"),
         new(503, "Overloaded, or still starting"),
-        new(504, "Too few replicas answered for some of the keys"),
+        new(504, "Too few replicas responded for some of the keys"),
     ];
 
     /// <summary>What concerns many keys.</summary>
     private static readonly ApiOperation[] Lists =
     [
-        new(HttpMethod.Get, KeysPath, "listKeys", Tag, "List keys")
+        new(HttpMethod.Get, KeysPath, "listKeys", Tag, "List or watch keys")
         {
             Description = """
-                Every key that a read finds is in the list once, also while nodes are down, join or leave; keys that are written or deleted meanwhile may be missing.
-                A page may have fewer keys than `limit`, or none, as long as `next` is not null.
+                A key that has a value during the whole listing appears exactly once, even while nodes fail, join or leave. Keys that are
+                written or deleted concurrently may or may not appear.
+                Continue until `next` is null: before that, a page can be empty or have fewer keys than `limit`.
 
-                With `Accept: text/event-stream` the answer is a stream of the keys that change, as server-sent events: `created`, `updated`, `deleted` or `expired`, each
-                with `{"key":"...","etag":"..."}`. Every change is told at least once, with what the key holds by then, and never an older state after a newer one. After a
-                cut, send the last id as `Last-Event-ID`, to any node. It is good for 10 minutes; then the answer is 410, or the stream ends with the event `gap`: list the
-                keys again, and go on from the `changesFrom` of that list.
+                With `Accept: text/event-stream`, the response is a watch: a stream of the server-sent events `created`, `updated`,
+                `deleted` and `expired`, each with `{"key":"...","etag":"..."}`. To resume after a disconnect, send the last event id as
+                `Last-Event-ID` to any node, within 10 minutes. Status 410, or the event `gap`, means that the watch cannot resume:
+                list the keys again, and watch from the list's `changesFrom`.
+
+                Watches are best effort. Events can be repeated, combined or missed, and the event type can be wrong. To keep a copy
+                correct, read the key on every event, and list the keys again periodically.
                 """,
             Parameters =
             [
-                Prefix, After, new("limit", "At most so many keys, 1 to 1,000; 100 by default", IsNumber: true),
-                new("values", "'true' to get what each key holds as well. Such a page is at most 4 MiB, unless a single key is larger"),
-                new("from", "Streams only: the id of the last event, or a list's 'changesFrom'. Without it, the stream begins now"),
-                new("Last-Event-ID", "Streams only: the same as a header, as browsers send it. It counts where both are sent", IsHeader: true),
+                Prefix, After, new("limit", "Maximum number of keys per page, from 1 to 1,000. The default is 100", IsNumber: true),
+                new("values",
+                    "'true' to also return each key's values. A page is then limited to 4 MiB, unless a single key's values are larger"),
+                new("from", "Watches only: the last event id, or a list's 'changesFrom'. If omitted, the watch starts now"),
+                new("Last-Event-ID", "Watches only: the same as 'from', as browsers send it. Takes precedence over 'from'", IsHeader: true),
             ],
-            Answers = [new(200, "Some keys, and where to go on", ApiSchemas.KeyPage), new(410, "Streams only: the nodes no longer remember all changes since this id"), .. OfManyKeys],
+            Answers =
+            [
+                new(200, "A page of keys", ApiSchemas.KeyPage),
+                new(410, "Watches only: some changes since this event id are no longer available"),
+                .. OfManyKeys,
+            ],
         },
-        new(HttpMethod.Delete, KeysPath, "deleteKeys", Tag, "Delete all keys that begin with a prefix")
+        new(HttpMethod.Delete, KeysPath, "deleteKeys", Tag, "Delete keys by prefix")
         {
             Description = """
-                Ends after some seconds, with `next` when there is more to do: send the request again until `next` is null. After a failure the same request deletes the rest.
-                Keys that are written meanwhile may stay. Unknown parameters and conditions are refused.
+                Each request runs for a few seconds. Repeat it with `after` set to `next` until `next` is null. After a failure, the same
+                request deletes the remaining keys. Keys that are written concurrently may remain. Unknown parameters and conditional
+                headers are rejected.
                 """,
-            Parameters = [Prefix, After, new("dryRun", "'true' to count the keys, and delete nothing")],
-            Answers = [new(200, "How many keys it was", ApiSchemas.KeyCount), DiskFull, .. OfManyKeys],
+            Parameters = [Prefix, After, new("dryRun", "'true' to count the keys without deleting them")],
+            Answers = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. OfManyKeys],
         },
     ];
 
@@ -116,33 +143,39 @@ public static class KeyApiDescription
         new(HttpMethod.Get, Path, "getKey", Tag, "Read the values of a key")
         {
             Description = """
-                `ttl` puts off the end of what is read, for sessions and caches. With the value `{"seconds":1200,"user":"ann"}`, `ttl=/seconds` has it last 1,200 seconds
-                from now on, or up to a sixtieth longer. A value without a number there keeps its end, and so does one that cannot be written now: `expiresAt` tells.
+                `ttl` extends the expiry of the values that are read (sliding expiration). With the value `{"seconds":1200,"user":"ann"}`,
+                `ttl=/seconds` extends the expiry to 1,200 seconds from now, rounded up by at most a sixtieth of that. If the value has no
+                number at that pointer, or the extension fails, the read still succeeds and `expiresAt` shows the old expiry.
                 """,
             Parameters =
             [
-                .. Common, new("consistency", "'strong' to see every conditional write answered before"),
-                new("ttl", "Have the values last at least so many seconds from now on. Those without an end keep having none. A JSON pointer (RFC 6901): as many as the value says there"),
+                .. Common, new("consistency",
+                    "'strong' for a linearizable read, which sees every completed conditional write and overwrite"),
+                new("ttl",
+                    "Extends the expiry to at least this many seconds from now. Values without an expiry are unaffected. "
+                    + "Can also be a JSON Pointer (RFC 6901) to the number of seconds in the value"),
                 Wait, IfNoneMatch, IfMatch,
             ],
             Answers =
             [
                 new(200, "The values (several after concurrent writes) and their clock", ApiSchemas.Values, HasTag: true),
-                new(304, "The values are still those that 'If-None-Match' names", Schema: null, HasTag: true), NoValue, ConditionFailed, .. Everywhere,
+                new(304, "The key's ETag matches 'If-None-Match'", Schema: null, HasTag: true), NoValue, ConditionFailed, .. Everywhere,
             ],
         },
         new(HttpMethod.Post, Path, "createKey", Tag, "Create a key")
         {
             Description = """
-                Without `If-None-Match: *`, two clients that create a key at the same moment may both succeed; their values then stand side by side.
+                Without `If-None-Match: *`, two clients that create the same key concurrently can both succeed. Their values become siblings.
 
-                A value has up to 1 MiB. Binary data in a base64 data URL, such as `"data:image/png;base64,iVBORw0K"`, is measured by its bytes.
+                A value can be up to 1 MiB. For a base64 data URL, such as `"data:image/png;base64,iVBORw0K"`, the limit applies to the
+                decoded bytes.
                 """,
             Parameters = [.. Common, TimeToLive, IfNoneMatch, IdempotencyKey],
             Body = ApiSchemas.FirstValue,
             Answers =
             [
-                new(201, "Created", ApiSchemas.Done, HasTag: true), new(409, "The key already has a value, returned with its clock", HasTag: true),
+                new(201, "Created", ApiSchemas.Done, HasTag: true), new(
+                    409, "The key already has a value. The response contains its values and clock", HasTag: true),
                 ConditionFailed, .. WithBody, DiskFull, .. Everywhere,
             ],
         },
@@ -151,23 +184,33 @@ public static class KeyApiDescription
             Description = Conditional,
             Parameters =
             [
-                .. Common, new("overwrite", "'true' to replace whatever is there, decided like a conditional write. No clock is needed"),
-                TimeToLive with { Text = TimeToLive.Text + ". 'keep': it ends when the value that it replaces would have" }, IfMatch, IfNoneMatch, IdempotencyKey,
+                .. Common, new("overwrite",
+                    "'true' for a linearizable write that replaces all values or creates the key. It needs no clock"),
+                TimeToLive with { Text = TimeToLive.Text + ". With 'keep', the value inherits the expiry of the value that it "
+                    + "replaces" }, IfMatch, IfNoneMatch, IdempotencyKey,
             ],
             Body = ApiSchemas.NextValue,
             Answers =
             [
-                new(200, "Written. Values newer than the clock are kept beside it. Repeating the same request changes nothing", ApiSchemas.Done, HasTag: true),
-                new(201, "Created, with 'If-None-Match: *'", ApiSchemas.Done, HasTag: true), ConditionFailed, .. WithBody, DiskFull, .. Everywhere,
+                new(
+                    200,
+                    "Written. Values newer than the clock remain as siblings. Repeating the same request changes nothing",
+                    ApiSchemas.Done, HasTag: true),
+                new(
+                    201,
+                    "Created (with 'If-None-Match: *')",
+                    ApiSchemas.Done, HasTag: true), ConditionFailed, .. WithBody, DiskFull, .. Everywhere,
             ],
         },
         new(HttpMethod.Delete, Path, "deleteKey", Tag, "Delete a key")
         {
             Description = Conditional,
-            Parameters = [.. Common, new("clock", "Clock of the read whose values to delete; without it, all current values"), IfMatch, IfNoneMatch, IdempotencyKey],
+            Parameters = [.. Common, new("clock",
+                "Deletes only the values that this clock covers. "
+                + "If omitted, all current values are deleted"), IfMatch, IfNoneMatch, IdempotencyKey],
             Answers =
             [
-                new(200, "Deleted. Values newer than the clock are kept, and returned with their clock", ApiSchemas.Done, HasTag: true),
+                new(200, "Deleted. Values newer than the clock remain, and are returned with their clock", ApiSchemas.Done, HasTag: true),
                 NoValue, ConditionFailed, DiskFull, .. Everywhere,
             ],
         },

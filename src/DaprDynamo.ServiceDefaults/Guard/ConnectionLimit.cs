@@ -114,7 +114,8 @@ public sealed class ConnectionLimit
         if ((toldAt == 0 || _time.GetElapsedTime(toldAt) > ToldEvery) && Interlocked.CompareExchange(ref _toldAt, _time.GetTimestamp(), toldAt) == toldAt)
         {
             _logger.LogWarning(
-                "Refused connections at {Address}: {Max} are open, a quarter of the files and connections that the system allows this process. To allow more, raise the limit of open files (ulimit -n)",
+                "Rejecting connections at {Address}: the limit of {Max} open connections was reached. "
+                + "It is a quarter of the process's open file limit; raise that limit (ulimit -n) to allow more",
                 connection.LocalEndPoint, _max);
         }
     }

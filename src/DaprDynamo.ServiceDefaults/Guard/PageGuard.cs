@@ -19,10 +19,11 @@ public sealed class PageGuard
     public const string SiteHeader = "Sec-Fetch-Site";
 
     private const string ForeignHost =
-        "Unknown host name in the request (protection against DNS rebinding). "
+        "The request's host name is not allowed (DNS rebinding protection). "
         + $"Use an IP address or localhost, or add the name to the setting {HostSettings.AllowedHosts}.";
 
-    private const string ForeignOrigin = $"The request comes from a web page of another origin. To allow it, add the origin to the setting {HostSettings.AllowedOrigins}.";
+    private const string ForeignOrigin =
+        $"The cross-origin request is not allowed. To allow it, add the origin to the setting {HostSettings.AllowedOrigins}.";
 
     // Names under these are never in the public DNS, where a page's owner could point one here: RFC 6762, RFC 8375, ICANN's private-use
     // "internal", and what Kubernetes calls its services by.

@@ -6,7 +6,7 @@ namespace DaprDynamo.ServiceDefaults.Health;
 /// <summary>The small JSON body of a health answer.</summary>
 internal static class HealthBody
 {
-    private const string Hidden = "Show a token to read why.";
+    private const string Hidden = "Send a token to see the details.";
 
     public static Task WriteAsync(HttpContext context, HealthReport report, bool withDetails) => context.Response.WriteAsJsonAsync(new
     {
@@ -19,7 +19,7 @@ internal static class HealthBody
     /// <summary>An exception's message may hold what is not for everyone who can reach a probe: only its kind is told.</summary>
     private static string DescriptionOf(HealthReportEntry entry) => entry switch
     {
-        { Exception: OperationCanceledException } => "The check did not finish in time.",
+        { Exception: OperationCanceledException } => "The check timed out.",
         { Exception: { } thrown } when entry.Description is null || entry.Description == thrown.Message => $"The check failed with {thrown.GetType().Name}.",
         _ => entry.Description ?? "",
     };

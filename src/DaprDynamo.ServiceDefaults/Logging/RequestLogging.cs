@@ -14,7 +14,7 @@ internal static class RequestLogging
     internal static Action<RequestLoggingOptions> Configure(IServiceProvider services) => options =>
     {
         options.Logger = services.GetRequiredService<Serilog.ILogger>().ForContext(Serilog.Core.Constants.SourceContextPropertyName, "DaprDynamo.Requests");
-        options.MessageTemplate = "{RequestMethod} {Route} answered {StatusCode} in {Elapsed:0.0} ms";
+        options.MessageTemplate = "{RequestMethod} {Route} responded {StatusCode} in {Elapsed:0.0} ms";
         options.GetMessageTemplateProperties = static (context, _, elapsedMs, status) =>
         [
             new("RequestMethod", new ScalarValue(context.Request.Method)),

@@ -18,7 +18,7 @@ public sealed class AbortedUploadTests
                 Encoding.ASCII.GetBytes("POST /v1/cart HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 100000\r\n\r\n{\"value\":\""), CancellationToken.None);
         }
 
-        await Poll.UntilAsync(() => node.Output(400).Split("POST /v1/{key} answered ").Length > 20, () => node.Output(400));
+        await Poll.UntilAsync(() => node.Output(400).Split("POST /v1/{key} responded ").Length > 20, () => node.Output(400));
         Assert.DoesNotContain("   at ", node.Output(400), StringComparison.Ordinal);
     }
 }

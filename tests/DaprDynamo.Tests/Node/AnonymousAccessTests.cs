@@ -31,7 +31,7 @@ public sealed class AnonymousAccessTests
     {
         await using var node = Build("urls", Open, "a", "b");
         await node.StartAsync();
-        Assert.DoesNotContain("Anybody who", node.Output(1000), StringComparison.Ordinal);
+        Assert.DoesNotContain("Anyone who", node.Output(1000), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class AnonymousAccessTests
     {
         await using var node = Build("urls", Open, "", "", ("Dynamo:AllowAnonymous", "true"));
         await node.StartAsync();
-        Assert.Contains($"Anybody who can reach {Open}", node.Output(1000), StringComparison.Ordinal);
+        Assert.Contains($"Anyone who can reach {Open}", node.Output(1000), StringComparison.Ordinal);
     }
 
     private static TestNode Build(string name, string address, string clusterToken, string apiToken, params (string Name, string Value)[] more)

@@ -21,8 +21,8 @@ public sealed class RequestLoggingTests
     {
         await using var host = await StartAsync("Debug");
         (await host.Client.GetAsync(new Uri($"/v1/secret/key?status={status}", UriKind.Relative))).Dispose();
-        await host.WaitForLogAsync($"GET /v1/{{**key}} answered {status} in ");
-        var line = Assert.Single(host.Log.Split('\n'), line => line.Contains("answered", StringComparison.Ordinal));
+        await host.WaitForLogAsync($"GET /v1/{{**key}} responded {status} in ");
+        var line = Assert.Single(host.Log.Split('\n'), line => line.Contains("responded", StringComparison.Ordinal));
         Assert.Contains($" {level} node-1 ", line, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", host.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("status=", host.Log, StringComparison.Ordinal);
@@ -46,10 +46,10 @@ public sealed class RequestLoggingTests
         foreach (var (path, status) in (IEnumerable<(string, int)>)[("/peer", 401), ("/busy", 503)])
         {
             (await host.Client.GetAsync(new Uri(path, UriKind.Relative))).Dispose();
-            await host.WaitForLogAsync($"GET {path} answered {status} in ");
+            await host.WaitForLogAsync($"GET {path} responded {status} in ");
         }
 
-        Assert.All(host.Log.Split('\n').Where(line => line.Contains("answered", StringComparison.Ordinal)), line => Assert.Contains(" DBG node-1 ", line, StringComparison.Ordinal));
+        Assert.All(host.Log.Split('\n').Where(line => line.Contains("responded", StringComparison.Ordinal)), line => Assert.Contains(" DBG node-1 ", line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class RequestLoggingTests
     {
         await using var host = await StartAsync("Debug");
         (await host.Client.GetAsync(new Uri("/v1/secret?status=0", UriKind.Relative))).Dispose();
-        await host.WaitForLogAsync("GET /v1/{**key} answered 500 in ");
+        await host.WaitForLogAsync("GET /v1/{**key} responded 500 in ");
         Assert.DoesNotContain("secret", host.Log, StringComparison.Ordinal);
     }
 
@@ -66,7 +66,7 @@ public sealed class RequestLoggingTests
     {
         await using var host = await StartAsync("Debug");
         (await host.Client.GetAsync(new Uri("/secret", UriKind.Relative))).Dispose();
-        await host.WaitForLogAsync("GET (no route) answered 404 in ");
+        await host.WaitForLogAsync("GET (no route) responded 404 in ");
         Assert.DoesNotContain("secret", host.Log, StringComparison.Ordinal);
     }
 
@@ -77,13 +77,13 @@ public sealed class RequestLoggingTests
         (await host.Client.GetAsync(new Uri("/healthz/live", UriKind.Relative))).Dispose();
         (await host.Client.GetAsync(new Uri("/healthz/ready", UriKind.Relative))).Dispose();
         (await host.Client.GetAsync(new Uri("/v1/k?status=204", UriKind.Relative))).Dispose();
-        await host.WaitForLogAsync("answered 204");
+        await host.WaitForLogAsync("responded 204");
         Assert.DoesNotContain("healthz", host.Log, StringComparison.Ordinal);
 
         await using var quiet = await StartAsync("Information");
         (await quiet.Client.GetAsync(new Uri("/v1/k?status=204", UriKind.Relative))).Dispose();
         (await quiet.Client.GetAsync(new Uri("/v1/k?status=404", UriKind.Relative))).Dispose();
-        await quiet.WaitForLogAsync("answered 404");
-        Assert.DoesNotContain("answered 204", quiet.Log, StringComparison.Ordinal);
+        await quiet.WaitForLogAsync("responded 404");
+        Assert.DoesNotContain("responded 204", quiet.Log, StringComparison.Ordinal);
     }
 }
