@@ -1,5 +1,6 @@
 using DaprDynamo.IntegrationTests.Tool;
 using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -14,9 +15,8 @@ internal sealed class DocumentedProcedure(string heading)
     /// <summary>The lines of each of the section's code blocks.</summary>
     internal IReadOnlyList<string[]> Blocks { get; } =
     [
-        .. File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "src", "docs", "procedures.md")).ReplaceLineEndings("\n")
-            .Split("\n## ").Single(section => section.StartsWith($"{heading}\n", StringComparison.Ordinal))
-            .Split("```sh\n").Skip(1).Select(block => block.Split("\n```")[0].Split('\n')),
+        .. MarkdownPage.At("src/docs/procedures.md").Blocks
+            .Where(block => block.Heading == heading && block.Language == "sh").Select(block => block.Code.Split('\n')),
     ];
 
     /// <summary>Whether to skip <c>ok-to-stop</c>, as an orchestrator does that knows only readiness.</summary>

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Documentation;
 using Xunit;
 
 namespace DaprDynamo.Tests.Dapr;
@@ -20,8 +21,7 @@ public class DaprRunTests
     [Fact]
     public void Documented_commands_disable_scheduler_and_placement()
     {
-        var page = File.ReadAllText(Path.Combine(YamlFile.RepositoryRoot, "src", "docs", "dapr.md"));
-        var commands = page.ReplaceLineEndings("\n").Replace("\\\n", "", StringComparison.Ordinal).Split('\n')
+        var commands = MarkdownPage.At("src/docs/dapr.md").Text.Replace("\\\n", "", StringComparison.Ordinal).Split('\n')
             .Where(line => line.StartsWith("dapr run --app-id", StringComparison.Ordinal))
             .ToList();
 
