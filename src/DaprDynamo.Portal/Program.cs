@@ -4,7 +4,7 @@ using DaprDynamo.ServiceDefaults.Startup;
 
 return await HostCommand.RunAsync<PortalOptions>(
     args,
-    "The admin portal of DaprDynamo.",
+    "The DaprDynamo admin portal.",
     PortalOptions.Section,
     () => HostRunner.RunAsync(() => PortalHost.Build(args)),
-    (PortalHost.ReadOnlySwitch, "Read-only mode: nobody can change anything."));
+    (PortalHost.ReadOnlySwitch, "Disables all changes through the portal."));

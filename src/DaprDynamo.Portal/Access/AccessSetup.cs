@@ -81,8 +81,8 @@ internal static class AccessSetup
         if (options.Token.Length == 0)
         {
             throw new StartupFailureException(
-                $"The portal would listen on {address}, where other machines can reach it, and anybody could change the cluster. "
-                + $"Set {PortalOptions.Section}:{nameof(PortalOptions.Token)}, or let it listen on a loopback address such as http://127.0.0.1:5080.",
+                $"The portal cannot listen on {address} without a token: anyone who can reach that address could change the cluster. "
+                + $"Set {PortalOptions.Section}:{nameof(PortalOptions.Token)}, or use a loopback address such as http://127.0.0.1:5080.",
                 StartupFailure.ExitCodeBadOptions);
         }
     }

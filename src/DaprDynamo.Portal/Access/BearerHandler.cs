@@ -46,7 +46,7 @@ internal sealed class BearerHandler(
         // A request that is handled a second time, for the page that tells of its failure, is one guess.
         if (Context.Features.Get<Refused>() is not null)
         {
-            return AuthenticateResult.Fail("The token was rejected before.");
+            return AuthenticateResult.Fail("The token has already been rejected for this request.");
         }
 
         // A program that has shown its token on this connection does not wait for another's guesses: it shows it with every request.
@@ -66,7 +66,7 @@ internal sealed class BearerHandler(
 
         LetInFrom.Remove(connection);
         attempts.Failed(address);
-        await actions.WriteAsync(AuditLog.Stranger, address, "use wrong tokens", "use a token", "wrong token");
+        await actions.WriteAsync(AuditLog.Stranger, address, "authenticate with invalid tokens", "authenticate", "invalid token");
         return Refuse(isLookedAt: true);
     }
 

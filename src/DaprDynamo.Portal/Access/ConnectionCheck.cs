@@ -32,7 +32,7 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
     /// <returns>The advice to add to the rejection.</returns>
     internal string ReportOriginMismatch(HttpRequest request)
     {
-        const string advice = "If the page is the portal's own, a reverse proxy has changed the Host header or dropped its port. "
+        const string advice = "If the portal itself served the page, a reverse proxy has changed the Host header or dropped its port. "
             + "Forward the header unchanged; in nginx, 'proxy_set_header Host $http_host;'.";
         var isDue = TryStartWarningInterval(Cause.ChangedHost);
         if (isDue)

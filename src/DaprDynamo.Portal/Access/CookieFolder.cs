@@ -26,7 +26,11 @@ internal sealed class CookieFolder
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            logger.LogWarning("Sign-ins end with the portal's next restart, because {Folder} is not writable: {Failure}", path, failure.Message);
+            logger.LogWarning(
+                "Users will be signed out when the portal restarts, because {Folder} is not writable. "
+                + "Set Portal:DataDirectory to a writable directory. {Failure}",
+                path,
+                failure.Message);
         }
     }
 

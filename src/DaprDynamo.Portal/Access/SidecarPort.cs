@@ -59,8 +59,9 @@ internal sealed class SidecarPort
         if (Pages is not null)
         {
             logger.LogWarning(
-                "The Dapr sidecar, which other machines may reach, calls the port that was meant for people: {Port}. So only the key API is served there; the pages are at {Pages}. "
-                + "To have them at the first port, start the sidecar with another --app-port (appPort in dapr.yaml), or set Portal:Token",
+                "Port {Port} serves only the key API, because it is the Dapr sidecar's app port and other machines may reach the sidecar. "
+                + "The portal's pages are at {Pages}. "
+                + "To serve the pages on the original port, set Portal:Token or give the sidecar another --app-port (appPort in dapr.yaml)",
                 _called[0],
                 Pages);
         }

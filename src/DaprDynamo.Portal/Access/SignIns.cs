@@ -113,7 +113,10 @@ internal sealed class SignIns
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _logger.LogWarning("Failed to save that a sign-in has begun or ended; after a restart it may be as before: {Failure}", failure.Message);
+            _logger.LogWarning(
+                "Failed to save a sign-in or sign-out, so a restart of the portal may undo it. "
+                + "Check that Portal:DataDirectory is writable. {Failure}",
+                failure.Message);
         }
     }
 }

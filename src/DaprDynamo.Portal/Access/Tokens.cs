@@ -38,7 +38,8 @@ internal sealed class Tokens(PortalOptions options)
             if (token.Length is > 0 and < SafeLength)
             {
                 logger.LogWarning(
-                    "{Setting} has only {Length} characters and may be guessed. Use at least {SafeLength} random ones, for example of 'openssl rand -hex 16'",
+                    "{Setting} has only {Length} characters and could be guessed. "
+                    + "Use at least {SafeLength} random characters, for example from 'openssl rand -hex 16'",
                     $"{PortalOptions.Section}:{name}",
                     token.Length,
                     SafeLength);

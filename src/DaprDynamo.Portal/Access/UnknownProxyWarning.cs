@@ -18,7 +18,8 @@ internal sealed class UnknownProxyWarning(RequestDelegate next, ILogger<UnknownP
             && Interlocked.Exchange(ref _isTold, 1) == 0)
         {
             logger.LogWarning(
-                "A proxy at {Address} says that browsers use HTTPS, but it is not trusted, so cookies are not marked Secure. Add its address to Portal:Proxies, or set Portal:HttpsOnly to true",
+                "Ignored 'X-Forwarded-Proto: https' from the untrusted proxy at {Address}, so cookies are not marked Secure. "
+                + "Add the proxy's address to Portal:Proxies, or set Portal:HttpsOnly to true",
                 context.Connection.RemoteIpAddress);
         }
 

@@ -58,7 +58,12 @@ public sealed class AuditLog : IDisposable
     /// <returns>The entry, to be ended.</returns>
     public async Task<AuditEntry> BeginAsync(string who, string what, string? from, string watched)
     {
-        var entry = new AuditEntry(_time.GetUtcNow(), who, what, "begun") { From = from, Id = Guid.NewGuid().ToString("N"), Watched = watched };
+        var entry = new AuditEntry(_time.GetUtcNow(), who, what, "started")
+        {
+            From = from,
+            Id = Guid.NewGuid().ToString("N"),
+            Watched = watched,
+        };
         await WriteAsync(entry);
         return entry;
     }
@@ -106,7 +111,12 @@ public sealed class AuditLog : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _logger.LogWarning("Failed to write to the audit log that {Who} did '{What}' ({Outcome}): {Failure}", entry.Who, entry.What, entry.Outcome, failure.Message);
+            _logger.LogWarning(
+                "Failed to write an audit log entry (user {Who}, action '{What}', outcome {Outcome}): {Failure}",
+                entry.Who,
+                entry.What,
+                entry.Outcome,
+                failure.Message);
         }
         finally
         {

@@ -8,10 +8,10 @@ namespace DaprDynamo.Portal.Configuration;
 /// <summary>How the portal reaches the nodes.</summary>
 public enum TransportKind
 {
-    /// <summary>Directly, at their own addresses.</summary>
+    /// <summary>Over HTTP, at the nodes' own addresses.</summary>
     Direct,
 
-    /// <summary>Through the portal's Dapr sidecar, by app id.</summary>
+    /// <summary>Through the portal's Dapr sidecar, by app ID.</summary>
     Dapr,
 }
 
@@ -25,41 +25,41 @@ public sealed record PortalOptions : IValidatableObject
     private const string FirstDaprNode = "node-1";
 
     /// <summary>
-    /// Members that the portal asks for the others: <c>http://host:port</c>, <c>id=http://host:port</c>, or with Dapr an app id. Empty: the
-    /// first node of a local cluster.
+    /// Seed nodes from which the portal discovers the cluster. Each is <c>http://host:port</c>, <c>id=http://host:port</c> or, with Dapr,
+    /// an app ID. If empty, the portal uses <c>http://127.0.0.1:5081</c> (with Dapr, <c>node-1</c>).
     /// </summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
-    /// <summary>How the portal reaches the nodes. The same as <c>Dynamo:Transport</c> on the nodes.</summary>
+    /// <summary>How the portal reaches the nodes. Must match <c>Dynamo:Transport</c> on the nodes.</summary>
     public TransportKind Transport { get; init; } = TransportKind.Direct;
 
     /// <summary>
-    /// Name of the Dapr secret store that holds this section's tokens, under the names of the settings. Read at start; it overrides tokens
-    /// set elsewhere. Empty: none.
+    /// Name of a Dapr secret store from which the portal reads its tokens at startup. Name each secret after its setting, such as
+    /// <c>Portal:Token</c>. Secrets override values that are set elsewhere. If empty, no secret store is used.
     /// </summary>
     public string SecretStore { get; init; } = "";
 
-    /// <summary>The nodes' <c>Dynamo:ClusterToken</c>. Empty: they have none.</summary>
+    /// <summary>The nodes' <c>Dynamo:ClusterToken</c>. Leave it empty if the nodes have none.</summary>
     public string ClusterToken { get; init => field = Secrets.Trim(value); } = "";
 
-    /// <summary>The nodes' <c>Dynamo:ApiToken</c>. Empty: they have none.</summary>
+    /// <summary>The nodes' <c>Dynamo:ApiToken</c>. Leave it empty if the nodes have none.</summary>
     public string ApiToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Secret of operators: people sign in with it, programs send it as <c>Authorization: Bearer</c>. Empty: everybody is an operator,
-    /// which is only allowed when the portal listens on loopback addresses alone. Through a Dapr sidecar, such a portal serves nothing but
-    /// the key API.
+    /// Token that grants the operator role. Users sign in with it, and programs send it as <c>Authorization: Bearer</c>. If empty, every
+    /// user is an operator. The portal must then listen only on loopback addresses, and serves only the key API through a Dapr sidecar.
     /// </summary>
     public string Token { get; init => field = Secrets.Trim(value); } = "";
 
-    /// <summary>Secret of users who may look but not change anything. Empty: there are none.</summary>
+    /// <summary>Token that grants the read-only viewer role. If empty, that role is disabled.</summary>
     public string ViewerToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Path below which a reverse proxy serves the portal, such as <c>/dynamo</c>, whether or not the proxy strips it. Empty: none, or what
-    /// the proxy sends as <c>X-Forwarded-Prefix</c>.
+    /// Path prefix under which a reverse proxy serves the portal, such as <c>/dynamo</c>. The proxy may strip the prefix or keep it. An
+    /// <c>X-Forwarded-Prefix</c> header from a trusted proxy overrides this setting.
     /// </summary>
-    [RegularExpression("(/[A-Za-z0-9._~-]+)*/?", ErrorMessage = "it must be a path such as /dynamo, of letters, digits and . _ ~ -")]
+    [RegularExpression(
+        "(/[A-Za-z0-9._~-]+)*/?", ErrorMessage = "it must be a path such as /dynamo that contains only letters, digits and . _ ~ -")]
     public string PathBase { get; init; } = "";
 
     /// <summary>
@@ -69,54 +69,53 @@ public sealed record PortalOptions : IValidatableObject
     public IReadOnlyList<string> Proxies { get; init; } = [];
 
     /// <summary>
-    /// Whether browsers reach the portal, and its whole host, by HTTPS alone, such as behind a TLS proxy that does not send
-    /// <c>X-Forwarded-Proto</c>. Cookies are then always <c>Secure</c>, and browsers stay with HTTPS (HSTS).
+    /// Marks all cookies <c>Secure</c> and enables HSTS, which makes browsers use HTTPS for the portal's entire host name. Set it behind a
+    /// proxy that terminates TLS but does not send <c>X-Forwarded-Proto</c>.
     /// </summary>
     public bool HttpsOnly { get; init; }
 
-    /// <summary>Whether nobody can change anything through this portal. The same as the option <c>--read-only</c>.</summary>
+    /// <summary>Disables all changes through this portal, even for operators. Equivalent to <c>--read-only</c>.</summary>
     public bool ReadOnly { get; init; }
 
     /// <summary>
-    /// Whether the portal saves the members' addresses in <c>nodes.json</c>, and tries them at its next start when <c>Nodes</c> do not
-    /// answer.
+    /// Saves the members' addresses in <c>nodes.json</c>. After a restart, the portal tries them if no node in <c>Nodes</c> responds.
     /// </summary>
     public bool RememberNodes { get; init; } = true;
 
     /// <summary>
-    /// Folder of the audit log (<c>audit.jsonl</c>) and of <c>nodes.json</c>. Empty: <c>data/portal</c> below the working directory.
+    /// Directory for the audit log (<c>audit.jsonl</c>), <c>nodes.json</c> and the keys that protect sign-in cookies. If empty, the portal
+    /// uses <c>data/portal</c> in the working directory.
     /// </summary>
     public string DataDirectory { get; init; } = "";
 
     /// <summary>
-    /// Address of the Seq server with the nodes' logs, such as <c>http://localhost:5341</c>. Traces then link to their log entries. Empty:
-    /// no links.
+    /// URL of the Seq server that stores the nodes' logs, such as <c>http://localhost:5341</c>. If set, traces link to their log entries.
     /// </summary>
     public string SeqUrl { get; init; } = "";
 
-    /// <summary>How long a node may take to answer the portal, in milliseconds.</summary>
+    /// <summary>Timeout for the portal's requests to a node, in milliseconds.</summary>
     [Range(100, 600_000)]
     public int NodeTimeoutMs { get; init; } = 5000;
 
     /// <summary>
-    /// How long the proxy may take for one request, in milliseconds, attempts at other nodes included. Should be longer than
-    /// <c>Dynamo:RequestTimeoutMs</c>.
+    /// Total timeout for a key API request that the portal forwards, including retries on other nodes, in milliseconds. Set it higher
+    /// than <c>Dynamo:RequestTimeoutMs</c>.
     /// </summary>
     [Range(100, 600_000)]
     public int ProxyTimeoutMs { get; init; } = 30_000;
 
     /// <summary>
-    /// Requests per second that one client of the proxy may send on average. More are answered with 429 and <c>Retry-After</c>.
+    /// Rate limit for the key API, in requests per second per client address. Requests over the limit get 429 with <c>Retry-After</c>.
     /// </summary>
     [Range(1, 1_000_000)]
     public int MaxRequestsPerSecond { get; init; } = 1000;
 
-    /// <summary>Requests that one client may send at once before <c>MaxRequestsPerSecond</c> applies.</summary>
+    /// <summary>Number of requests that one client can send in a burst before <c>MaxRequestsPerSecond</c> applies.</summary>
     [Range(1, 1_000_000)]
     public int MaxRequestBurst { get; init; } = 2000;
 
     /// <summary>
-    /// Maximum number of requests in progress at the proxy, all clients together. More are answered with 503 and <c>Retry-After</c>.
+    /// Maximum number of concurrent key API requests from all clients. Requests over the limit get 503 with <c>Retry-After</c>.
     /// </summary>
     [Range(1, 100_000)]
     public int MaxProxyRequests { get; init; } = 1000;
@@ -142,7 +141,8 @@ public sealed record PortalOptions : IValidatableObject
 
         if (Proxies.Count > 0 && Token.Length == 0)
         {
-            yield return Invalid(nameof(Proxies), $"set {nameof(Token)} too, or everybody behind the proxies could change the cluster");
+            yield return Invalid(
+                nameof(Proxies), $"set {nameof(Token)} too; otherwise anyone who can reach a proxy could change the cluster");
         }
 
         if (SeqUrl.Length > 0 && !(Uri.TryCreate(SeqUrl, UriKind.Absolute, out var seq) && (seq.Scheme == Uri.UriSchemeHttp || seq.Scheme == Uri.UriSchemeHttps)))
@@ -163,7 +163,7 @@ public sealed record PortalOptions : IValidatableObject
 
         if (ViewerToken.Length > 0 && ViewerToken == Token)
         {
-            yield return Invalid(nameof(ViewerToken), $"it is the same as {nameof(Token)}");
+            yield return Invalid(nameof(ViewerToken), $"it must differ from {nameof(Token)}");
         }
     }
 

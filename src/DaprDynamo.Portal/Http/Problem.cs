@@ -11,23 +11,28 @@ namespace DaprDynamo.Portal.Http;
 /// <param name="Detail">What went wrong and what to do about it.</param>
 internal sealed record Problem(int Status, string Type, string Detail) : ProblemAnswer(Status, Type, Detail)
 {
-    internal static Problem Unauthorized { get; } = new(401, ProblemTypes.Unauthorized, "Missing or invalid token. Send a token of the portal as 'Authorization: Bearer'.");
+    internal static Problem Unauthorized { get; } = new(
+        401, ProblemTypes.Unauthorized, "Missing or invalid token. Send a portal token as 'Authorization: Bearer'.");
 
     internal static Problem TooManyTokens(TimeSpan retryAfter) =>
-        new(429, ProblemTypes.RateLimited, "Too many wrong tokens from this address. Nothing was changed; try again shortly.")
+        new(429, ProblemTypes.RateLimited, "Too many invalid tokens from this address. Nothing was changed; try again shortly.")
         {
             RetryAfterSeconds = (int)retryAfter.TotalSeconds,
         };
 
     internal static Problem ReadOnly { get; } =
-        new(403, ProblemTypes.Forbidden, "This portal is read-only.");
+        new(403, ProblemTypes.Forbidden, "This portal is read-only (Portal:ReadOnly), so it rejects all changes.");
 
-    internal static Problem OnlyLooking { get; } = new(403, ProblemTypes.Forbidden, "This token is read-only. Use the operators' token to make changes.");
+    internal static Problem OnlyLooking { get; } = new(
+        403, ProblemTypes.Forbidden, "This token is read-only. Use the operator token to make changes.");
 
     internal static Problem WrongAppToken { get; } = new(401, ProblemTypes.Unauthorized, WrongAppTokenDetail);
 
     internal static Problem ThroughSidecar { get; } = new(
-        403, ProblemTypes.Forbidden, "Without a token, the portal is not available through a Dapr sidecar, which other machines can reach. Set Portal:Token.");
+        403,
+        ProblemTypes.Forbidden,
+        "The portal rejects this request through a Dapr sidecar, because other machines can reach the sidecar and no token is set. "
+        + "Set Portal:Token.");
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);
 
@@ -35,7 +40,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
 
     internal static Problem BrokenBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 
-    internal static Problem NotForwardable { get; } = new(400, ProblemTypes.BadRequest, "Requests with this method or target cannot be forwarded.");
+    internal static Problem NotForwardable { get; } = new(
+        400, ProblemTypes.BadRequest, "The portal cannot forward a request with this method or URL.");
 
     internal static Problem Unreachable { get; } =
         new(503, ProblemTypes.Unreachable, "No node is reachable. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
@@ -44,19 +50,22 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
         new(503, ProblemTypes.Overloaded, "The portal is overloaded. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
 
     internal static Problem ReadTimedOut { get; } =
-        new(504, ProblemTypes.Unreachable, "No node answered in time. Nothing was changed; try again.");
+        new(504, ProblemTypes.Unreachable, "No node responded in time. Nothing was changed; try again.");
 
     internal static Problem WriteLost { get; } = new(
         502, ProblemTypes.OutcomeUnknown, "The connection to the node was lost. The write may have taken effect: read the key before you try again.");
 
     internal static Problem WriteTimedOut { get; } = new(
-        504, ProblemTypes.OutcomeUnknown, "The node did not answer in time. The write may have taken effect: read the key before you try again.");
+        504,
+        ProblemTypes.OutcomeUnknown,
+        "The node did not respond in time. The write may have taken effect: read the key before you try again.");
 
     internal static Problem NoSuchPath { get; } = new(404, ProblemTypes.NoSuchPath, NoSuchPathDetail);
 
     internal static Problem MethodNotAllowed { get; } = new(405, ProblemTypes.MethodNotAllowed, MethodNotAllowedDetail);
 
-    internal static Problem Internal { get; } = new(500, ProblemTypes.Internal, "Internal error. See the portal's log for this trace id.");
+    internal static Problem Internal { get; } = new(
+        500, ProblemTypes.Internal, "Internal error. Search the portal's log for this trace ID.");
 
     internal static Problem RateLimited(int retryAfterSeconds) =>
         new(429, ProblemTypes.RateLimited, "Rate limit exceeded. Nothing was changed; try again later.") { RetryAfterSeconds = retryAfterSeconds };

@@ -28,7 +28,7 @@ internal static class StaticAssetCheck
         }
         catch (DirectoryNotFoundException missing)
         {
-            throw Failure($"it runs from a build output, whose assets are in the missing folder {missing.Message}");
+            throw Failure($"it is running from a build output whose assets are in the missing folder {missing.Message}");
         }
     }
 
@@ -46,7 +46,7 @@ internal static class StaticAssetCheck
         if (missing.Count > 0)
         {
             var more = missing.Count > MaxNamedFiles ? $" and {missing.Count - MaxNamedFiles} more" : "";
-            throw Failure($"its folder wwwroot lacks {string.Join(", ", missing.Take(MaxNamedFiles))}{more}");
+            throw Failure($"its wwwroot folder is missing {string.Join(", ", missing.Take(MaxNamedFiles))}{more}");
         }
     }
 

@@ -29,7 +29,10 @@ public sealed record JsonDraft(JsonElement? Value, string? Trouble, int SizeByte
         catch (JsonException wrong)
         {
             // What is JSON and yet no value the store takes has no place in the text.
-            return new(null, wrong.LineNumber is null ? wrong.Message : text.Trim().Length == 0 ? "Enter a value: any JSON." : Text($"Invalid JSON at line {wrong.LineNumber + 1}, column {wrong.BytePositionInLine + 1}."), 0)
+            var message = wrong.LineNumber is null ? wrong.Message
+                : text.Trim().Length == 0 ? "Enter a JSON value."
+                : Text($"Invalid JSON at line {wrong.LineNumber + 1}, column {wrong.BytePositionInLine + 1}.");
+            return new(null, message, 0)
             {
                 WrongLine = (int?)wrong.LineNumber + 1,
             };

@@ -33,7 +33,8 @@ internal sealed class KeyChanges(KeyService keys, AuditLog audit, Authentication
     {
         if (await keys.TryReplaceAsync(key, value, read) is { Replaced: false } refused)
         {
-            throw new KeyChangedException($"Somebody else has changed the key {AuditLog.Shorten(key)} meanwhile.", refused.Current);
+            throw new KeyChangedException(
+                $"Another client has changed the key {AuditLog.Shorten(key)} since it was read.", refused.Current);
         }
     });
 
@@ -42,7 +43,8 @@ internal sealed class KeyChanges(KeyService keys, AuditLog audit, Authentication
     {
         if (!await keys.TryDeleteAsync(key, read))
         {
-            throw new DaprDynamoException($"Somebody else has changed the key {AuditLog.Shorten(key)} meanwhile. It was not deleted.");
+            throw new DaprDynamoException(
+                $"The key {AuditLog.Shorten(key)} was not deleted, because another client has changed it. Review it and try again.");
         }
     });
 
@@ -78,7 +80,7 @@ internal sealed class KeyChanges(KeyService keys, AuditLog audit, Authentication
     {
         var deleted = 0;
         await DoAsync(
-            $"delete keys below {AuditLog.Shorten(prefix)}",
+            $"delete keys with prefix {AuditLog.Shorten(prefix)}",
             () => Parallel.ForEachAsync(names, new ParallelOptions { MaxDegreeOfParallelism = DeletesAtOnce, CancellationToken = cancellationToken }, async (key, _) =>
             {
                 await keys.DeleteAsync(key, clock: null, quorum: null);

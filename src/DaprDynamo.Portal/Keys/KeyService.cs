@@ -48,7 +48,8 @@ internal sealed class KeyService(FailoverHandler nodes, PortalOptions options)
     public Task<bool> TryDeleteAsync(string key, Versioned<JsonElement> read) => TryAsync(() => _client.TryDeleteAsync(key, TagOf(read)));
 
     private static string TagOf(Versioned<JsonElement> read) =>
-        read.ETag ?? throw new DaprDynamoException("The nodes run an older release than the portal. Update them, then keys can be changed here.");
+        read.ETag ?? throw new DaprDynamoException(
+            "The nodes run an older release that does not support conditional writes. Upgrade them to edit keys in the portal.");
 
     private static async Task<T> TryAsync<T>(Func<Task<T>> ask)
     {

@@ -54,10 +54,10 @@ public static class KeySnippets
     }
 
     private static string Curl(string url, string header) => $$"""
-        # Read: the values, and the clock to write back with.
+        # Read the values and their clock.
         curl '{{url}}'{{header}}
 
-        # Write in place of what was read.
+        # Send that clock to replace the values that you read.
         curl -X PUT '{{url}}'{{header}} \
           -H 'Content-Type: application/json' \
           -d '{"value": {"any": "JSON"}, "clock": "CLOCK FROM THE READ"}'

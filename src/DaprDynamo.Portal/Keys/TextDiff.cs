@@ -118,5 +118,6 @@ public static class TextDiff
 
     private static IEnumerable<DiffLine> Same(IEnumerable<string> lines) => lines.Select(line => new DiffLine(DiffKind.Same, line));
 
-    private static IEnumerable<DiffLine> Gap(int lines) => lines == 0 ? [] : [new(DiffKind.Gap, $"{lines:N0} more {(lines == 1 ? "line" : "lines")}, the same in both")];
+    private static IEnumerable<DiffLine> Gap(int lines) =>
+        lines == 0 ? [] : [new(DiffKind.Gap, $"{lines:N0} unchanged {(lines == 1 ? "line" : "lines")}")];
 }

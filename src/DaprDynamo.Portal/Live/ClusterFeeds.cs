@@ -145,7 +145,8 @@ internal sealed class ClusterFeeds(
         // Nodes in the portal's own process tell for themselves how far they are.
         if (local is null && _silence.IsToBeTold())
         {
-            logger.LogWarning("Failed to read the members of the cluster from any node. {Trouble}", trouble);
+            logger.LogWarning(
+                "Failed to read the cluster's members from any node. Check Portal:Nodes and that the nodes are running. {Trouble}", trouble);
         }
 
         Show(trouble);

@@ -50,7 +50,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         var silent = present.Where(member => !member.Answers(cluster.Nodes.GetValueOrDefault(member.NodeId))).Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
         if (silent.Count == present.Count)
         {
-            return new(HealthLevel.Unreachable, [new("No node answers", ClusterPage)]);
+            return new(HealthLevel.Unreachable, [new("No node is responding", ClusterPage)]);
         }
 
         // A dead one that is being removed has its copies in the ring until others have made theirs.
@@ -68,13 +68,15 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
 
         if (silent.Count > 0)
         {
-            reasons.Add(new($"{string.Join(", ", silent.Order(StringComparer.Ordinal))} {(silent.Count == 1 ? "does" : "do")} not answer", ClusterPage));
-            reasons.Add(new($"Some keys have {CopiesOf(minCopies)} that can be reached", ClusterPage));
+            var names = string.Join(", ", silent.Order(StringComparer.Ordinal));
+            reasons.Add(new($"{names} {(silent.Count == 1 ? "is" : "are")} not responding", ClusterPage));
+            reasons.Add(new($"Some keys have {CopiesOf(minCopies)} available", ClusterPage));
         }
 
         reasons.AddRange(impaired.Select(member =>
             new HealthReason($"{member.NodeId}: {member.Impairment()}", $"{ClusterPage}/{Uri.EscapeDataString(member.NodeId)}")));
-        reasons.AddRange(removed.Select(nodeId => new HealthReason($"{nodeId} is being removed: others are copying its data", $"{ClusterPage}/{Uri.EscapeDataString(nodeId)}")));
+        reasons.AddRange(removed.Select(nodeId => new HealthReason(
+            $"{nodeId} is being removed: other nodes are copying its data", $"{ClusterPage}/{Uri.EscapeDataString(nodeId)}")));
         reasons.AddRange(present.Where(IsChanging).Select(member => new HealthReason($"{member.NodeId} {ChangeOf(member)}", $"{ClusterPage}/{Uri.EscapeDataString(member.NodeId)}")));
         AddWork(reasons, cluster, failuresLastMinute);
         var isAtRisk = minCopies < Math.Max(ring.ReadQuorum, ring.WriteQuorum);
@@ -101,12 +103,12 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
 
         if (cluster.Nodes.Values.Where(node => node.Feed == FeedState.Live).Sum(node => node.Stats?.Hints.Pending.Values.Sum() ?? 0) is > 0 and var hints)
         {
-            reasons.Add(new($"{Counted(hints, "hint")} wait{(hints == 1 ? "s" : "")} to be handed over", ClusterPage));
+            reasons.Add(new($"{Counted(hints, "hint")} pending delivery", ClusterPage));
         }
 
         if (ConflictsOf(cluster) is > 0 and var conflicts)
         {
-            reasons.Add(new($"{Counted(conflicts, "key")} {(conflicts == 1 ? "has" : "have")} several values to be resolved", "keys?conflicts=1"));
+            reasons.Add(new($"{Counted(conflicts, "key")} {(conflicts == 1 ? "has" : "have")} conflicting values", "keys?conflicts=1"));
         }
     }
 
@@ -119,7 +121,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         _ => "is joining",
     };
 
-    private static string CopiesOf(int count) => count == 1 ? "1 copy" : $"{count} copies";
+    private static string CopiesOf(int count) => count == 1 ? "1 replica" : $"{count} replicas";
 
     private static string Counted(long count, string noun) => FormattableString.Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 }

@@ -11,7 +11,7 @@ internal sealed class ClusterHealthCheck(LiveCluster cluster) : IHealthCheck
         var current = cluster.Current;
         return Task.FromResult(
             current.Trouble is { } trouble ? HealthCheckResult.Unhealthy(trouble)
-            : current.Reachable.Any() ? HealthCheckResult.Healthy("Nodes answer the portal.")
-            : HealthCheckResult.Unhealthy("No node has answered yet."));
+            : current.Reachable.Any() ? HealthCheckResult.Healthy("The portal can reach the cluster.")
+            : HealthCheckResult.Unhealthy("No node has responded yet."));
     }
 }

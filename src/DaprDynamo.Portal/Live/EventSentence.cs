@@ -14,19 +14,23 @@ public static class EventSentence
         return known.Happened switch
         {
             MemberEvent { IsRemoved: true } member => $"{member.NodeId} was removed.",
-            MemberEvent { State: MemberState.New } member => $"{member.NodeId} wants to join.",
+            MemberEvent { State: MemberState.New } member => $"{member.NodeId} is waiting to join.",
             MemberEvent { State: MemberState.Pending, Phase: ChangePhase.Switched } member => $"{member.NodeId} has copied its partitions and now serves reads.",
             MemberEvent { State: MemberState.Pending } member => $"{member.NodeId} is joining and copying its partitions.",
-            MemberEvent { State: MemberState.Leaving, Phase: ChangePhase.Switched } member => $"{member.NodeId} has handed over its partitions.",
-            MemberEvent { State: MemberState.Leaving } member => $"{member.NodeId} is leaving; others are copying its partitions.",
+            MemberEvent { State: MemberState.Leaving, Phase: ChangePhase.Switched } member =>
+                $"{member.NodeId} has transferred its partitions.",
+            MemberEvent { State: MemberState.Leaving } member => $"{member.NodeId} is leaving; other nodes are copying its partitions.",
             MemberEvent { State: MemberState.Left } member => $"{member.NodeId} has left.",
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.None } member => $"{member.NodeId} is ready.",
-            MemberEvent { State: MemberState.Ready, Phase: ChangePhase.Switched } member => $"{member.NodeId} has taken over; others are deleting moved data.",
-            MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} claims more tokens.",
+            MemberEvent { State: MemberState.Ready, Phase: ChangePhase.Switched } member =>
+                $"{member.NodeId} now serves its new partitions; the previous owners are deleting their copies.",
+            MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} is acquiring more partitions.",
             HealthEvent { IsSuspect: true } health => $"{health.NodeId} is unreachable (reported by {known.NodeId}).",
             HealthEvent health => $"{health.NodeId} recovered (reported by {known.NodeId}).",
             HintsEvent { Pending: 0 } hints => $"{known.NodeId} delivered all hints to {hints.OwnerId}.",
-            HintsEvent hints => string.Create(CultureInfo.InvariantCulture, $"{known.NodeId} stores {hints.Pending:N0} {(hints.Pending == 1 ? "hint" : "hints")} for {hints.OwnerId}."),
+            HintsEvent hints => string.Create(
+                CultureInfo.InvariantCulture,
+                $"{known.NodeId} holds {hints.Pending:N0} {(hints.Pending == 1 ? "hint" : "hints")} for {hints.OwnerId}."),
             _ => null,
         };
     }

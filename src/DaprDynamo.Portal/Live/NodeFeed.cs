@@ -26,7 +26,10 @@ internal sealed class NodeFeed(
     /// <summary>Follows the node until cancelled.</summary>
     internal Task RunAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(
-            KeepAsync(FollowEventsAsync, () => TellOfEvents("The portal failed to process its events. See the portal's log."), cancellationToken),
+            KeepAsync(
+                FollowEventsAsync,
+                () => TellOfEvents("The portal failed to process this node's events. See the portal's log."),
+                cancellationToken),
             KeepAsync(FollowFiguresAsync, static () => { }, cancellationToken));
 
     /// <summary>What one answer of a node makes of the portal must not end the feed for good.</summary>

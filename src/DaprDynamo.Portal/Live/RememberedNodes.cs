@@ -36,7 +36,7 @@ internal sealed class RememberedNodes(PortalOptions options, ILogger<RememberedN
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            logger.LogWarning("Failed to save the members' addresses: {Failure}", failure.Message);
+            logger.LogWarning("Failed to save the members' addresses to nodes.json: {Failure}", failure.Message);
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class RememberedNodes(PortalOptions options, ILogger<RememberedN
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)
         {
-            logger.LogWarning("Failed to read the saved members' addresses: {Failure}", failure.Message);
+            logger.LogWarning("Failed to read the members' addresses from nodes.json: {Failure}", failure.Message);
             return [];
         }
     }

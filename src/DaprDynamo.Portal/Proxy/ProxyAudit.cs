@@ -24,18 +24,19 @@ internal sealed class ProxyAudit(RepeatedActions actions)
         if (HttpMethods.IsPost(request.Method) && KeyPath.IsOfManyKeys(target))
         {
             // Of one that was refused before it was read nobody knows what was in it.
-            var changes = request.Body is MemoryStream body ? BatchChanges.Describe(body.ToArray()) : "change keys by a batch";
+            var changes = request.Body is MemoryStream body ? BatchChanges.Describe(body.ToArray()) : "batch write";
             if (changes is not null)
             {
                 // Each operation has its own outcome, in the answer.
-                await actions.WriteAsync(who, ClientOrigin.Of(context.User), "change keys by batches through the API", changes, outcome == "done" ? "answered" : outcome);
+                await actions.WriteAsync(
+                    who, ClientOrigin.Of(context.User), "batch writes through the API", changes, outcome == "done" ? "processed" : outcome);
             }
 
             return;
         }
 
         var keys = KeyPath.IsOfManyKeys(target)
-            ? $"{verb} keys with {AuditLog.Shorten(Uri.UnescapeDataString(request.QueryString.Value ?? ""))}"
+            ? $"{verb} keys matching {AuditLog.Shorten(Uri.UnescapeDataString(request.QueryString.Value ?? ""))}"
             : $"{verb} key {AuditLog.Shorten(KeyTarget.Read(target, throughSidecar: false).Key?.ToString() ?? "")}";
         await actions.WriteAsync(who, ClientOrigin.Of(context.User), $"{verb} keys through the API", keys, outcome);
     }

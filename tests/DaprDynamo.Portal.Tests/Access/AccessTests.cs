@@ -129,7 +129,7 @@ public sealed class AccessTests
         Assert.NotEqual(TimeSpan.Zero, portal.NextTokenWaits);
         using var right = await portal.SignInAsync("operators-secret");
         Assert.Equal(HttpStatusCode.Redirect, right.StatusCode);
-        Assert.Contains("wrong token", portal.AuditText, StringComparison.Ordinal);
+        Assert.Contains("invalid token", portal.AuditText, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -230,7 +230,7 @@ public sealed class AccessTests
         using var right = await SendAsync(portal, path, "operators-secret");
         // No node answers here.
         Assert.Equal(path == "/v1/cart" ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.OK, right.StatusCode);
-        Assert.Contains("wrong token", portal.AuditText, StringComparison.Ordinal);
+        Assert.Contains("invalid token", portal.AuditText, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -255,7 +255,7 @@ public sealed class AccessTests
 
     [Theory]
     [InlineData("/v1/cart%2Fada", "delete key cart/ada")]
-    [InlineData("/v1?prefix=cart%2F", "delete keys with ?prefix=cart/")]
+    [InlineData("/v1?prefix=cart%2F", "delete keys matching ?prefix=cart/")]
     public async Task Changes_through_the_API_are_audited(string target, string what)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);

@@ -17,6 +17,6 @@ public sealed class AuditEndpointTests
         using var right = await portal.SignInAsync("operators-secret");
         var file = await portal.Http.GetStringAsync("/audit.csv?q=DONE");
         Assert.Contains("\"operator\",\"127.0.0.1\",\"sign in\",\"done\",\"\"\r\n", file, StringComparison.Ordinal);
-        Assert.DoesNotContain("wrong token", file, StringComparison.Ordinal);
+        Assert.DoesNotContain("invalid token", file, StringComparison.Ordinal);
     }
 }

@@ -27,8 +27,8 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await tab.GoToAsync("/cluster");
         await tab.Page.GetByRole(AriaRole.Row, new() { Name = "node-3" }).ClickAsync();
         await tab.ArrivesAtAsync("/cluster/node-3");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Let it leave" }).ClickAsync();
-        await Assertions.Expect(tab.Page.GetByText("Every key will have 2 copies, fewer than N = 3.")).ToBeVisibleAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Leave the cluster" }).ClickAsync();
+        await Assertions.Expect(tab.Page.GetByText("Every key will have 2 replicas, fewer than N = 3.")).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Let node-3 leave" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("Done: node-3 has left.")).ToBeVisibleAsync();
         await Assertions.Expect(HealthOf(tab)).ToContainTextAsync("Degraded");

@@ -32,7 +32,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         await Assertions.Expect(tab.Page.GetByText("This key has no value")).ToBeVisibleAsync();
         await tab.Button("Restore").ClickAsync();
         await items.GetByText("""["milk","eggs"]""", new() { Exact = true }).ClickAsync();
-        await tab.Button("Save merged").ClickAsync();
+        await tab.Button("Save result").ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("Saved", new() { Exact = true })).ToBeVisibleAsync();
 
         foreach (var node in portal.Cluster.Nodes)
@@ -45,7 +45,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         }
 
         // The filter leaves out what is no conflict any more.
-        await Assertions.Expect(tab.Page.GetByText("No key is in conflict")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByText("No keys have conflicts")).ToBeVisibleAsync();
         tab.AssertNoErrors();
     }
 
@@ -56,7 +56,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         var key = $"made/ü {Guid.NewGuid():N}";
         await tab.Button("New key").ClickAsync();
         await tab.Page.GetByLabel("Key", new() { Exact = true }).FillAsync(key);
-        await tab.Page.GetByLabel("Value, as JSON").FillAsync("{ \"a\": 1 }");
+        await tab.Page.GetByLabel("Value (JSON)").FillAsync("{ \"a\": 1 }");
         await tab.Button("Create").ClickAsync();
         await Assertions.Expect(Value(tab)).ToContainTextAsync("\"a\": 1");
         await Assertions.Expect(tab.Page).ToHaveTitleAsync($"{key} · Keys · DaprDynamo");
@@ -106,7 +106,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         using var written = await portal.Cluster.Http.PutAsJsonAsync(AddressOf(key), new { value = new { by = "them" }, clock = (await ReadAsync(key)).GetProperty("clock").GetString() });
         written.EnsureSuccessStatusCode();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Alert).Filter(new() { HasText = "wrote a newer value" })).ToBeVisibleAsync();
-        await tab.Button("Keep mine").ClickAsync();
+        await tab.Button("Keep my changes").ClickAsync();
         await tab.Button("Review and save").ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Your changes" })).ToContainTextAsync("them");
         await tab.Button("Save").ClickAsync();
@@ -165,7 +165,7 @@ public sealed class KeysPageTests(PortalFixture portal)
 
     private static ILocator Value(Tab tab) => tab.Page.GetByRole(AriaRole.Region, new() { Name = "Value", Exact = true });
 
-    private static ILocator Editor(Tab tab) => tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Value, as JSON" });
+    private static ILocator Editor(Tab tab) => tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Value (JSON)" });
 
     private Uri AddressOf(string key) => new(portal.Cluster.Nodes[1].Address, $"/v1/{key}?quorum=3");
 

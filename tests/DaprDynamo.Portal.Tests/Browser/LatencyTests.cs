@@ -33,7 +33,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         await portal.CreateAsync(_key, 0);
         var tab = await OpenAsync($"/keys?key={_key}");
         await tab.Button("Edit").ClickAsync();
-        var editor = tab.Field("Value, as JSON");
+        var editor = tab.Field("Value (JSON)");
         await editor.FillAsync("""{"name":"","id":}""");
         await Expect(tab.Page.GetByText("Invalid JSON")).ToBeVisibleAsync();
 
@@ -61,7 +61,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         await portal.CreateAsync(_key, 0);
         var tab = await OpenAsync($"/keys?key={_key}");
         await tab.Button("Edit").ClickAsync();
-        var editor = tab.Field("Value, as JSON");
+        var editor = tab.Field("Value (JSON)");
         await editor.FillAsync("[1]");
 
         // In one script, so that the typing certainly precedes the server's response.
@@ -87,7 +87,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         var tab = await OpenAsync($"/keys?prefix={_key}");
         await tab.Button("New key").ClickAsync();
         // Immediately: the first field's autofocus is still on its way.
-        await tab.Field("Value, as JSON").FillAsync("");
+        await tab.Field("Value (JSON)").FillAsync("");
         await tab.Page.Keyboard.TypeAsync("1234", new() { Delay = HesitantKeystrokeMs });
         await AppendAsync(tab.Field("Key"), "-new", "-key");
         await tab.Button("Create").ClickAsync();
@@ -100,8 +100,8 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         await tab.ArrivesAtAsync(@"/keys\?.*-renamed");
         Assert.Equal("1234", await ReadAsync($"{_key}-new-key-renamed"));
 
-        await tab.Button("Delete many").ClickAsync();
-        await AppendAsync(tab.Field("Keys that begin with"), "-new", "-key");
+        await tab.Button("Delete by prefix").ClickAsync();
+        await AppendAsync(tab.Field("Key prefix"), "-new", "-key");
         await TypeAsync(tab.Field($"Type {_key}-new-key to confirm"), _key[..4], $"{_key[4..]}-new-key");
         await tab.Button("Delete 1 key").ClickAsync();
         await Expect(tab.Page.GetByText("1 of 1 deleted")).ToBeVisibleAsync();
@@ -112,7 +112,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
     [Trait("Check", "Release")]
     [InlineData("/keys", "Find keys", "a b.c", "search=a%20b.c123")]
     [InlineData("/traces", "Key contains", "a b.c", "key=a%20b.c123")]
-    [InlineData("/traces", "At least, ms", "0.050", "minMs=0.050123")]
+    [InlineData("/traces", "Min. duration (ms)", "0.050", "minMs=0.050123")]
     [InlineData("/cluster?tab=audit", "Filter", " a b.", "q=%20a%20b.123")]
     public async Task Filter_keeps_what_was_typed_and_can_be_cleared(string page, string label, string text, string query)
     {

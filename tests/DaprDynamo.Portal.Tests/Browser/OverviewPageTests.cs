@@ -143,11 +143,11 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await ClickAsync("Stop a node");
         await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync(Away());
         await VisitAllAsync(other);
-        await ClickAsync("Start node-4 again");
+        await ClickAsync("Restart node-4");
         await VisitAllAsync(other);
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good", new() { Timeout = Patience.NowMs });
 
-        await ClickAsync("Make a conflict");
+        await ClickAsync("Create a conflict");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Compare and merge them" })).ToBeVisibleAsync();
 
         await tab.GoToAsync($"/?at={before:yyyy-MM-ddTHH:mm:ssZ}");

@@ -14,7 +14,7 @@ public sealed class SignInTests(PortalFixture portal)
         await tab.Page.GotoAsync("/cluster");
         await tab.ArrivesAtAsync(@"/sign-in\?returnUrl=%2Fcluster");
         await SignInAsync(tab, "guess");
-        await Assertions.Expect(tab.Page.GetByText("Wrong token.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByText("Invalid token.")).ToBeVisibleAsync();
         await Assertions.Expect(tab.Page.GetByLabel("Token", new() { Exact = true })).ToHaveAttributeAsync("aria-invalid", "true");
         await AccessibilityTests.AssertSoundAsync(tab);
         await tab.Page.SetViewportSizeAsync(1440, 900);

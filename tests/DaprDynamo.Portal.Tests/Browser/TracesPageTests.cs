@@ -26,7 +26,7 @@ public sealed class TracesPageTests(PortalFixture portal)
 
         var box = (await row.BoundingBoxAsync())!;
         await row.ClickAsync(new() { Position = new() { X = box.Width - 8, Y = 8 } });
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Table, new() { Name = "client was answered" })).ToContainTextAsync("write to");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Table, new() { Name = "response was sent" })).ToContainTextAsync("write to");
         await Assertions.Expect(tab.Page).ToHaveTitleAsync(new Regex(key));
         await Assertions.Expect(tab.Page.Locator(".pane h2")).ToBeFocusedAsync();
         await tab.Page.Keyboard.PressAsync("Escape");
@@ -150,7 +150,7 @@ public sealed class TracesPageTests(PortalFixture portal)
         await using var tab = await portal.Browser.OpenAsync(busy.Address);
         await tab.GoToAsync("/traces");
         var took = tab.Page.Locator(".trace-row .took");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Took" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Duration" }).ClickAsync();
         await tab.ArrivesAtAsync("/traces\\?sort=slowest");
         await Assertions.Expect(took.First).ToHaveTextAsync("1,000 ms");
 

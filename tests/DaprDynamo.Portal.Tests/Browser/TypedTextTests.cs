@@ -34,8 +34,8 @@ public sealed class TypedTextTests(PortalFixture portal)
         var broken = Assert.Single(connections);
         broken.OnMessage(_ => { });
         await tab.Field("Key").FillAsync(_key);
-        await tab.Field("Value, as JSON").FillAsync("[7]");
-        await tab.Field("Value, as JSON").BlurAsync();
+        await tab.Field("Value (JSON)").FillAsync("[7]");
+        await tab.Field("Value (JSON)").BlurAsync();
         await broken.CloseAsync(new() { Code = 3001, Reason = "The network failed." });
         await Poll.UntilAsync(() => connections.Count > 1, () => "The page does not reconnect.");
         await Expect(tab.Page.Locator("#components-reconnect-modal")).ToContainClassAsync("components-reconnect-hide");
@@ -54,7 +54,7 @@ public sealed class TypedTextTests(PortalFixture portal)
         await using var tab = await portal.Browser.OpenAsync(portal.Portal.Address);
         await tab.GoToAsync($"/keys?key={_key}");
         await tab.Button("Edit").ClickAsync();
-        var editor = tab.Field("Value, as JSON");
+        var editor = tab.Field("Value (JSON)");
         await editor.PressAsync("ControlOrMeta+a");
         await editor.PressSequentiallyAsync("[1]");
         await tab.Button("Format").ClickAsync();

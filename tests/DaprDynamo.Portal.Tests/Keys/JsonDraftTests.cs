@@ -9,7 +9,7 @@ public sealed class JsonDraftTests
     public void Syntax_error_is_reported_with_line_and_column() => Assert.Equal("Invalid JSON at line 2, column 8.", JsonDraft.Of("{\n  \"a\": x\n}").Trouble);
 
     [Fact]
-    public void Empty_text_is_no_value() => Assert.Equal("Enter a value: any JSON.", JsonDraft.Of("  ").Trouble);
+    public void Empty_text_is_no_value() => Assert.Equal("Enter a JSON value.", JsonDraft.Of("  ").Trouble);
 
     [Fact]
     public void Deeply_nested_value_is_accepted()

@@ -21,7 +21,7 @@ public sealed class TextDiffTests
         (lines[10], lines[99_990]) = ("x", "y");
         var diff = TextDiff.Of(before, string.Join('\n', lines));
         Assert.Contains(diff, line => line is { Kind: DiffKind.Added, Text: "y" });
-        Assert.Equal("7 more lines, the same in both", diff[0].Text);
+        Assert.Equal("7 unchanged lines", diff[0].Text);
         Assert.True(TextDiff.Of(before, before).Count < 10);
     }
 

@@ -21,7 +21,7 @@ public sealed class ClusterHealthTests
     [InlineData(MemberState.Pending, ChangePhase.Copying, MemberHealth.Up, "node-2 is joining")]
     [InlineData(MemberState.Leaving, ChangePhase.Copying, MemberHealth.Up, "node-2 is leaving")]
     [InlineData(MemberState.Ready, ChangePhase.Copying, MemberHealth.Up, "node-2 is rebalancing")]
-    [InlineData(MemberState.Ready, ChangePhase.None, MemberHealth.Suspect, "node-2 does not answer; Some keys have 2 copies that can be reached")]
+    [InlineData(MemberState.Ready, ChangePhase.None, MemberHealth.Suspect, "node-2 is not responding; Some keys have 2 replicas available")]
     public void Cluster_is_degraded_during_a_change(MemberState state, ChangePhase phase, MemberHealth health, string reasons) => Assert.Equal(
         (HealthLevel.Degraded, reasons), Judge(Clusters.Of(5).With("node-2", member => member with { State = state, Phase = phase, Health = health })));
 
@@ -35,17 +35,18 @@ public sealed class ClusterHealthTests
 
     [Fact]
     public void Cluster_is_degraded_until_removed_data_is_copied() => Assert.Equal(
-        (HealthLevel.Degraded, "node-2 is being removed: others are copying its data"), Judge(Clusters.Of(5).With("node-2", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, IsRemoved = true })));
+        (HealthLevel.Degraded, "node-2 is being removed: other nodes are copying its data"), Judge(Clusters.Of(5).With("node-2", member =>
+            member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, IsRemoved = true })));
 
     [Fact]
     public void Cluster_with_fewer_members_than_replicas_is_degraded() =>
-        Assert.Equal((HealthLevel.Degraded, "Every key has 2 copies, fewer than N = 3"), Judge(Clusters.Of(2, replicas: 3)));
+        Assert.Equal((HealthLevel.Degraded, "Every key has 2 replicas, fewer than N = 3"), Judge(Clusters.Of(2, replicas: 3)));
 
     [Fact]
     public void Cluster_is_at_risk_when_quorums_need_fallbacks()
     {
         var cluster = Clusters.Of(5).With("node-2", node => node with { Feed = FeedState.Lost }).With("node-3", node => node with { Feed = FeedState.Lost });
-        Assert.Equal((HealthLevel.AtRisk, "node-2, node-3 do not answer; Some keys have 1 copy that can be reached"), Judge(cluster));
+        Assert.Equal((HealthLevel.AtRisk, "node-2, node-3 are not responding; Some keys have 1 replica available"), Judge(cluster));
     }
 
     [Fact]
@@ -59,7 +60,8 @@ public sealed class ClusterHealthTests
                 Hints = new(new Dictionary<string, long>(), 100, 0, 0, 0, 1),
             }
         });
-        Assert.Equal((HealthLevel.Degraded, "2 requests failed in the last minute; 1 key has several values to be resolved"), Judge(cluster, failures: 2));
+        Assert.Equal(
+            (HealthLevel.Degraded, "2 requests failed in the last minute; 1 key has conflicting values"), Judge(cluster, failures: 2));
     }
 
     private static (HealthLevel, string) Judge(ClusterSnapshot cluster, long failures = 0)

@@ -54,7 +54,7 @@ internal static class Artifact
 
         await keys.Button("New key").ClickAsync();
         await keys.Field("Key").FillAsync(key);
-        await keys.Field("Value, as JSON").FillAsync("""["milk"]""");
+        await keys.Field("Value (JSON)").FillAsync("""["milk"]""");
         await keys.Button("Create").ClickAsync();
 
         await Assertions.Expect(keys.Page.GetByRole(AriaRole.Region, new() { Name = "Value", Exact = true })).ToContainTextAsync("milk");

@@ -38,7 +38,7 @@ public sealed partial class PublishedPortalTests(PortalFixture fixture)
         await using var incomplete = ChildProcess.StartProgram("incomplete portal", program, arguments, folder.Path);
         Assert.Equal(1, await incomplete.WaitForExitAsync());
         Assert.StartsWith(
-            "The portal cannot start without its scripts and style sheets: its folder wwwroot lacks _framework/",
+            "The portal cannot start without its scripts and style sheets: its wwwroot folder is missing _framework/",
             incomplete.Output.ToString(),
             StringComparison.Ordinal);
     }

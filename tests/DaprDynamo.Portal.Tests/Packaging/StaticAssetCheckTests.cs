@@ -17,8 +17,8 @@ public sealed class StaticAssetCheckTests : IDisposable
 
     [Theory]
     [InlineData("app.css", "it was built without _framework/blazor.web.js")]
-    [InlineData($"app.css {Blazor}", "its folder wwwroot lacks _framework/blazor.web.js.")]
-    [InlineData($"app.css {Blazor} a.js b.js c.js", "lacks _framework/blazor.web.js, a.js, b.js and 1 more.")]
+    [InlineData($"app.css {Blazor}", "its wwwroot folder is missing _framework/blazor.web.js.")]
+    [InlineData($"app.css {Blazor} a.js b.js c.js", "is missing _framework/blazor.web.js, a.js, b.js and 1 more.")]
     public void Missing_asset_is_named(string listed, string expected)
     {
         File.WriteAllText(Path.Combine(_folder.Path, "app.css"), "");

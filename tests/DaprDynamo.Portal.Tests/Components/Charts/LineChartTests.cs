@@ -12,7 +12,7 @@ public sealed class LineChartTests : PortalContext
     public void Chart_has_a_description_and_distinct_markers()
     {
         var chart = RenderChart([new("get", [1, 2]), new("put", [null, 4])]);
-        Assert.Equal("get 2/s, put 4/s. Most: 4/s.", chart.Find("[role=slider]").GetAttribute("aria-valuetext"));
+        Assert.Equal("get 2/s, put 4/s. Maximum: 4/s.", chart.Find("[role=slider]").GetAttribute("aria-valuetext"));
         Assert.Equal(2, chart.FindAll(".legend .line-mark path:last-child").Select(mark => mark.GetAttribute("d")).Distinct().Count());
         Assert.Equal(["1/s|2/s", "–|4/s"], chart.FindAll("[data-values]").Select(values => values.GetAttribute("data-values")));
     }
@@ -41,7 +41,7 @@ public sealed class LineChartTests : PortalContext
     public void Empty_chart_is_collapsed_to_a_message(double? value)
     {
         var chart = RenderChart([new("get", [value, value])]);
-        Assert.Equal("Nothing in this time", chart.Find(".nothing").TextContent);
+        Assert.Equal("No data in this time range", chart.Find(".nothing").TextContent);
         Assert.Empty(chart.FindAll("path.line"));
     }
 

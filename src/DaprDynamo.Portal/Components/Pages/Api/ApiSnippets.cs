@@ -39,7 +39,7 @@ public sealed class ApiSnippets(Uri address, bool asksForToken)
             var greeting = await store.GetAsync<Greeting>("{{Key}}");
             Console.WriteLine(greeting.Value.Text);
             """),
-        new("Write a new value", $$"""await store.PutAsync("{{Key}}", new Greeting("good morning"), greeting.Clock!);"""),
+        new("Update", $$"""await store.PutAsync("{{Key}}", new Greeting("good morning"), greeting.Clock!);"""),
         new("Delete", $$"""
             await store.DeleteAsync("{{Key}}");
 
@@ -59,7 +59,7 @@ public sealed class ApiSnippets(Uri address, bool asksForToken)
             const { value, clock } = await (await fetch(address, { headers })).json();
             console.log(value[0].text);
             """),
-        new("Write a new value", """await fetch(address, { method: "PUT", headers, body: JSON.stringify({ value: { text: "good morning" }, clock }) });"""),
+        new("Update", """await fetch(address, { method: "PUT", headers, body: JSON.stringify({ value: { text: "good morning" }, clock }) });"""),
         new("Delete", """await fetch(address, { method: "DELETE", headers });"""),
     ];
 
@@ -78,7 +78,7 @@ public sealed class ApiSnippets(Uri address, bool asksForToken)
             new("Connect", $"url={url}"),
             new("Create", $$$"""curl -X POST "$url"{{{token}}}{{{Json}}} -d '{"value": {"text": "hello"}}'"""),
             new("Read", $"""curl "$url"{token}"""),
-            new("Write a new value", $$"""
+            new("Update", $$"""
                 clock=$(curl -s "$url"{{token}} | sed 's/.*"clock":"\([^"]*\)".*/\1/')
                 curl -X PUT "$url"{{token}}{{Json}} -d '{"value": {"text": "good morning"}, "clock": "'$clock'"}'
                 """),

@@ -143,7 +143,7 @@ public sealed class ChangeFollower(AuditLog audit, LiveCluster cluster, DaprDyna
         }
 
         var patience = followed.Change.Kind is RingChangeKind.Join or RingChangeKind.Replace ? StartedByHandWithin : BeginsWithin;
-        return time.GetUtcNow() - followed.Entry.At > patience ? "failed: it never started" : null;
+        return time.GetUtcNow() - followed.Entry.At > patience ? "failed to start" : null;
     }
 
     /// <summary>A rebalance is a row of steps, and between two of them looks as if it were over: only the nodes can tell whether there is another.</summary>

@@ -59,27 +59,29 @@ public sealed record ChangeProgress(ChangeStage Stage, string Text, int Partitio
     {
         // One that left or was removed is from before, and may come again under its name.
         null or { State: MemberState.Left } or { IsRemoved: true } => new(ChangeStage.NotStarted, $"{change.ChangingId} has not started yet"),
-        { State: MemberState.New } => new(ChangeStage.Waiting, $"{member.NodeId} is running and waits for its turn"),
+        { State: MemberState.New } => new(ChangeStage.Waiting, $"{member.NodeId} is running and waiting to join"),
         { State: MemberState.Ready, Phase: ChangePhase.None } => new(ChangeStage.Done, change.Kind == RingChangeKind.Replace ? $"{member.NodeId} has replaced {change.NodeId}" : $"{member.NodeId} is a full member"),
         { Phase: ChangePhase.Copying } => Copying(members),
-        _ => new(ChangeStage.Switching, $"{member.NodeId} has copied its data and takes over reads"),
+        _ => new(ChangeStage.Switching, $"{member.NodeId} has copied its data and is starting to serve reads"),
     };
 
     private static ChangeProgress OfLeaver(RingChange change, MemberResponse? member, IReadOnlyList<MemberResponse> members) => member switch
     {
-        null or { State: MemberState.Left } => new(ChangeStage.Done, change.Kind == RingChangeKind.Remove ? $"{change.NodeId} is removed" : $"{change.NodeId} has left"),
+        null or { State: MemberState.Left } =>
+            new(ChangeStage.Done, change.Kind == RingChangeKind.Remove ? $"{change.NodeId} has been removed" : $"{change.NodeId} has left"),
         // One that was leaving when it died is still to be removed.
         { IsRemoved: false } when change.Kind == RingChangeKind.Remove => new(ChangeStage.Waiting, $"{member.NodeId} is about to be removed"),
         { Phase: ChangePhase.Copying, State: MemberState.Leaving } => Copying(members),
-        { State: MemberState.Leaving } => new(ChangeStage.Switching, $"The others have copied the data and take over from {member.NodeId}"),
-        _ => new(ChangeStage.Waiting, $"{member.NodeId} waits for its turn"),
+        { State: MemberState.Leaving } =>
+            new(ChangeStage.Switching, $"The other nodes have copied the data and are taking over from {member.NodeId}"),
+        _ => new(ChangeStage.Waiting, $"{member.NodeId} is waiting to leave"),
     };
 
     private static ChangeProgress OfRebalance(IReadOnlyList<MemberResponse> members) => members.FirstOrDefault(member => member is { State: MemberState.Ready, Phase: not ChangePhase.None }) switch
     {
         null => new(ChangeStage.Waiting, "The nodes are calculating the next step"),
         { Phase: ChangePhase.Copying } => Copying(members),
-        var taker => new(ChangeStage.Switching, $"{taker.NodeId} has copied its data and takes over reads"),
+        var taker => new(ChangeStage.Switching, $"{taker.NodeId} has copied its data and is starting to serve reads"),
     };
 
     /// <summary>Whoever takes over copies: a newcomer itself, and when a node goes, the others. One change is under way at a time.</summary>
@@ -89,7 +91,7 @@ public sealed record ChangeProgress(ChangeStage Stage, string Text, int Partitio
         var (done, total) = (transfers.Sum(transfer => transfer.PartitionsDone), transfers.Sum(transfer => transfer.PartitionsTotal));
         var left = transfers.Max(transfer => transfer.SecondsLeft);
         return total == 0
-            ? new(ChangeStage.Copying, "Copying is starting")
+            ? new(ChangeStage.Copying, "Starting to copy partitions")
             : new(ChangeStage.Copying, $"{Count(done)} of {Count(total)} partitions copied{(left is { } seconds ? $", {Amounts.Duration(Math.Ceiling(seconds))} left" : "")}", done, total, left);
     }
 

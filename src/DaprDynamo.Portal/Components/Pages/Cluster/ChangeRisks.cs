@@ -35,7 +35,7 @@ public static class ChangeRisks
         var risks = new List<ChangeRisk>();
         if (change.IsGrave)
         {
-            risks.Add(new(Tone.Bad, $"Data that only {change.NodeId} has is lost."));
+            risks.Add(new(Tone.Bad, $"Any data stored only on {change.NodeId} will be lost."));
         }
 
         if (copiesAfter < ring.Replicas)
@@ -45,23 +45,26 @@ public static class ChangeRisks
 
         if (plan.MovedReplicas > 0 && spareNow <= 0)
         {
-            risks.Add(new(Tone.Warn, "During the copying, 1 more failure makes reads and writes of some keys fail."));
+            risks.Add(new(Tone.Warn, "If one more node fails during the transfer, some keys will be unavailable."));
         }
 
         if (spareAfter <= 0 && spareAfter < spareNow)
         {
-            risks.Add(new(Tone.Warn, spareAfter < 0 ? "Afterwards reads and writes of some keys fail." : "Afterwards the failure of 1 node makes reads and writes of some keys fail."));
+            risks.Add(new(Tone.Warn, spareAfter < 0
+                ? "After this change, some keys will have too few reachable replicas for a quorum."
+                : "After this change, a single node failure will make some keys unavailable."));
         }
 
         if (IsInOneZone(plan.PreferenceListsAfter, change, members) && !IsInOneZone(ring.PreferenceLists, change, members))
         {
-            risks.Add(new(Tone.Warn, "Some keys will have all their copies in one zone."));
+            risks.Add(new(Tone.Warn, "Some keys will have all their replicas in one zone."));
         }
 
         var others = silent.Where(nodeId => nodeId != change.NodeId).Order(StringComparer.Ordinal).ToList();
         if (others.Count > 0)
         {
-            risks.Add(new(Tone.Warn, $"{string.Join(", ", others)} {(others.Count == 1 ? "does" : "do")} not answer, and the change may have to wait."));
+            var verb = others.Count == 1 ? "is" : "are";
+            risks.Add(new(Tone.Warn, $"{string.Join(", ", others)} {verb} not responding, which may delay the change."));
         }
 
         return risks;
@@ -83,5 +86,5 @@ public static class ChangeRisks
     private static bool IsSilent(MemberResponse member, ClusterSnapshot cluster) =>
         member.IsPresent() && !member.Answers(cluster.Nodes.GetValueOrDefault(member.NodeId));
 
-    private static string Copies(int count) => count == 1 ? "1 copy" : $"{count} copies";
+    private static string Copies(int count) => count == 1 ? "1 replica" : $"{count} replicas";
 }

@@ -97,17 +97,19 @@ public sealed record MemberView
 
     private static string? ReasonOf(MemberResponse member, NodeSnapshot? node) => member switch
     {
-        { IsRemoved: true, State: not MemberState.Left } => "others are copying its data",
+        { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
         { IsRemoved: true } or { State: MemberState.Left } => null,
-        _ when node?.Feed == FeedState.Lost => string.Create(CultureInfo.InvariantCulture, $"no answer since {node.FeedSince.UtcDateTime:HH:mm:ss} UTC"),
-        { Health: MemberHealth.Suspect } => "unreachable for other nodes",
-        { State: MemberState.New } => "waits for its turn",
+        _ when node?.Feed == FeedState.Lost =>
+            string.Create(CultureInfo.InvariantCulture, $"no response since {node.FeedSince.UtcDateTime:HH:mm:ss} UTC"),
+        { Health: MemberHealth.Suspect } => "unreachable from other nodes",
+        { State: MemberState.New } => "waiting to join",
         { State: MemberState.Pending, Phase: ChangePhase.Copying } => "copying its data",
-        { State: MemberState.Leaving, Phase: ChangePhase.Copying } => "others are copying its data",
-        { Phase: ChangePhase.Copying } => "copying more data",
-        { Phase: not ChangePhase.None } => "updating the other nodes",
+        { State: MemberState.Leaving, Phase: ChangePhase.Copying } => "other nodes are copying its data",
+        { Phase: ChangePhase.Copying } => "copying additional partitions",
+        { Phase: not ChangePhase.None } => "propagating the ring change",
         { IncompleteCopies: { } incomplete } =>
-            $"may lack older writes in {Amounts.Count(incomplete.Partitions, "partition")} until {(incomplete.WaitsFor.Count == 0 ? "all nodes are" : $"{string.Join(" or ", incomplete.WaitsFor)} is")} back",
+            $"may be missing older writes in {Amounts.Count(incomplete.Partitions, "partition")} "
+            + $"until {(incomplete.WaitsFor.Count == 0 ? "all nodes are" : $"{string.Join(" or ", incomplete.WaitsFor)} is")} back",
         _ when node?.EventsTrouble is { } trouble => trouble,
         _ => member.Replaces is { } replaced ? $"replaces {replaced}" : null,
     };

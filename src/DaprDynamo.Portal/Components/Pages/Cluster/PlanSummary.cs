@@ -17,8 +17,12 @@ internal static class PlanSummary
 
         // Worked out of means, the fewest may be a fraction, and a little more than what a good plan needs.
         var fewest = (int)Math.Ceiling(plan.UnavoidableReplicas);
-        var moved = plan.MovedReplicas == 1 ? "1 partition copy moves" : string.Create(CultureInfo.InvariantCulture, $"{plan.MovedReplicas:N0} partition copies move");
-        return plan.MovedReplicas <= fewest ? $"{moved}, the fewest possible." : string.Create(CultureInfo.InvariantCulture, $"{moved}; {fewest:N0} would be the fewest possible.");
+        var moved = plan.MovedReplicas == 1
+            ? "1 partition replica will move"
+            : string.Create(CultureInfo.InvariantCulture, $"{plan.MovedReplicas:N0} partition replicas will move");
+        return plan.MovedReplicas <= fewest
+            ? $"{moved}, which is the minimum."
+            : string.Create(CultureInfo.InvariantCulture, $"{moved}; the theoretical minimum is {fewest:N0}.");
     }
 
     /// <summary>How long it takes.</summary>
@@ -26,5 +30,5 @@ internal static class PlanSummary
     /// <param name="speed">How fast nodes copied of late; null when none did.</param>
     internal static string TimeOf(PlanResponse plan, CopySpeed? speed) => speed is null
         ? "Unknown: no node has copied data since the portal started"
-        : $"About {Amounts.Duration(Math.Max(1, Math.Ceiling(speed.SecondsOf(plan))))}, at the speed of the last change";
+        : $"About {Amounts.Duration(Math.Max(1, Math.Ceiling(speed.SecondsOf(plan))))}, based on the speed of the last transfer";
 }

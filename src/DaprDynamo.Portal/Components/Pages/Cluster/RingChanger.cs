@@ -47,7 +47,7 @@ public sealed class RingChanger(
         }
         catch (DaprDynamoException refused)
         {
-            await audit.WriteAsync(who, change.Words, $"refused: {refused.Message}", from);
+            await audit.WriteAsync(who, change.Words, $"rejected: {refused.Message}", from);
             throw;
         }
     }

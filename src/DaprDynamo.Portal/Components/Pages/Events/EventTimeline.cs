@@ -130,7 +130,7 @@ public sealed class EventTimeline
         {
             MemberState.New or MemberState.Pending => "joined",
             MemberState.Leaving or MemberState.Left => "left",
-            _ => change.Done ?? "changed its tokens",
+            _ => change.Done ?? "rebalanced",
         };
         var begun = _events[change.Place];
         _events[change.Place] = begun with
@@ -173,8 +173,8 @@ public sealed class EventTimeline
             At = health.At,
             Tone = isOver ? Tone.Good : Tone.Bad,
             Sentence = isOver
-                ? $"{health.NodeId} is reachable again, after {Amounts.Duration((health.At - _events[place].Since).TotalSeconds)}."
-                : $"{health.NodeId} does not answer {string.Join(", ", toldBy.Order(NodePalette.ByNumber))}.",
+                ? $"{health.NodeId} is reachable again after {Amounts.Duration((health.At - _events[place].Since).TotalSeconds)}."
+                : $"{health.NodeId} is not responding to {string.Join(", ", toldBy.Order(NodePalette.ByNumber))}.",
             Steps = [.. _events[place].Steps, (health.At, EventSentence.Of(known)!)],
         };
         if (isOver)
@@ -199,7 +199,9 @@ public sealed class EventTimeline
         {
             At = hints.At,
             Tone = hints.Pending == 0 ? Tone.Good : Tone.Warn,
-            Sentence = hints.Pending > 0 || most == 0 ? EventSentence.Of(known)! : $"{known.NodeId} delivered all hints to {hints.OwnerId}, up to {Amounts.Count(most)}.",
+            Sentence = hints.Pending > 0 || most == 0
+                ? EventSentence.Of(known)!
+                : $"{known.NodeId} delivered all hints to {hints.OwnerId} (peak backlog: {Amounts.Count(most)}).",
         };
     }
 

@@ -31,9 +31,10 @@ public sealed class MetricsCharts
         Failures = [.. verbs.Select(verb => Rate(verb, done => Of(done, verb).Failures))];
         Siblings = [Rate("reads", done => done.ReadsWithSiblings)];
         Detours = [Rate("forwards", done => done.Forwards), Rate("hedges", done => done.Hedges), Rate("fallback writes", done => done.FallbackWrites)];
-        Repairs = [.. new[] { ("by reads", "read"), ("by hints", "handoff"), ("by comparing", "exchange") }.Select(cause => Rate(cause.Item1, done => done.Repairs.GetValueOrDefault(cause.Item2)))];
+        Repairs = [.. new[] { ("read repair", "read"), ("handoff", "handoff"), ("anti-entropy", "exchange") }
+            .Select(cause => Rate(cause.Item1, done => done.Repairs.GetValueOrDefault(cause.Item2)))];
         Hints = [Held("pending", gauges => gauges.HintsPending)];
-        Keys = [Held("keys", gauges => gauges.LiveKeys), Held("deleted", gauges => gauges.Tombstones)];
+        Keys = [Held("keys", gauges => gauges.LiveKeys), Held("tombstones", gauges => gauges.Tombstones)];
         Size = [Held("size", gauges => gauges.SizeBytes)];
     }
 

@@ -61,7 +61,7 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
         }
 
         Interlocked.Increment(ref _version);
-        await audit.WriteAsync(user, $"load {KeyCount} sample keys below {Prefix}, with traffic for a minute", "begun");
+        await audit.WriteAsync(user, $"load {KeyCount} sample keys under {Prefix} and generate traffic", "started");
         _ = RunAsync(run);
     }
 
@@ -81,7 +81,7 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
         {
             await keys.CreateAsync(ConflictKey, Cart("milk"), quorum: null);
             var clock = (await keys.GetAsync(ConflictKey, quorum: null, CancellationToken.None)).Clock
-                ?? throw new DaprDynamoException($"Somebody else deleted the key {ConflictKey}. Try again.");
+                ?? throw new DaprDynamoException($"Another client deleted the key {ConflictKey}. Try again.");
             await keys.PutAsync(ConflictKey, Cart("milk", "bread"), clock, quorum: null);
             await keys.PutAsync(ConflictKey, Cart("milk", "eggs"), clock, quorum: null);
             outcome = "done";

@@ -39,7 +39,7 @@ public static class EventDigest
                 case HealthEvent health when !told.Exists(known => IsSame(known, health)):
                     told.Add(health);
                     lines.Add(health.IsSuspect
-                        ? new(health.At, Tone.Warn, $"{health.NodeId} does not answer.")
+                        ? new(health.At, Tone.Warn, $"{health.NodeId} is not responding.")
                         : new(health.At, Tone.Good, $"{health.NodeId} is reachable again."));
                     break;
                 case MemberEvent member when IsNews(events, index, member) && EventSentence.Of(events[index]) is { } sentence:
@@ -82,6 +82,6 @@ public static class EventDigest
         var owners = pending.Where(hint => hint.Value > 0).Select(hint => hint.Key.Owner).Distinct(StringComparer.Ordinal).Order(NodePalette.ByNumber).ToList();
         return owners.Count == 0
             ? new(at, Tone.Good, "All hints were delivered.")
-            : new(at, Tone.Busy, $"{Amounts.Count(pending.Values.Sum(), "hint")} {(pending.Values.Sum() == 1 ? "waits" : "wait")} for {string.Join(", ", owners)}.");
+            : new(at, Tone.Busy, $"{Amounts.Count(pending.Values.Sum(), "hint")} pending for {string.Join(", ", owners)}.");
     }
 }

@@ -24,7 +24,7 @@ public static class RequestWords
         (RequestStatus.Failed, "Failed"),
         (RequestStatus.NotServing, "Not serving"),
         (RequestStatus.NotSupportedYet, "Not supported yet"),
-        (RequestStatus.LeftOut, "Did not fit the answer"),
+        (RequestStatus.LeftOut, "Response too large"),
         (RequestStatus.Unknown, "Unknown"),
     ];
 
@@ -50,12 +50,12 @@ public static class RequestWords
         ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
-            { Kind: RequestCallKind.Read, ServesId: { } serves } => $"read, instead of {serves}, from",
-            { Kind: RequestCallKind.Read, IsHedge: true } => "also read from",
+            { Kind: RequestCallKind.Read, ServesId: { } serves } => $"fallback read for {serves} from",
+            { Kind: RequestCallKind.Read, IsHedge: true } => "hedged read from",
             { Kind: RequestCallKind.Read } => "read from",
             { Kind: RequestCallKind.Write } => "write to",
-            { Kind: RequestCallKind.Hint, ServesId: { } serves } => $"hint for {serves} kept by",
-            { Kind: RequestCallKind.Hint } => "hint kept by",
+            { Kind: RequestCallKind.Hint, ServesId: { } serves } => $"hint for {serves} stored on",
+            { Kind: RequestCallKind.Hint } => "hint stored on",
             { Kind: RequestCallKind.Repair } => "repair of",
             { Kind: RequestCallKind.Coordinate } => "forwarded to",
             _ => "request to",
@@ -68,16 +68,16 @@ public static class RequestWords
         ArgumentNullException.ThrowIfNull(call);
         return call.Outcome switch
         {
-            null => (Tone.Warn, "no answer yet"),
-            RequestCallOutcome.Ok => (Tone.Good, "answered"),
-            RequestCallOutcome.GivenUp => (Tone.Unknown, "not waited for"),
+            null => (Tone.Warn, "no response yet"),
+            RequestCallOutcome.Ok => (Tone.Good, "responded"),
+            RequestCallOutcome.GivenUp => (Tone.Unknown, "no longer needed"),
             RequestCallOutcome.Unreachable => (Tone.Bad, "unreachable"),
-            RequestCallOutcome.NoAnswer => (Tone.Bad, "no answer in time"),
+            RequestCallOutcome.NoAnswer => (Tone.Bad, "timed out"),
             RequestCallOutcome.Overloaded => (Tone.Bad, "overloaded"),
             RequestCallOutcome.StoreFull => (Tone.Bad, "disk full"),
-            RequestCallOutcome.Refused => (Tone.Bad, "refused"),
+            RequestCallOutcome.Refused => (Tone.Bad, "rejected"),
             RequestCallOutcome.Failed => (Tone.Bad, "failed"),
-            RequestCallOutcome.Stale => (Tone.Warn, "too late"),
+            RequestCallOutcome.Stale => (Tone.Warn, "arrived too late"),
             RequestCallOutcome.StaleView => (Tone.Warn, "ring has changed"),
             RequestCallOutcome.NotCopied => (Tone.Warn, "still copying"),
             _ => (Tone.Unknown, "unknown outcome"),
@@ -90,13 +90,14 @@ public static class RequestWords
         ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
-            { IsHedge: true } => "A replica was slow, so this one was asked too. The first answer counts.",
-            { Kind: RequestCallKind.Coordinate } => "The receiving node does not keep the key, so it forwarded the write to a node that does.",
-            { Kind: RequestCallKind.Read } => "Only as many replicas are read as the quorum needs.",
-            { Kind: RequestCallKind.Write } => "The value is sent to all replicas. The client gets its answer once enough have it on disk.",
-            { Kind: RequestCallKind.Hint } => "A replica was unreachable, so this node stores the value for it and delivers it later.",
-            { Kind: RequestCallKind.Repair } => "The replica was out of date and was updated in the background.",
-            _ => "This node is newer than the portal, which does not know what it asked for.",
+            { IsHedge: true } => "A replica was slow, so the coordinator also sent the request to this node. The first response is used.",
+            { Kind: RequestCallKind.Coordinate } =>
+                "The receiving node is not a replica of the key, so it forwarded the request to a replica.",
+            { Kind: RequestCallKind.Read } => "The coordinator reads only as many replicas as the quorum requires.",
+            { Kind: RequestCallKind.Write } => "The coordinator sends the value to all replicas, and responds once a quorum has stored it.",
+            { Kind: RequestCallKind.Hint } => "A replica was unreachable, so this node holds the write as a hint and delivers it later.",
+            { Kind: RequestCallKind.Repair } => "The replica was stale, so read repair updated it in the background.",
+            _ => "The portal does not recognize this type of call. Upgrade the portal to the nodes' release.",
         };
     }
 }

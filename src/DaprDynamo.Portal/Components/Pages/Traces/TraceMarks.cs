@@ -13,7 +13,7 @@ public static class TraceMarks
         bool Has(Func<RequestCall, bool> isRemarkable) => trace.Parts.Any(part => part.Request.Calls.Any(isRemarkable));
         if (trace.Request.IsDecided)
         {
-            yield return "by majority";
+            yield return "linearizable";
         }
 
         if (Has(static call => call.IsHedge))

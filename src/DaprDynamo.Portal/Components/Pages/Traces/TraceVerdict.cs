@@ -26,21 +26,25 @@ public sealed record TraceVerdict(Tone Tone, string Text)
 
     private static string Failure(RequestEvent request, string nodeId, List<RequestCall> calls) => request.Status switch
     {
-        RequestStatus.QuorumNotReached => $"only {request.Answered.Count} of {request.Needed} needed replicas answered{Silent(calls)}{(request.Verb == RequestVerbs.Get ? "" : ". The write may still take effect")}",
+        RequestStatus.QuorumNotReached => $"only {request.Answered.Count} of {request.Needed} required replicas responded{Silent(calls)}"
+            + (request.Verb == RequestVerbs.Get ? "" : ". The write may still take effect"),
         RequestStatus.GivenUp => $"the client cancelled the request{Silent(calls)}",
         RequestStatus.Overloaded => $"{nodeId} was overloaded",
-        RequestStatus.StoreFull => $"the disk is full{(Names(calls.Where(call => call.Outcome == RequestCallOutcome.StoreFull)) is { Length: > 0 } full ? $" at {full}" : "")}",
+        RequestStatus.StoreFull => "the disk is full"
+            + (Names(calls.Where(call => call.Outcome == RequestCallOutcome.StoreFull)) is { Length: > 0 } full ? $" on {full}" : ""),
         RequestStatus.NotServing => $"{nodeId} is not ready yet",
-        RequestStatus.NotSupportedYet => "some node runs an older release, without conditional writes",
-        RequestStatus.TooManySiblings => $"the key has {Amounts.Count(request.Siblings, "unresolved value")} and accepts no more",
-        _ => $"internal error at {nodeId}; see its log",
+        RequestStatus.NotSupportedYet => "a node runs an older release that does not support this operation",
+        RequestStatus.TooManySiblings => $"the key has {Amounts.Count(request.Siblings, "sibling")}; merge them before adding more",
+        _ => $"internal error on {nodeId}; see its log",
     };
 
     /// <summary>Who did not answer, each with what is known of it.</summary>
     private static string Silent(List<RequestCall> calls)
     {
         var silent = calls.Where(call => call is { Kind: not (RequestCallKind.Repair or RequestCallKind.Coordinate), Outcome: not RequestCallOutcome.Ok }).DistinctBy(call => call.NodeId)
-            .Select(call => $"{call.NodeId} {(call.Outcome is null or RequestCallOutcome.GivenUp ? "had not answered" : $"({RequestWords.OfOutcome(call).Words})")}").ToList();
+            .Select(call => call.Outcome is null or RequestCallOutcome.GivenUp
+                ? $"{call.NodeId} had not responded"
+                : $"{call.NodeId} ({RequestWords.OfOutcome(call).Words})").ToList();
         return silent.Count == 0 ? "" : $"; {string.Join(", ", silent)}";
     }
 
@@ -49,14 +53,14 @@ public sealed record TraceVerdict(Tone Tone, string Text)
     {
         if (calls.FirstOrDefault(call => call is { Kind: RequestCallKind.Hint, Outcome: RequestCallOutcome.Ok, ServesId: not null }) is { } hint)
         {
-            return (Tone.Warn, $"{hint.ServesId} is unreachable; {hint.NodeId} stores the value for it");
+            return (Tone.Warn, $"{hint.ServesId} was unreachable, so {hint.NodeId} stored a hint for it");
         }
 
         if (calls.FirstOrDefault(call => call.IsHedge) is { } hedge)
         {
             // The slowest of those asked before is the one that was not waited for.
             var slow = calls.Where(call => !call.IsHedge && call.Kind == hedge.Kind && call.StartMs < hedge.StartMs).MaxBy(call => call.DurationMs ?? double.MaxValue);
-            return (Tone.Warn, $"{slow?.NodeId ?? "a replica"} was slow, so {hedge.NodeId} was asked too");
+            return (Tone.Warn, $"{slow?.NodeId ?? "a replica"} was slow, so the request was also sent to {hedge.NodeId}");
         }
 
         return null;
@@ -73,7 +77,7 @@ public sealed record TraceVerdict(Tone Tone, string Text)
 
         if (trace.Parts.Any(part => !part.Request.HasCallsNoted))
         {
-            return (Tone.Warn, "slow; details were not recorded because of the load");
+            return (Tone.Warn, "slow; details were not recorded because the node was under heavy load");
         }
 
         var slowest = TraceWaterfall.Of(trace).Rows.Where(row => row is { IsCritical: true, Call: { Kind: not RequestCallKind.Coordinate } }).MaxBy(row => row.EndMs - row.StartMs);
@@ -86,7 +90,7 @@ public sealed record TraceVerdict(Tone Tone, string Text)
         request.Siblings > 1 ? (Tone.Warn, $"the key has {Amounts.Count(request.Siblings, "value")} from concurrent writes") : null;
 
     private static string Ordinary(RequestTrace trace) => trace.Request.Calls.LastOrDefault(call => call is { Kind: RequestCallKind.Coordinate, Outcome: RequestCallOutcome.Ok }) is { } passed
-        ? $"{trace.NodeId} does not keep the key and forwarded the request to {passed.NodeId}"
+        ? $"{trace.NodeId} is not a replica of the key, so it forwarded the request to {passed.NodeId}"
         : "nothing unusual";
 
     private static string Names(IEnumerable<RequestCall> calls) => string.Join(", ", calls.Select(call => call.NodeId).Distinct(StringComparer.Ordinal));

@@ -50,7 +50,7 @@ public sealed class ChangeFollowerTests : IDisposable
         using var follower = await StartAsync();
         var outcome = "";
         await Poll.UntilAsync(
-            async () => (outcome = Assert.Single(await _audit.ReadLatestAsync(10)).Outcome) == "failed: it never started",
+            async () => (outcome = Assert.Single(await _audit.ReadLatestAsync(10)).Outcome) == "failed to start",
             () => $"Its outcome is '{outcome}'.");
         await follower.StopAsync(default);
     }

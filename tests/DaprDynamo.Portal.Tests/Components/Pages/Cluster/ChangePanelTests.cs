@@ -16,10 +16,11 @@ public sealed class ChangePanelTests : ClusterContext
         await Follower.StartAsync(default);
         Nodes.Answer = static request => Task.FromResult(request.Method == HttpMethod.Get ? FakeNodes.Json(SomePlan.To(2)) : FakeNodes.Json(new Contracts.Admin.ChangeResponse("See /admin/members.")));
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        panel.WaitForAssertion(() => Assert.Contains("Every key will have 2 copies, fewer than N = 3.", panel.Markup, StringComparison.Ordinal), Patience.Now);
+        panel.WaitForAssertion(() =>
+            Assert.Contains("Every key will have 2 replicas, fewer than N = 3.", panel.Markup, StringComparison.Ordinal), Patience.Now);
         await ClickAsync(panel, "Let node-3 leave");
-        Shows(panel, "node-3 waits for its turn.");
-        Assert.Equal(["operator: let node-3 leave: begun"], await AuditedAsync());
+        Shows(panel, "node-3 is waiting to leave.");
+        Assert.Equal(["operator: let node-3 leave: started"], await AuditedAsync());
 
         Cluster.Change(cluster => cluster.With("node-3", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, Transfer = new(49, 126, 1, 2, 1, 3.5) }));
         Shows(panel, "49 of 126 partitions copied, 4 s left");
@@ -43,7 +44,7 @@ public sealed class ChangePanelTests : ClusterContext
         await ClickAsync(panel, "Remove node-2");
         Shows(panel, "node-2 is about to be removed.");
         Assert.Contains("POST /admin/members/node-2/remove", Nodes.Asked);
-        Assert.Equal(["operator: remove node-2: begun"], await AuditedAsync());
+        Assert.Equal(["operator: remove node-2: started"], await AuditedAsync());
     }
 
     [Fact]
@@ -70,7 +71,7 @@ public sealed class ChangePanelTests : ClusterContext
         panel.WaitForAssertion(() => Button(panel, "Start node-4"), Patience.Now);
         await ClickAsync(panel, "Start node-4");
         panel.WaitForAssertion(() => Assert.EndsWith("?change=join&node=node-5", Navigation.Uri, StringComparison.Ordinal), Patience.Now);
-        Assert.Equal(["operator: add node-5: begun"], await AuditedAsync());
+        Assert.Equal(["operator: add node-5: started"], await AuditedAsync());
     }
 
     [Fact]
@@ -78,7 +79,7 @@ public sealed class ChangePanelTests : ClusterContext
     {
         Cluster.Change(cluster => cluster.With("node-3", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Switched }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        Shows(panel, "The others have copied the data and take over from node-3.");
+        Shows(panel, "The other nodes have copied the data and are taking over from node-3.");
         Assert.Empty(Nodes.Asked);
     }
 
@@ -101,7 +102,7 @@ public sealed class ChangePanelTests : ClusterContext
         await ClickAsync(panel, "Let node-3 leave");
         Shows(panel, "You have read-only access.");
         Assert.DoesNotContain(Nodes.Asked, asked => asked.StartsWith("POST", StringComparison.Ordinal));
-        Assert.Equal(["operator: let node-3 leave: refused: You have read-only access."], await AuditedAsync());
+        Assert.Equal(["operator: let node-3 leave: rejected: You have read-only access."], await AuditedAsync());
     }
 
     private IRenderedComponent<ChangePanel> RenderPanel(RingChange change) => Render<ChangePanel>(parameters => parameters.Add(it => it.Change, change));

@@ -32,7 +32,7 @@ public sealed class ChangeProgressTests
     {
         Assert.Equal(ChangeStage.Waiting, Of(RingChangeKind.Remove, MemberState.Leaving, ChangePhase.Copying).Stage);
         Assert.Equal(ChangeStage.Copying, Of(RingChangeKind.Remove, MemberState.Leaving, ChangePhase.Copying, isRemoved: true).Stage);
-        Assert.Equal("node-3 is removed", Of(RingChangeKind.Remove, MemberState.Left, ChangePhase.None, isRemoved: true).Text);
+        Assert.Equal("node-3 has been removed", Of(RingChangeKind.Remove, MemberState.Left, ChangePhase.None, isRemoved: true).Text);
     }
 
     [Fact]

@@ -12,12 +12,16 @@ public sealed class ChangeRisksTests
 
     [Fact]
     public void Leave_of_one_of_three_warns_of_two_copies() => Assert.Equal(
-        ["Every key will have 2 copies, fewer than N = 3.", "Afterwards the failure of 1 node makes reads and writes of some keys fail."],
+        ["Every key will have 2 replicas, fewer than N = 3.", "After this change, a single node failure will make some keys unavailable."],
         Of(new RingChange(RingChangeKind.Leave, "node-3"), Clusters.Of(3), nodesAfter: 2, moved: 0));
 
     [Fact]
     public void Leave_of_one_of_two_warns_of_one_copy() => Assert.Equal(
-        ["Every key will have 1 copy, fewer than N = 3.", "During the copying, 1 more failure makes reads and writes of some keys fail.", "Afterwards reads and writes of some keys fail."],
+        [
+            "Every key will have 1 replica, fewer than N = 3.",
+            "If one more node fails during the transfer, some keys will be unavailable.",
+            "After this change, some keys will have too few reachable replicas for a quorum.",
+        ],
         Of(new RingChange(RingChangeKind.Leave, "node-2"), Clusters.Of(2), nodesAfter: 1));
 
     [Fact]
@@ -28,22 +32,22 @@ public sealed class ChangeRisksTests
 
     [Fact]
     public void Removal_warns_of_data_without_another_copy() => Assert.Equal(
-        ["Data that only node-4 has is lost.", "During the copying, 1 more failure makes reads and writes of some keys fail."],
+        ["Any data stored only on node-4 will be lost.", "If one more node fails during the transfer, some keys will be unavailable."],
         Of(new RingChange(RingChangeKind.Remove, "node-4"), Clusters.Of(4).With("node-4", node => node with { Feed = FeedState.Lost }), nodesAfter: 3));
 
     [Fact]
     public void Unreachable_node_is_named_as_a_possible_delay() => Assert.Contains(
-        "node-1 does not answer, and the change may have to wait.",
+        "node-1 is not responding, which may delay the change.",
         Of(Leave, Clusters.Of(5).With("node-1", member => member with { Health = MemberHealth.Suspect }), nodesAfter: 4));
 
     [Fact]
     public void Change_warns_of_all_copies_in_one_zone()
     {
         var cluster = Clusters.Of(4).With("node-3", member => member with { Zone = "b" }).With("node-4", member => member with { Zone = "b" });
-        Assert.DoesNotContain("Some keys will have all their copies in one zone.", Of(Leave, cluster, nodesAfter: 3));
+        Assert.DoesNotContain("Some keys will have all their replicas in one zone.", Of(Leave, cluster, nodesAfter: 3));
         var alone = Clusters.Of(4).With("node-4", member => member with { Zone = "b" });
         alone = alone with { Ring = alone.Ring! with { PreferenceLists = [["node-1", "node-2", "node-4"]] } };
-        Assert.Contains("Some keys will have all their copies in one zone.", Of(Leave, alone, nodesAfter: 3));
+        Assert.Contains("Some keys will have all their replicas in one zone.", Of(Leave, alone, nodesAfter: 3));
     }
 
     private static IEnumerable<string> Of(RingChange change, ClusterSnapshot cluster, int nodesAfter, int moved = 12) =>

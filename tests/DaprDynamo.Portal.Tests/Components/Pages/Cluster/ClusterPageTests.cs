@@ -36,7 +36,7 @@ public sealed class ClusterPageTests : ClusterContext
     public void Node_with_incomplete_copies_names_whom_it_waits_for()
     {
         Cluster.Change(cluster => cluster.With("node-3", member => member with { IncompleteCopies = new(12, ["node-2"]) }));
-        const string told = "may lack older writes in 12 partitions until node-2 is back";
+        const string told = "may be missing older writes in 12 partitions until node-2 is back";
         Assert.Contains(told, Assert.Single(Render<NodeList>().FindAll("tbody tr"), row => row.TextContent.Contains("node-3", StringComparison.Ordinal)).TextContent, StringComparison.Ordinal);
         Assert.Contains(told, RenderNode("node-3").Markup, StringComparison.Ordinal);
     }
@@ -46,7 +46,9 @@ public sealed class ClusterPageTests : ClusterContext
     {
         Cluster.Change(cluster => cluster.With("node-1", node => node with { Stats = SomeStats.Of(120, 1, (5, 100)) }).With("node-2", node => node with { Stats = SomeStats.Of(120) }));
         var page = RenderNode("node-1");
-        Assert.Equal(["State", "Requests", "Comparisons with other nodes", "Hints, repairs and deleted keys", "Latest events"], page.FindAll("h2").Select(title => title.TextContent));
+        Assert.Equal(
+            ["State", "Requests", "Latest anti-entropy runs", "Hints, repairs and tombstones", "Latest events"],
+            page.FindAll("h2").Select(title => title.TextContent));
         Assert.Contains("5 for node-2, 1 for node-3", page.Markup, StringComparison.Ordinal);
         Assert.Contains("traces?node=node-1", page.Markup, StringComparison.Ordinal);
     }

@@ -8,11 +8,11 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 public sealed class PlanSummaryTests
 {
     [Theory]
-    [InlineData(126, 126, "126 partition copies move, the fewest possible.")]
-    [InlineData(126, 128, "126 partition copies move, the fewest possible.")]
-    [InlineData(126, 125.4, "126 partition copies move, the fewest possible.")]
-    [InlineData(1300, 1200, "1,300 partition copies move; 1,200 would be the fewest possible.")]
-    [InlineData(1, 1, "1 partition copy moves, the fewest possible.")]
+    [InlineData(126, 126, "126 partition replicas will move, which is the minimum.")]
+    [InlineData(126, 128, "126 partition replicas will move, which is the minimum.")]
+    [InlineData(126, 125.4, "126 partition replicas will move, which is the minimum.")]
+    [InlineData(1300, 1200, "1,300 partition replicas will move; the theoretical minimum is 1,200.")]
+    [InlineData(1, 1, "1 partition replica will move, which is the minimum.")]
     [InlineData(0, 0, "No data has to be copied.")]
     public void Moved_copies_are_never_below_the_minimum(int moved, double unavoidable, string text) => Assert.Equal(text, PlanSummary.MovesOf(SomePlan.To(3, moved, unavoidable)));
 
@@ -29,7 +29,7 @@ public sealed class PlanSummaryTests
             Told(6, "node-4", 3, 0, 0),
         ];
         // Each of two nodes has 63 to copy.
-        Assert.Equal("About 7 s, at the speed of the last change", PlanSummary.TimeOf(SomePlan.To(3), CopySpeed.Of(events)));
+        Assert.Equal("About 7 s, based on the speed of the last transfer", PlanSummary.TimeOf(SomePlan.To(3), CopySpeed.Of(events)));
     }
 
     private static ClusterEvent Told(long id, string by, int second, int total, int done) =>

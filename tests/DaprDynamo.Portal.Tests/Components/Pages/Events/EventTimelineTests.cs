@@ -53,10 +53,14 @@ public sealed class EventTimelineTests
         Tell("node-1", new HealthEvent("node-3", true) { At = Start });
         Tell("node-2", new HealthEvent("node-3", true) { At = Start.AddSeconds(1) });
         Tell("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(9) });
-        Assert.Equal((Tone.Bad, "node-3 does not answer node-2."), EventTimeline.Of(_events).Select(happened => (happened.Tone, happened.Sentence)).Single());
+        Assert.Equal(
+            (Tone.Bad, "node-3 is not responding to node-2."),
+            EventTimeline.Of(_events).Select(happened => (happened.Tone, happened.Sentence)).Single());
 
         Tell("node-2", new HealthEvent("node-3", false) { At = Start.AddSeconds(14) });
-        Assert.Equal((Tone.Good, "node-3 is reachable again, after 14 s."), EventTimeline.Of(_events).Select(happened => (happened.Tone, happened.Sentence)).Single());
+        Assert.Equal(
+            (Tone.Good, "node-3 is reachable again after 14 s."),
+            EventTimeline.Of(_events).Select(happened => (happened.Tone, happened.Sentence)).Single());
     }
 
     [Fact]
@@ -68,7 +72,7 @@ public sealed class EventTimelineTests
         }
 
         Assert.Equal(
-            ["node-1 delivered all hints to node-3, up to 34.", "node-2 stores 1 hint for node-3."],
+            ["node-1 delivered all hints to node-3 (peak backlog: 34).", "node-2 holds 1 hint for node-3."],
             EventTimeline.Of(_events).Select(happened => happened.Sentence));
     }
 

@@ -26,7 +26,7 @@ public sealed class KeyListTests : PortalContext
         var list = RenderList(KeyQuery.All);
         Traces.Add("node-1", [SomeRequests.Put(1) with { Key = "cart/15", Status = RequestStatus.Created }]);
         list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/15", "cart/2", "user/1"], Names(list)), Patience.Now);
-        Assert.Contains("4 keys, all listed", list.Find(".status").TextContent, StringComparison.Ordinal);
+        Assert.Contains("4 keys in total", list.Find(".status").TextContent, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class KeyListTests : PortalContext
     public void Empty_filter_result_offers_all_keys()
     {
         var list = RenderList(new KeyQuery { ConflictsOnly = true }, waits: false);
-        list.WaitForAssertion(() => Assert.Contains("No key is in conflict", list.Markup, StringComparison.Ordinal), Patience.Now);
+        list.WaitForAssertion(() => Assert.Contains("No keys have conflicts", list.Markup, StringComparison.Ordinal), Patience.Now);
         Assert.Contains(list.FindAll("button"), button => button.TextContent.Trim() == "Show all keys");
     }
 

@@ -86,7 +86,7 @@ public sealed class KeyPaneTests : PortalContext
         Traces.Add("node-2", [SomeRequests.Put(1) with { Key = "cart", Coordinator = "node-2" }]);
         pane.WaitForAssertion(() => Assert.Contains("wrote a newer value", pane.Find("[role=alert]").TextContent, StringComparison.Ordinal), Patience.Now);
         Assert.True(Button(pane, "Review and save").HasAttribute("disabled"));
-        Press(pane, "Keep mine");
+        Press(pane, "Keep my changes");
         Press(pane, "Review and save");
         Assert.Contains("7", pane.Find("[data-kind=Removed]").TextContent, StringComparison.Ordinal);
     }
@@ -124,7 +124,7 @@ public sealed class KeyPaneTests : PortalContext
         }
         else
         {
-            Press(pane, "Save merged");
+            Press(pane, "Save result");
         }
 
         pane.WaitForAssertion(() => Assert.Contains("t1", _sent, StringComparison.Ordinal), Patience.Now);
@@ -133,7 +133,7 @@ public sealed class KeyPaneTests : PortalContext
 
         pane.WaitForAssertion(() => Assert.Contains(told, pane.Find("[role=alert]").TextContent, StringComparison.Ordinal), Patience.Now);
         Assert.Contains(values == "1" ? "[2]" : "1", pane.Find("textarea").GetAttribute("value"), StringComparison.Ordinal);
-        Assert.Equal(["operator: put key cart: Somebody else has changed the key cart meanwhile."], await AuditedAsync());
+        Assert.Equal(["operator: put key cart: Another client has changed the key cart since it was read."], await AuditedAsync());
     }
 
     [Fact]
@@ -151,7 +151,7 @@ public sealed class KeyPaneTests : PortalContext
         _values = """{"n":1,"x":0},{"n":2,"x":0}""";
         var pane = RenderPane();
         pane.FindAll("input[type=radio]")[1].Change("on");
-        Press(pane, "Save merged");
+        Press(pane, "Save result");
         pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"n":2,"x":0}}""", _sent), Patience.Now);
     }
 
@@ -170,7 +170,8 @@ public sealed class KeyPaneTests : PortalContext
     {
         (User.MayChange, _values) = (false, values);
         var pane = RenderPane();
-        Assert.DoesNotContain(pane.FindAll("button, input"), control => control.TextContent.Trim() is "Edit" or "Delete" or "Rename" or "Save merged" or "Keep this" || control.TagName == "INPUT");
+        Assert.DoesNotContain(pane.FindAll("button, input"), control =>
+            control.TextContent.Trim() is "Edit" or "Delete" or "Rename" or "Save result" or "Keep this" || control.TagName == "INPUT");
     }
 
     [Fact]

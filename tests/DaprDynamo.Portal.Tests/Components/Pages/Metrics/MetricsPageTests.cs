@@ -18,7 +18,7 @@ public sealed class MetricsPageTests : PortalContext
         Assert.Contains("No metrics yet", Render<MetricsPage>().Markup, StringComparison.Ordinal);
         Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-9");
         var page = Render<MetricsPage>();
-        Assert.Contains("No metrics of node-9 yet", page.Markup, StringComparison.Ordinal);
+        Assert.Contains("No metrics for node-9 yet", page.Markup, StringComparison.Ordinal);
         Assert.EndsWith("/charts", page.Find(".empty-state a").GetAttribute("href"), StringComparison.Ordinal);
     }
 

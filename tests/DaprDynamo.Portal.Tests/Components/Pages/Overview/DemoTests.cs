@@ -33,7 +33,8 @@ public sealed class DemoTests : PortalContext
         await demo.StopAsync(Ada);
         await Poll.UntilAsync(() => !demo.IsRunning, () => "It goes on.");
         Assert.Equal(Demo.KeyCount, Nodes.Asked.Count(asked => asked.StartsWith("POST /v1/", StringComparison.Ordinal)));
-        Assert.Equal(["ada: stop demo traffic: done", "ada: load 200 sample keys below demo/, with traffic for a minute: begun"], await AuditedAsync());
+        Assert.Equal(
+            ["ada: stop demo traffic: done", "ada: load 200 sample keys under demo/ and generate traffic: started"], await AuditedAsync());
     }
 
     [Fact]
@@ -60,10 +61,11 @@ public sealed class DemoTests : PortalContext
         var bar = Render<DemoBar>();
         await ClickAsync(bar, "Stop a node");
         Assert.Equal(["node-3"], _local.Stopped);
-        await ClickAsync(bar, "Start node-3 again");
+        await ClickAsync(bar, "Restart node-3");
         Assert.Empty(_local.Stopped);
         await ClickAsync(bar, "Add a node");
-        Assert.Equal(["operator: node-4 joins: begun", "operator: start node-3 again: done", "operator: stop node-3: done"], await AuditedAsync());
+        Assert.Equal(
+            ["operator: add node-4: started", "operator: restart node-3: done", "operator: stop node-3: done"], await AuditedAsync());
     }
 
     [Fact]

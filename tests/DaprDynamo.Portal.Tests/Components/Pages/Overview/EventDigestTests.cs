@@ -17,7 +17,7 @@ public sealed class EventDigestTests
         Add("node-1", new HintsEvent("node-4", 1) { At = _now });
         Add("node-2", new HintsEvent("node-4", 5) { At = _now });
         Add("node-1", new HintsEvent("node-4", 7) { At = _now });
-        Assert.Equal(["12 hints wait for node-4."], Lines());
+        Assert.Equal(["12 hints pending for node-4."], Lines());
         Add("node-1", new HintsEvent("node-4", 0) { At = _now });
         Add("node-2", new HintsEvent("node-4", 0) { At = _now });
         Assert.Equal(["All hints were delivered."], Lines());
@@ -31,7 +31,7 @@ public sealed class EventDigestTests
         Add("node-1", new HealthEvent("node-4", false) { At = _now });
         _now += TimeSpan.FromMinutes(5);
         Add("node-3", new HealthEvent("node-4", true) { At = _now });
-        Assert.Equal(["node-4 does not answer.", "node-4 is reachable again.", "node-4 does not answer."], Lines());
+        Assert.Equal(["node-4 is not responding.", "node-4 is reachable again.", "node-4 is not responding."], Lines());
     }
 
     [Fact]

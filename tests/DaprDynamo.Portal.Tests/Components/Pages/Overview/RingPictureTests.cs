@@ -40,7 +40,7 @@ public sealed class RingPictureTests : PortalContext
         var cluster = Clusters.Of(4).With("node-1", node => node with { Stats = SomeStats.Of(1) }).With("node-4", node => node with { Stats = SomeStats.Of(1) });
         var picture = Draw(RingView.Of(cluster)!);
         Assert.Equal(["10", "2"], picture.FindAll(".hints text").Select(badge => badge.TextContent));
-        Assert.Equal("node-2: ready, 10 hints wait for it", picture.Find("[data-node=node-2] title").TextContent);
+        Assert.Equal("node-2: ready, 10 hints pending", picture.Find("[data-node=node-2] title").TextContent);
     }
 
     [Fact]

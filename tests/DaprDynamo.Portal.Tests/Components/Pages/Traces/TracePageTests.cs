@@ -19,14 +19,17 @@ public sealed class TracePageTests : PortalContext
         var page = RenderPage(SomeRequests.TraceId);
         Assert.Equal("keys?key=Cart%2F7", page.Find(".request a").GetAttribute("href"));
         Assert.Equal(
-            ["asked node-9 10 ms", "forwarded to node-1 unreachable 1 ms", "forwarded to node-2 8 ms", "coordinated by node-2 4 ms", "write to node-3 2 ms"],
+            [
+                "received by node-9 10 ms", "forwarded to node-1 unreachable 1 ms", "forwarded to node-2 8 ms",
+                "coordinated by node-2 4 ms", "write to node-3 2 ms",
+            ],
             Rows(page));
         Assert.Contains("quorum, 7 ms", page.Find("thead").TextContent, StringComparison.Ordinal);
 
         page.FindAll(".what")[4].Click();
         Assert.Contains("after 5 ms", page.Find(".more").TextContent, StringComparison.Ordinal);
         page.Find(".fold").Click();
-        Assert.Equal(["asked node-9 10 ms", "forwarded to node-1 unreachable 1 ms", "forwarded to node-2 8 ms"], Rows(page));
+        Assert.Equal(["received by node-9 10 ms", "forwarded to node-1 unreachable 1 ms", "forwarded to node-2 8 ms"], Rows(page));
     }
 
     [Fact]
@@ -34,7 +37,7 @@ public sealed class TracePageTests : PortalContext
     {
         var page = RenderPage("my-own-id");
         Assert.Contains("6,000", page.Find(".card").TextContent, StringComparison.Ordinal);
-        Assert.Contains("not a trace id", page.Find(".card").TextContent, StringComparison.Ordinal);
+        Assert.Contains("not a trace ID", page.Find(".card").TextContent, StringComparison.Ordinal);
         Assert.Equal("CorrelationId = 'my-own-id'", page.Find("pre").TextContent);
     }
 
@@ -53,7 +56,7 @@ public sealed class TracePageTests : PortalContext
         var page = RenderPage(SomeRequests.TraceId);
         Assert.Equal(50, page.FindAll(".waterfall").Count);
         Assert.Equal("key-199", page.FindAll(".request a")[^1].TextContent);
-        Assert.Contains("200 requests have this id", page.Find(".several").TextContent, StringComparison.Ordinal);
+        Assert.Contains("200 requests have this ID", page.Find(".several").TextContent, StringComparison.Ordinal);
     }
 
     [Fact]

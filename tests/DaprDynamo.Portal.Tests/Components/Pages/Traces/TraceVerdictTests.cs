@@ -25,23 +25,23 @@ public sealed class TraceVerdictTests
 
     [Fact]
     public void Verdict_explains_missing_calls() => AssertSays(
-        "75 ms: slow; details were not recorded because of the load", Tone.Warn, Put(75) with { HasCallsNoted = false });
+        "75 ms: slow; details were not recorded because the node was under heavy load", Tone.Warn, Put(75) with { HasCallsNoted = false });
 
     [Fact]
     public void Verdict_explains_a_hedge() => AssertSays(
-        "30 ms: node-3 was slow, so node-4 was asked too",
+        "30 ms: node-3 was slow, so the request was also sent to node-4",
         Tone.Warn,
         Put(30, Call("node-2", RequestCallKind.Read, 0, 1), Call("node-3", RequestCallKind.Read, 0, null, null), Call("node-4", RequestCallKind.Read, 25, 4) with { IsHedge = true }) with { QuorumMs = 29 });
 
     [Fact]
     public void Verdict_explains_a_hint() => AssertSays(
-        "5 ms: node-3 is unreachable; node-4 stores the value for it",
+        "5 ms: node-3 was unreachable, so node-4 stored a hint for it",
         Tone.Warn,
         Put(5, Call("node-3", RequestCallKind.Write, 0, 1, RequestCallOutcome.Unreachable), Call("node-4", RequestCallKind.Hint, 1, 2) with { ServesId = "node-3" }));
 
     [Fact]
     public void Verdict_explains_a_forward() => AssertSays(
-        "10 ms: node-9 does not keep the key and forwarded the request to node-2", Tone.Good, Forwarded());
+        "10 ms: node-9 is not a replica of the key, so it forwarded the request to node-2", Tone.Good, Forwarded());
 
     [Fact]
     public void Verdict_mentions_siblings_last() => AssertSays(
@@ -49,7 +49,7 @@ public sealed class TraceVerdictTests
 
     [Fact]
     public void Verdict_of_a_failure_names_the_missing_replicas() => AssertSays(
-        "5,000 ms: only 1 of 2 needed replicas answered; node-2 (no answer in time), node-3 (unreachable). The write may still take effect",
+        "5,000 ms: only 1 of 2 required replicas responded; node-2 (timed out), node-3 (unreachable). The write may still take effect",
         Tone.Bad,
         Put(5000, Call("node-1", RequestCallKind.Write, 0, 1), Call("node-2", RequestCallKind.Write, 0, 4999, RequestCallOutcome.NoAnswer), Call("node-3", RequestCallKind.Write, 0, 1, RequestCallOutcome.Unreachable))
             with
@@ -57,16 +57,16 @@ public sealed class TraceVerdictTests
 
     [Fact]
     public void Cancelled_request_is_not_a_failure() => AssertSays(
-        "120 ms: the client cancelled the request; node-2 had not answered",
+        "120 ms: the client cancelled the request; node-2 had not responded",
         Tone.Unknown,
         Put(120, Call("node-1", RequestCallKind.Read, 0, 1), Call("node-2", RequestCallKind.Read, 0, null, null)) with { Verb = "get", Status = RequestStatus.GivenUp, Answered = [], Needed = 0 });
 
     [Theory]
     [InlineData(RequestStatus.Overloaded, true, "node-1 was overloaded")]
-    [InlineData(RequestStatus.StoreFull, true, "the disk is full at node-2")]
+    [InlineData(RequestStatus.StoreFull, true, "the disk is full on node-2")]
     [InlineData(RequestStatus.NotServing, false, "node-1 is not ready yet")]
-    [InlineData(RequestStatus.TooManySiblings, false, "the key has 9 unresolved values and accepts no more")]
-    [InlineData(RequestStatus.Failed, true, "internal error at node-1; see its log")]
+    [InlineData(RequestStatus.TooManySiblings, false, "the key has 9 siblings; merge them before adding more")]
+    [InlineData(RequestStatus.Failed, true, "internal error on node-1; see its log")]
     public void Each_rejection_has_its_reason(RequestStatus status, bool isFailure, string reason) => AssertSays(
         $"1 ms: {reason}", isFailure ? Tone.Bad : Tone.Warn, Put(1, Call("node-2", RequestCallKind.Write, 0, 1, RequestCallOutcome.StoreFull)) with { Status = status, IsFailure = isFailure, Siblings = 9 });
 

@@ -52,7 +52,7 @@ public sealed class TraceWaterfallTests
         var hint = Call("node-4", RequestCallKind.Hint, 3, 2) with { ServesId = "node-3" };
         var waterfall = TraceWaterfall.Of(Trace(("node-1", Put(6, Call("node-2", RequestCallKind.Read, 0, 5), Call("node-4", RequestCallKind.Read, 4, 1) with { IsHedge = true }, hint))));
         Assert.True(waterfall.Rows[2].Call!.IsHedge);
-        Assert.Equal("hint for node-3 kept by", RequestWords.OfCall(waterfall.Rows[3].Call!));
+        Assert.Equal("hint for node-3 stored on", RequestWords.OfCall(waterfall.Rows[3].Call!));
         Assert.Contains("was slow", RequestWords.MeaningOf(waterfall.Rows[2].Call!), StringComparison.Ordinal);
     }
 
@@ -75,7 +75,7 @@ public sealed class TraceWaterfallTests
         Assert.True(open.IsLate);
         Assert.True(waterfall.IsCutOff(open));
         Assert.Equal(1, waterfall.StartShareOf(open) + waterfall.WidthShareOf(open), 9);
-        Assert.Equal("no answer yet", RequestWords.OfOutcome(open.Call!).Words);
+        Assert.Equal("no response yet", RequestWords.OfOutcome(open.Call!).Words);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class TracesPageTests : PortalContext
         }
 
         _navigation.NavigateTo(row.QuerySelector("a")!.GetAttribute("href")!);
-        Assert.StartsWith("12 ms: only 1 of 2 needed replicas answered", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
+        Assert.StartsWith("12 ms: only 1 of 2 required replicas responded", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
         page.Find("[data-closes-pane]").Click();
         page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")), Patience.Now);
@@ -54,7 +54,7 @@ public sealed class TracesPageTests : PortalContext
         Send(Named("one", 1), Named("other", 2), Named("one more", 3));
         _navigation.NavigateTo($"/traces?key=one&trace={"one".GetHashCode(StringComparison.Ordinal):x}");
         var page = Render<TracesPage>();
-        Assert.Contains("This request has expired", page.Find(".pane").TextContent, StringComparison.Ordinal);
+        Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal);
         _navigation.NavigateTo(page.Find(".trace-row a").GetAttribute("href")!);
         Assert.True(page.Find("[title='Previous request']").HasAttribute("disabled"));
         page.Find("[title='Next request']").Click();
@@ -106,7 +106,7 @@ public sealed class TracesPageTests : PortalContext
         });
         var page = Render<TracesPage>();
         page.WaitForAssertion(() => Assert.Contains("2,400 requests not traced", page.Find(".missing").TextContent, StringComparison.Ordinal), Patience.Now);
-        Assert.Contains("1 event missed", page.Find(".missing").TextContent, StringComparison.Ordinal);
+        Assert.Contains("1 event dropped", page.Find(".missing").TextContent, StringComparison.Ordinal);
     }
 
     private static RequestEvent Named(string key, int number) => SomeRequests.Put(1) with { Key = key, Sequence = number, TraceId = $"{number:x32}", At = SomeRequests.Start.AddSeconds(number) };
