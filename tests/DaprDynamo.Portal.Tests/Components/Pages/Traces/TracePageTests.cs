@@ -9,7 +9,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;
 public sealed class TracePageTests : PortalContext
 {
     [Fact]
-    public void Trace_shows_every_call_with_details()
+    public async Task Trace_shows_every_call_with_details()
     {
         foreach (var part in SomeRequests.Forwarded().Parts)
         {
@@ -26,9 +26,9 @@ public sealed class TracePageTests : PortalContext
             Rows(page));
         Assert.Contains("quorum, 7 ms", page.Find("thead").TextContent, StringComparison.Ordinal);
 
-        page.FindAll(".what")[4].Click();
+        await page.FindAll(".what")[4].ClickAsync();
         Assert.Contains("after 5 ms", page.Find(".more").TextContent, StringComparison.Ordinal);
-        page.Find(".fold").Click();
+        await page.Find(".fold").ClickAsync();
         Assert.Equal(["received by node-9 10 ms", "forwarded to node-1 unreachable 1 ms", "forwarded to node-2 8 ms"], Rows(page));
     }
 
@@ -60,12 +60,12 @@ public sealed class TracePageTests : PortalContext
     }
 
     [Fact]
-    public void Very_late_calls_are_shown_on_demand()
+    public async Task Very_late_calls_are_shown_on_demand()
     {
         Traces.Add("node-1", [SomeRequests.Put(2, SomeRequests.Call("node-3", RequestCallKind.Write, 0, 1000, RequestCallOutcome.NoAnswer))]);
         var page = RenderPage(SomeRequests.TraceId);
         Assert.Contains("beyond the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
-        page.FindAll(".zoom button")[1].Click();
+        await page.FindAll(".zoom button")[1].ClickAsync();
         Assert.DoesNotContain("beyond the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
     }
 
