@@ -47,7 +47,8 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
             RequireConflict(write);
             if (tries == update.MaxTries)
             {
-                throw new DaprDynamoException($"The update failed: another client wrote the key first in all {tries} tries.")
+                throw new DaprDynamoException(
+                    $"The update was not applied: all {tries} attempts conflicted with other writes. Retry, or increase maxTries.")
                 {
                     Outcome = OperationOutcome.NotApplied,
                 };
@@ -85,7 +86,8 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
         if (write.Tag is null && write.Read<T>(update.Json).Exists)
         {
             throw new DaprDynamoUnavailableException(
-                $"The key '{update.Key}' was created, but a node of an older release cannot tell by which client.")
+                $"The key '{update.Key}' now exists, but the responding node runs an older release and cannot report whether this update "
+                + "created it. Read the key before you retry.")
             {
                 Outcome = OperationOutcome.Unknown,
             };

@@ -10,7 +10,7 @@ public abstract class BatchOperation
     {
     }
 
-    /// <summary>Why the operation failed: the exception that its own request would have ended with. Null when it has succeeded, and before the batch is sent.</summary>
+    /// <summary>The exception with which the operation failed; null if it succeeded or has not been sent.</summary>
     public DaprDynamoException? Failure { get; private protected set; }
 
     internal abstract KeyRequest RequestWith(JsonSerializerOptions json);
@@ -20,8 +20,8 @@ public abstract class BatchOperation
     internal abstract void Fail(DaprDynamoException failure);
 }
 
-/// <summary>One operation of a <see cref="KeyBatch"/>, and what came of it.</summary>
-/// <typeparam name="T">What the operation tells.</typeparam>
+/// <summary>One operation of a <see cref="KeyBatch"/>, with its result.</summary>
+/// <typeparam name="T">The type of the result.</typeparam>
 public sealed class BatchOperation<T> : BatchOperation
 {
     private readonly Func<JsonSerializerOptions, KeyRequest> _request;
@@ -30,14 +30,16 @@ public sealed class BatchOperation<T> : BatchOperation
 
     internal BatchOperation(Func<JsonSerializerOptions, KeyRequest> request, Func<KeyAnswer, JsonSerializerOptions, T> read) => (_request, _read) = (request, read);
 
-    /// <summary>Whether the operation was carried out: then it has a <see cref="Result"/>.</summary>
+    /// <summary>Whether the operation completed without an error, so that <see cref="Result"/> is available.</summary>
     public bool Succeeded { get; private set; }
 
-    /// <summary>What came of the operation, as its own request would have told.</summary>
-    /// <exception cref="DaprDynamoException">It failed: see <see cref="BatchOperation.Failure"/>.</exception>
+    /// <summary>The result, as the corresponding method of <see cref="DaprDynamoClient"/> would return it.</summary>
+    /// <exception cref="DaprDynamoException">The operation failed. See <see cref="BatchOperation.Failure"/>.</exception>
     /// <exception cref="InvalidOperationException">The batch has not been sent.</exception>
     [SuppressMessage("Design", "CA1065", Justification = "As with a task: whoever takes the result need not ask first whether there is one.")]
-    public T Result => Succeeded ? _result! : throw Failure ?? (Exception)new InvalidOperationException("The batch has not been sent.");
+    public T Result => Succeeded
+        ? _result!
+        : throw Failure ?? (Exception)new InvalidOperationException("The batch has not been sent. Call BatchAsync first.");
 
     internal override KeyRequest RequestWith(JsonSerializerOptions json) => _request(json);
 
@@ -54,7 +56,7 @@ public sealed class BatchOperation<T> : BatchOperation
         catch (JsonException unreadable)
         {
             // The others have their results all the same.
-            Fail(new DaprDynamoException($"The value is no {typeof(T).Name}: {unreadable.Message}", answer.Status, unreadable));
+            Fail(new DaprDynamoException($"The stored value cannot be deserialized: {unreadable.Message}", answer.Status, unreadable));
         }
     }
 

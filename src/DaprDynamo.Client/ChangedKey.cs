@@ -3,34 +3,34 @@ namespace DaprDynamo.Client;
 /// <summary>How a key has changed.</summary>
 public enum KeyChangeKind
 {
-    /// <summary>It had no value, and has one now.</summary>
+    /// <summary>The key was created.</summary>
     Created,
 
-    /// <summary>It has another value, or several.</summary>
+    /// <summary>The key's values changed.</summary>
     Updated,
 
-    /// <summary>Its values are deleted.</summary>
+    /// <summary>The key was deleted.</summary>
     Deleted,
 
-    /// <summary>Its last value has ended.</summary>
+    /// <summary>The key's last value expired.</summary>
     Expired,
 }
 
-/// <summary>A key that has changed.</summary>
+/// <summary>An event of a watch, which reports that a key changed.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Kind">How, as far as the store knows: a replica that was behind may take a new value for the first.</param>
-/// <param name="ETag">Names what it holds now, as <see cref="Versioned{T}.ETag"/> does; null when it has no value.</param>
+/// <param name="Kind">The type of change. It can be wrong, so read the key if you need its state.</param>
+/// <param name="ETag">The key's current <see cref="Versioned{T}.ETag"/>; null if the key has no value.</param>
 public sealed record ChangedKey(string Key, KeyChangeKind Kind, string? ETag)
 {
     /// <summary>
-    /// From where another watch, of this process or another, goes on without missing a change; it may tell some of the last ones again. Good for
-    /// 10 minutes.
+    /// The position from which <see cref="DaprDynamoClient.WatchAsync"/> can resume, even in another process. It is valid for up to ten
+    /// minutes. A resumed watch may repeat recent events.
     /// </summary>
     public string? Position { get; init; }
 }
 
 /// <summary>
-/// The store no longer remembers all changes since the position of a watch: it was cut off for more than 10 minutes, or too many nodes have
-/// started anew. List the keys again, and watch from a new position.
+/// A watch cannot resume, because the nodes no longer retain all changes since its position. Either the position is too old (ten minutes at
+/// most), or too many nodes have restarted or are unreachable. List the keys again, and watch from a new position.
 /// </summary>
 public sealed class ChangesForgottenException(string message) : DaprDynamoException(message, System.Net.HttpStatusCode.Gone);

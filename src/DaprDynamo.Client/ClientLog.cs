@@ -35,7 +35,7 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
         log();
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "GET /nodes at {Node} was refused with status {Status}, so the client cannot discover other "
+    [LoggerMessage(1, LogLevel.Warning, "GET /nodes at {Node} was rejected with status {Status}, so the client cannot discover other "
         + "nodes to fail over to. Check the token, and allow the path in the proxy or in Dapr's access control. {Reason}")]
     private static partial void LogDiscoveryRefused(ILogger logger, string node, int status, string reason);
 

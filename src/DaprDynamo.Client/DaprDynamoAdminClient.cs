@@ -10,15 +10,15 @@ using DaprDynamo.Contracts.Telemetry;
 namespace DaprDynamo.Client;
 
 /// <summary>
-/// A typed client of the nodes' admin API: asks nodes what an operator wants to know, and tells them what to do. One client serves any
-/// number of nodes, and many threads.
+/// A client of the nodes' admin API, which reads the cluster's state and changes its membership. One instance can call any number of nodes.
+/// This class is thread-safe.
 /// </summary>
-/// <remarks>All requests end with the answer or a <see cref="DaprDynamoException"/>, whose message is a sentence for the operator.</remarks>
+/// <remarks>A failed request throws a <see cref="DaprDynamoException"/> whose message can be shown to an operator.</remarks>
 [RequiresUnreferencedCode(Reflects)]
 [RequiresDynamicCode(Reflects)]
 public sealed class DaprDynamoAdminClient : IDisposable
 {
-    private const string Reflects = "The answers of the admin API are read by reflection.";
+    private const string Reflects = "The admin client deserializes responses with reflection.";
 
     private static readonly TimeSpan TimeoutDefault = TimeSpan.FromSeconds(5);
 
@@ -28,10 +28,10 @@ public sealed class DaprDynamoAdminClient : IDisposable
     private readonly HttpClient _http;
     private readonly TimeSpan _timeout;
 
-    /// <summary>Makes a client.</summary>
-    /// <param name="handler">Carries requests to the nodes' addresses. It is disposed of with this.</param>
-    /// <param name="clusterToken">The nodes' <c>Dynamo:ClusterToken</c>; null or empty when they have none.</param>
-    /// <param name="timeout">How long a node may take to answer; null for 5 seconds.</param>
+    /// <summary>Creates a client.</summary>
+    /// <param name="handler">The HTTP handler that sends the requests. The client disposes it.</param>
+    /// <param name="clusterToken">The nodes' <c>Dynamo:ClusterToken</c>; null or empty if they have none.</param>
+    /// <param name="timeout">The timeout of each request; null for 5 seconds.</param>
     public DaprDynamoAdminClient(HttpMessageHandler handler, string? clusterToken = null, TimeSpan? timeout = null)
     {
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
@@ -43,68 +43,73 @@ public sealed class DaprDynamoAdminClient : IDisposable
         }
     }
 
-    /// <summary>The ring as a node sees it, and where a key lies in it if one is given.</summary>
+    /// <summary>
+    /// Gets a node's view of the ring. If <paramref name="key"/> is not null, the response includes that key's placement.
+    /// </summary>
     public Task<RingResponse> ReadRingAsync(NodeAddress node, string? key = null, CancellationToken cancellationToken = default) =>
         GetAsync<RingResponse>(node, key is null ? "/admin/ring" : $"/admin/ring?key={Uri.EscapeDataString(key)}", cancellationToken);
 
-    /// <summary>The members as a node sees them.</summary>
+    /// <summary>Gets a node's view of the cluster's members.</summary>
     public Task<MembersResponse> ReadMembersAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<MembersResponse>(node, "/admin/members", cancellationToken);
 
     /// <summary>
-    /// Checks whether a node can be stopped, and whether its disk can be lost, right now. The node takes up to three seconds.
+    /// Checks whether it is safe to stop a node now, and whether it is safe to erase its disk. The check takes up to three seconds.
     /// </summary>
-    /// <param name="node">The node in question. It responds for itself only.</param>
+    /// <param name="node">The node to check. The result applies to this node only.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
     public Task<OkToStopResponse> CheckOkToStopAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<OkToStopResponse>(node, "/admin/ok-to-stop", cancellationToken);
 
-    /// <summary>What a node has done since it started.</summary>
+    /// <summary>Gets a node's statistics since it started.</summary>
     public Task<StatsResponse> ReadStatsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<StatsResponse>(node, "/admin/stats", cancellationToken);
 
-    /// <summary>What a node itself keeps of a key.</summary>
+    /// <summary>Gets a node's local copy of a key.</summary>
     public Task<ReplicaResponse> ReadReplicaAsync(NodeAddress node, string key, CancellationToken cancellationToken = default) =>
         GetAsync<ReplicaResponse>(node, $"/admin/replica?key={Uri.EscapeDataString(key)}", cancellationToken);
 
-    /// <summary>Keys of the whole cluster, a page at a time.</summary>
-    /// <param name="node">Whom to ask.</param>
-    /// <param name="prefix">What they begin with; empty for all.</param>
-    /// <param name="after">The end of the page before; empty for the first.</param>
-    /// <param name="limit">At most so many, 1 to 500.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <summary>Gets one page of the cluster's keys.</summary>
+    /// <param name="node">The node that receives the request.</param>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="after">The <see cref="KeysResponse.Next"/> of the previous page; empty for the first page.</param>
+    /// <param name="limit">The maximum number of keys, from 1 to 500.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
     public Task<KeysResponse> ReadKeysAsync(NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken = default) => GetAsync<KeysResponse>(
         node, string.Create(CultureInfo.InvariantCulture, $"/admin/keys?prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}&limit={limit}"), cancellationToken);
 
-    /// <summary>What a change of the ring would do.</summary>
-    /// <param name="node">Whom to ask.</param>
-    /// <param name="change">The change as a query: <c>join=node-6&amp;zone=c</c>, <c>leave=node-2</c>, <c>remove=</c>, <c>replace=…&amp;by=…</c>, <c>rebalance=true</c>.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <summary>Previews a ring change without applying it.</summary>
+    /// <param name="node">The node that receives the request.</param>
+    /// <param name="change">
+    /// The change as a query string, such as <c>join=node-6&amp;zone=c</c>, <c>leave=node-2</c>, <c>remove=node-2</c>,
+    /// <c>replace=node-2&amp;by=node-6</c> or <c>rebalance=true</c>.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the request.</param>
     public Task<PlanResponse> ReadPlanAsync(NodeAddress node, string change, CancellationToken cancellationToken = default) =>
         GetAsync<PlanResponse>(node, "/admin/plan?" + change, cancellationToken);
 
-    /// <summary>Has a node hand its partitions over and leave.</summary>
+    /// <summary>Makes a node transfer its partitions and leave the cluster. The call returns when the change has started.</summary>
     public Task<ChangeResponse> LeaveAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         PostAsync(node, "/admin/leave", cancellationToken);
 
-    /// <summary>Takes a dead member out.</summary>
-    /// <param name="node">Whom to tell.</param>
-    /// <param name="memberId">The dead member.</param>
-    /// <param name="force">Also when it still answers.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <summary>Removes a dead member from the cluster. The call returns when the change has started.</summary>
+    /// <param name="node">The node that receives the request.</param>
+    /// <param name="memberId">The id of the member to remove.</param>
+    /// <param name="force">True to remove the member even if it still responds.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
     public Task<ChangeResponse> RemoveAsync(NodeAddress node, string memberId, bool force = false, CancellationToken cancellationToken = default) =>
         PostAsync(node, $"/admin/members/{Uri.EscapeDataString(memberId)}/remove{(force ? "?force=true" : "")}", cancellationToken);
 
-    /// <summary>Makes the members' loads even.</summary>
+    /// <summary>Starts distributing the partitions evenly among the members.</summary>
     public Task<ChangeResponse> RebalanceAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         PostAsync(node, "/admin/rebalance", cancellationToken);
 
-    /// <summary>What happened at a node; waits for something to happen. Events of kinds that only newer nodes know are left out.</summary>
+    /// <summary>Gets a node's new events by long polling. Event types that were added in a later release are omitted.</summary>
     /// <param name="node">The node.</param>
-    /// <param name="after">The sequence of the last event known; 0 for none.</param>
-    /// <param name="wait">How long the node waits when nothing has happened.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="after">The <see cref="TelemetryResponse.Next"/> of the previous response; 0 for the first request.</param>
+    /// <param name="wait">The maximum time that the node waits for an event if there is none yet.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
     public async Task<TelemetryResponse> ReadEventsAsync(NodeAddress node, long after, TimeSpan wait, CancellationToken cancellationToken = default)
     {
         var path = string.Create(CultureInfo.InvariantCulture, $"/telemetry/events?after={after}&wait={wait.TotalSeconds}");
@@ -150,7 +155,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
                 var body = Problems.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false));
 
                 // A sidecar explains its own failure in "message", which is then quoted instead.
-                var bare = string.Create(CultureInfo.InvariantCulture, $"{node.Name} answered {(int)response.StatusCode}.");
+                var bare = string.Create(CultureInfo.InvariantCulture, $"{node.Name} responded with {(int)response.StatusCode}.");
                 throw Problems.From(response, body, Problems.Text(body, "message") is null ? bare : null);
             }
 
@@ -163,7 +168,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
         }
         catch (OperationCanceledException silence) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new DaprDynamoUnavailableException($"{node.Name} did not answer in time.", cause: silence);
+            throw new DaprDynamoUnavailableException($"{node.Name} did not respond in time.", cause: silence);
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {

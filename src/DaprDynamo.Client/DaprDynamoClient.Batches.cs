@@ -4,9 +4,9 @@ namespace DaprDynamo.Client;
 public sealed partial class DaprDynamoClient
 {
     /// <summary>
-    /// Sends many operations at once, which costs a small part of what their own requests would. Each is carried out by itself, and one that fails
-    /// fails alone: its <see cref="BatchOperation{T}.Result"/> throws what its own request would have thrown. A batch larger than the store takes is
-    /// sent in several requests, one after the other.
+    /// Sends multiple operations together, which is much faster than sending a request for each. A batch is not a transaction: each
+    /// operation succeeds or fails independently, and its <see cref="BatchOperation{T}.Result"/> throws if it failed. A batch that exceeds
+    /// the request limits is split into several sequential requests.
     /// </summary>
     /// <example>
     /// <code>
@@ -17,11 +17,12 @@ public sealed partial class DaprDynamoClient
     /// Console.WriteLine($"Has a cart: {cart.Result.Exists}. Ordered just now: {order.Result.Created}.");
     /// </code>
     /// </example>
-    /// <param name="batch">The operations. They hold their results afterwards.</param>
-    /// <param name="cancellationToken">Cancels the wait; writes may still take effect.</param>
+    /// <param name="batch">The operations. Each one receives its result.</param>
+    /// <param name="cancellationToken">Cancels the request. Writes may still take effect.</param>
     /// <exception cref="DaprDynamoException">
-    /// A request as a whole failed: its operations have a <see cref="BatchOperation.Failure"/>, and later ones are not sent. The
-    /// exception's <see cref="DaprDynamoException.Outcome"/> covers that request only; operations of earlier requests keep their results.
+    /// A whole request failed. Each of its operations has a <see cref="BatchOperation.Failure"/>, and the remaining operations are not
+    /// sent. <see cref="DaprDynamoException.Outcome"/> applies to the failed request only. Operations of earlier requests keep their
+    /// results.
     /// </exception>
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {

@@ -1,11 +1,11 @@
 namespace DaprDynamo.Client;
 
-/// <content>What concerns many keys.</content>
+/// <content>Listing and deleting by prefix.</content>
 public sealed partial class DaprDynamoClient
 {
     /// <summary>
-    /// Lists the keys that have a value, in the order of their UTF-8 bytes. They are read a page at a time, as far as the caller gets: keys that
-    /// come or go meanwhile may be among them or not, all others are there once.
+    /// Lists the keys that have a value, in the order of their UTF-8 bytes. Pages are fetched as you enumerate. The list is not a snapshot:
+    /// keys that are created or deleted concurrently may or may not appear. Every other key appears exactly once.
     /// </summary>
     /// <example>
     /// <code>
@@ -15,9 +15,9 @@ public sealed partial class DaprDynamoClient
     /// }
     /// </code>
     /// </example>
-    /// <param name="prefix">What they begin with; empty for all.</param>
-    /// <param name="after">Only keys after this one; empty for the first.</param>
-    /// <param name="cancellationToken">Ends the list.</param>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="after">The key after which the list starts; empty to start with the first key.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
     public IAsyncEnumerable<string> ListAsync(string prefix = "", string after = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
@@ -25,7 +25,10 @@ public sealed partial class DaprDynamoClient
         return new KeyLists(_store).ReadKeysAsync(prefix, after, cancellationToken);
     }
 
-    /// <summary>Lists keys with what they hold: see <see cref="ListAsync(string, string, CancellationToken)"/>. Each is read by itself, as <see cref="GetAsync{T}(string, int?, CancellationToken)"/> would.</summary>
+    /// <summary>
+    /// Lists keys with their values, like <see cref="ListAsync(string, string, CancellationToken)"/>. Each key is read independently, with
+    /// eventual consistency.
+    /// </summary>
     /// <example>
     /// <code>
     /// await foreach (var (key, cart) in client.ListAsync&lt;Cart&gt;("carts/"))
@@ -34,9 +37,9 @@ public sealed partial class DaprDynamoClient
     /// }
     /// </code>
     /// </example>
-    /// <param name="prefix">What the keys begin with; empty for all.</param>
-    /// <param name="after">Only keys after this one; empty for the first.</param>
-    /// <param name="cancellationToken">Ends the list.</param>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="after">The key after which the list starts; empty to start with the first key.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
     public IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ListAsync<T>(string prefix = "", string after = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
@@ -45,8 +48,8 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Deletes all keys that begin alike. It takes as many requests as it needs. After a failure some of the keys are deleted, and the same call
-    /// deletes the rest. Keys that are written meanwhile may stay.
+    /// Deletes all keys with a prefix, using as many requests as necessary. The operation is not atomic: after a failure, some keys may
+    /// already be deleted, and repeating the call deletes the rest. Keys that are written concurrently may remain.
     /// </summary>
     /// <example>
     /// <code>
@@ -54,10 +57,11 @@ public sealed partial class DaprDynamoClient
     /// Console.WriteLine($"Deleted {old} sessions.");
     /// </code>
     /// </example>
-    /// <param name="prefix">What the keys begin with; not empty.</param>
-    /// <param name="isDryRun">Whether to count them only, and delete nothing.</param>
-    /// <param name="cancellationToken">Ends the wait; keys that are deleted stay so.</param>
-    /// <returns>How many there were.</returns>
+    /// <param name="prefix">The prefix of the keys. It must not be empty.</param>
+    /// <param name="isDryRun">True to count the keys without deleting them.</param>
+    /// <param name="cancellationToken">Cancels the operation. Keys that were already deleted are not restored.</param>
+    /// <returns>The number of keys that were deleted or, in a dry run, counted.</returns>
+    /// <exception cref="ArgumentException"><paramref name="prefix"/> is null or empty.</exception>
     public Task<long> DeleteAllAsync(string prefix, bool isDryRun = false, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);

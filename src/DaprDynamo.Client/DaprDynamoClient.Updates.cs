@@ -6,23 +6,24 @@ public sealed partial class DaprDynamoClient
     private const int MaxUpdateTriesDefault = 100;
 
     /// <summary>
-    /// Updates a key atomically: reads it, calls <paramref name="resolve"/>, and writes the result only if the key is unchanged. Otherwise
-    /// it starts again, so no update is lost or applied twice. The new value expires when the old one would have.
+    /// Updates a key atomically: reads it, calls <paramref name="resolve"/>, and writes the result with compare-and-swap. If another client
+    /// wrote the key in between, the update starts again. The new value keeps the key's expiry time.
     /// </summary>
     /// <remarks>
-    /// This needs a majority of the key's replicas; <see cref="MergeAsync"/> does not. While a node runs release 0.1.0, this method falls
-    /// back to <see cref="MergeAsync"/> and logs a warning. <see cref="DaprDynamoClientOptions.UpdateMode"/> changes both.
+    /// This method needs a majority of the key's replicas, unlike <see cref="MergeAsync"/>. While any node runs release 0.1.0, it falls
+    /// back to <see cref="MergeAsync"/> and logs a warning. To change this behaviour, set <see cref="DaprDynamoClientOptions.UpdateMode"/>.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="resolve">
-    /// Computes the new value from the siblings, which are empty if the key has no value. May be called several times.
+    /// Computes the new value from the key's current values. The list is empty if the key has no value. The function may be called several
+    /// times.
     /// </param>
     /// <param name="maxTries">
-    /// The maximum number of writes, 1 or more. The delay between them grows to one second; the default lets dozens of clients update one
-    /// key.
+    /// The maximum number of write attempts, 1 or more. The delay between attempts grows to one second. The default is enough for dozens of
+    /// clients that update one key concurrently.
     /// </param>
-    /// <param name="quorum">How many replicas must respond, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; a write may still take effect.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
     /// <returns>The value as it was written.</returns>
     /// <exception cref="DaprDynamoException">
     /// The update failed. <see cref="DaprDynamoException.Outcome"/> says whether it may take effect.
@@ -41,18 +42,19 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     /// <remarks>
     /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already contain its own earlier result, so it must
-    /// be idempotent, like a set union. After a network partition, readers may see siblings until the next merge. The new value expires
-    /// when the old one would have.
+    /// be idempotent, like a set union. After a network partition, readers may see siblings until the next merge. The new value keeps the
+    /// key's expiry time.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="merge">
-    /// Computes the new value from the siblings, which are empty if the key has no value. May be called several times.
+    /// Computes the new value from the key's current values. The list is empty if the key has no value. The function may be called several
+    /// times.
     /// </param>
-    /// <param name="maxTries">The maximum number of writes, 1 or more.</param>
+    /// <param name="maxTries">The maximum number of write attempts, 1 or more.</param>
     /// <param name="quorum">
-    /// How many nodes must respond, 1 or more; null for the cluster's default. With 1, a single live node is enough.
+    /// The number of nodes that must respond, 1 or more; null for the cluster's default. With 1, a single live node is enough.
     /// </param>
-    /// <param name="cancellationToken">Cancels the wait; a write may still take effect.</param>
+    /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
     /// <returns>
     /// The key's single value after the merge, or the value as it was written if the key cannot be read back or has been deleted.
     /// </returns>

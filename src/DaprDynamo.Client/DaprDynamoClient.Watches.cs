@@ -2,18 +2,23 @@ using System.Net;
 
 namespace DaprDynamo.Client;
 
-/// <content>What waits for changes.</content>
+/// <content>Watches and long polling.</content>
 public sealed partial class DaprDynamoClient
 {
     /// <summary>Below what sidecars and proxies wait for.</summary>
     private const int WaitSeconds = 30;
 
     /// <summary>
-    /// Tells which keys change, until it is cancelled: each change at least once, with what the key holds by then, and never an older state after a
-    /// newer one. Quick changes of a key may be told as one. After a cut it goes on by itself, at another node if need be, without missing any.
+    /// Reports changes to the keys with a prefix, until it is cancelled. After a lost connection, the watch reconnects automatically, to
+    /// another node if necessary.
     /// </summary>
+    /// <remarks>
+    /// Delivery is best effort. An event can be repeated, quick changes to one key can be combined into one event, and changes can be
+    /// missed, for example after a network partition. To keep a copy correct, read the key on every event, and list the keys again
+    /// periodically.
+    /// </remarks>
     /// <example>
-    /// To have all keys and miss no change, take the position first, then list, then watch:
+    /// Get the position before you list the keys, so that the watch covers changes made during the listing:
     /// <code>
     /// var position = await client.GetWatchPositionAsync();
     /// await foreach (var key in client.ListAsync("orders/"))
@@ -27,12 +32,16 @@ public sealed partial class DaprDynamoClient
     /// }
     /// </code>
     /// </example>
-    /// <param name="prefix">What the keys begin with; empty for all.</param>
-    /// <param name="from">A <see cref="ChangedKey.Position"/>, or what <see cref="GetWatchPositionAsync"/> returned, to go on from there; null to begin now.</param>
-    /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="ChangesForgottenException">The store no longer remembers all changes: list the keys again.</exception>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="from">
+    /// The position to resume from: a <see cref="ChangedKey.Position"/> or the result of <see cref="GetWatchPositionAsync"/>. Null to start
+    /// now.
+    /// </param>
+    /// <param name="cancellationToken">Stops the watch.</param>
+    /// <exception cref="ChangesForgottenException">The watch cannot resume. List the keys again, and watch from a new position.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The store or a proxy refuses the watch, for example because of a wrong token or position. Outages are logged and retried instead.
+    /// A node or a proxy rejected the watch, for example because of a wrong token or position. Outages do not throw: they are logged and
+    /// retried.
     /// </exception>
     public IAsyncEnumerable<ChangedKey> WatchAsync(string prefix = "", string? from = null, CancellationToken cancellationToken = default)
     {
@@ -40,14 +49,18 @@ public sealed partial class DaprDynamoClient
         return _watches.ReadAsync(prefix, from, cancellationToken);
     }
 
-    /// <summary>Says where the changes are now. A watch from there tells all that a read or a list after this may have missed.</summary>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <summary>
+    /// Gets the current position in the stream of changes. Call this method before you read or list keys, and pass the result to
+    /// <see cref="WatchAsync"/> to watch for later changes.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>An opaque position that is valid for up to ten minutes.</returns>
     /// <exception cref="DaprDynamoException">
-    /// The request was refused, or failed until <see cref="DaprDynamoClientOptions.TimeoutMs"/>.
+    /// The request was rejected, or did not succeed within <see cref="DaprDynamoClientOptions.TimeoutMs"/>.
     /// </exception>
     public Task<string> GetWatchPositionAsync(CancellationToken cancellationToken = default) => _watches.ReadPositionAsync(cancellationToken);
 
-    /// <summary>Waits until a key holds something else than what was read, and returns that.</summary>
+    /// <summary>Waits until a key's ETag differs from <paramref name="etag"/>. Outages are logged and retried.</summary>
     /// <example>
     /// <code>
     /// var settings = await client.GetAsync&lt;string&gt;("settings");
@@ -59,10 +72,11 @@ public sealed partial class DaprDynamoClient
     /// </code>
     /// </example>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="etag">The <see cref="Versioned{T}.ETag"/> of what was read; null when the key had no value: this waits for its first.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="ArgumentException">The ETag is none.</exception>
+    /// <param name="etag">The <see cref="Versioned{T}.ETag"/> of the last read; null to wait until the key has a value.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The key's new values. If the key was deleted or has expired, <see cref="Versioned{T}.Exists"/> is false.</returns>
+    /// <exception cref="ArgumentException"><paramref name="etag"/> is neither a quoted ETag nor <c>*</c>.</exception>
     public async Task<Versioned<T>> WaitForChangeAsync<T>(string key, string? etag, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var wait = KeyRequest.Read(key, ReadConsistency.Eventual, quorum) with { IfNoneMatch = etag is null ? null : KeyRequest.TagOf(etag), WaitSeconds = WaitSeconds };

@@ -5,20 +5,27 @@ using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Client;
 
-/// <summary>
-/// A typed client of the key API. Safe to use from many threads. Conditional writes (<see cref="TryCreateAsync"/>, <see cref="TryReplaceAsync"/>,
-/// <see cref="TryDeleteAsync"/>, <see cref="OverwriteAsync"/>, <see cref="UpdateAsync"/>) have one winner however many clients compete, whatever
-/// nodes fail meanwhile, as long as all writers of the key use them. Locks, counters and unique names need them. Plain writes
-/// (<see cref="CreateAsync{T}(string, T, int?, CancellationToken)"/>, <see cref="PutAsync{T}(string, T, string, int?, CancellationToken)"/>, <see cref="DeleteAsync"/>) cost less and work without a majority of the key's replicas;
-/// concurrent ones leave several values side by side.
-/// </summary>
+/// <summary>Reads, writes, lists and watches the keys of a DaprDynamo cluster. This class is thread-safe.</summary>
 /// <remarks>
-/// With <see cref="DaprDynamoClientOptions.Nodes"/> a request goes to a node that keeps its key, and to the next when that one fails: a read always, a
-/// plain write only if the first did certainly nothing. A conditional write whose answer is lost is sent again until its outcome is known or
-/// the time is up, and takes effect once. What else fails is told by the exception, and whether to repeat it is its caller's decision.
-/// All requests may end with a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,
-/// <see cref="DaprDynamoOverloadedException"/> or <see cref="DaprDynamoUnavailableException"/>, and with an
-/// <see cref="ArgumentException"/> for a key that no store would take.
+/// <para>
+/// <see cref="TryCreateAsync"/>, <see cref="TryReplaceAsync"/>, <see cref="TryDeleteAsync"/>, <see cref="OverwriteAsync"/> and
+/// <see cref="UpdateAsync"/> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
+/// key's replicas. Use them for locks, counters and unique names.
+/// </para>
+/// <para>
+/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and need no majority. If they run
+/// concurrently, the key keeps all their values as siblings.
+/// </para>
+/// <para>
+/// With <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and fails over to another node.
+/// It retries a linearizable write with an idempotency key until the outcome is known or the timeout elapses. It retries an unconditional
+/// write only if the earlier attempt was certainly not applied.
+/// </para>
+/// <para>
+/// Any request can throw a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,
+/// <see cref="DaprDynamoOverloadedException"/> or <see cref="DaprDynamoUnavailableException"/>. Check
+/// <see cref="DaprDynamoException.Outcome"/> before you retry. An invalid key causes an <see cref="ArgumentException"/>.
+/// </para>
 /// </remarks>
 public sealed partial class DaprDynamoClient
 {
@@ -27,25 +34,27 @@ public sealed partial class DaprDynamoClient
     private readonly TimeProvider _time;
     private readonly UpdateMode _updateMode;
 
-    /// <summary>Makes a client.</summary>
+    /// <summary>Creates a client.</summary>
     /// <param name="http">
-    /// Carries the requests, those of others too: nothing of it is changed, and its own timeout holds beside that of the options. Through
-    /// Dapr it is one that the SDK's <c>DaprClient.CreateInvokeHttpClient</c> has made.
+    /// The HTTP client that sends the requests. It is not modified, so it can be shared. Its timeout applies in addition to
+    /// <see cref="DaprDynamoClientOptions.TimeoutMs"/>. For Dapr, create it with <c>DaprClient.CreateInvokeHttpClient</c>.
     /// </param>
-    /// <param name="options">Where to, and how.</param>
-    /// <param name="time">The clock of the waits between tries; null for the system's.</param>
+    /// <param name="options">The nodes, the token and the timeout.</param>
+    /// <param name="time">The time provider for retry delays; null for the system clock.</param>
+    /// <exception cref="ArgumentException"><paramref name="options"/> contains no node and no base address.</exception>
     public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time = null)
         : this(http, options, time, logger: null)
     {
     }
 
-    /// <summary>Creates a client that logs warnings, such as a refused node discovery or an update that is not atomic.</summary>
+    /// <summary>Creates a client that logs warnings, for example if node discovery is rejected or an update is not atomic.</summary>
     /// <param name="http">
-    /// Sends the requests: see <see cref="DaprDynamoClient(HttpClient, DaprDynamoClientOptions, TimeProvider)"/>.
+    /// The HTTP client that sends the requests. See <see cref="DaprDynamoClient(HttpClient, DaprDynamoClientOptions, TimeProvider)"/>.
     /// </param>
     /// <param name="options">The nodes, the token and the timeout.</param>
-    /// <param name="time">The clock of the delays between tries; null for the system's.</param>
-    /// <param name="logger">Receives the warnings; null to discard them.</param>
+    /// <param name="time">The time provider for retry delays; null for the system clock.</param>
+    /// <param name="logger">The logger for warnings; null to discard them.</param>
+    /// <exception cref="ArgumentException"><paramref name="options"/> contains no node and no base address.</exception>
     public DaprDynamoClient(HttpClient http, DaprDynamoClientOptions options, TimeProvider? time, ILogger? logger)
         : this(http, options, new Cluster(() => http, options, time ?? TimeProvider.System, logger), time ?? TimeProvider.System)
     {
@@ -62,21 +71,25 @@ public sealed partial class DaprDynamoClient
         Json = options.Json ?? ApiJson.Options;
     }
 
-    /// <summary>How values are written and read, and nothing else of a request. Web defaults: camel case, numbers also from strings.</summary>
+    /// <summary>
+    /// The serializer options for values. The default is <see cref="DaprDynamoClientOptions.Json"/> or, if that is null, the web defaults.
+    /// </summary>
     public JsonSerializerOptions Json { get; init; }
 
-    /// <summary>Reads a key. A key without a value is no error: see <see cref="Versioned{T}.Exists"/>.</summary>
+    /// <summary>Reads a key with eventual consistency.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>The key's values. If the key has no value, <see cref="Versioned{T}.Exists"/> is false.</returns>
     public Task<Versioned<T>> GetAsync<T>(string key, int? quorum = null, CancellationToken cancellationToken = default) =>
         GetAsync<T>(key, ReadConsistency.Eventual, quorum, cancellationToken);
 
-    /// <summary>Reads a key, and says how recent the answer must be. A key without a value is no error: see <see cref="Versioned{T}.Exists"/>.</summary>
+    /// <summary>Reads a key with the specified consistency level.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="consistency">Whether the read must see every conditional write that was answered before.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="consistency">The consistency level. <see cref="ReadConsistency.Strong"/> makes the read linearizable.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>The key's values. If the key has no value, <see cref="Versioned{T}.Exists"/> is false.</returns>
     [OverloadResolutionPriority(-1)] // Calls that the other method can take are meant for it, GetAsync(key, default) too.
     public async Task<Versioned<T>> GetAsync<T>(
         string key, ReadConsistency consistency, int? quorum = null, CancellationToken cancellationToken = default)
@@ -86,14 +99,15 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Reads a key, and has its values last at least so long from now on, in one request: sliding sessions need it. Values without an end keep having none,
-    /// and no other write is disturbed.
+    /// Reads a key and extends its expiry to at least <paramref name="ttl"/> from now (sliding expiration). Values without an expiry are
+    /// unaffected. Renewal is not linearizable, so do not use it for locks.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="ttl">How long they last at least, in whole seconds, one second to ten years; it is rounded up.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the end may still be put off.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The time is none that a store takes.</exception>
+    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request. The expiry may still be extended.</param>
+    /// <returns>The key's values. If the key has no value, <see cref="Versioned{T}.Exists"/> is false.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<Versioned<T>> RenewAsync<T>(string key, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default)
     {
         using var answer = await _store.SendOnceAsync(new KeyRequest(HttpMethod.Get, key, quorum) { TimeToLive = TimeToLive.Of(ttl) }, cancellationToken).ConfigureAwait(false);
@@ -101,69 +115,82 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Writes the key's first value. Finding one is no error: see <see cref="CreateResult{T}.Created"/>. Of several clients at the same moment more
-    /// than one may succeed; their values then stand side by side. See <see cref="TryCreateAsync"/>.
+    /// Creates a key unless it already has a value. If several clients create the key concurrently, more than one can succeed, and their
+    /// values become siblings. To prevent that, use <see cref="TryCreateAsync"/>.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>Whether this call created the key, and the key's current values.</returns>
     public Task<CreateResult<T>> CreateAsync<T>(string key, T value, int? quorum = null, CancellationToken cancellationToken = default) =>
         CreateAsync(new KeyRequest(HttpMethod.Post, key, quorum), value, cancellationToken);
 
-    /// <summary>Writes the key's first value, which ends by itself; see <see cref="CreateAsync{T}(string, T, int?, CancellationToken)"/>.</summary>
+    /// <summary>Creates a key with a time to live. See <see cref="CreateAsync{T}(string, T, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="ttl">How long the value lasts, in whole seconds, one second to ten years; it is rounded up.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
-    /// <exception cref="ArgumentOutOfRangeException">The time is none that a store takes.</exception>
+    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>Whether this call created the key, and the key's current values.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     [OverloadResolutionPriority(-1)]
     public Task<CreateResult<T>> CreateAsync<T>(string key, T value, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
         CreateAsync(new KeyRequest(HttpMethod.Post, key, quorum) { TimeToLive = TimeToLive.Of(ttl) }, value, cancellationToken);
 
-    /// <summary>Writes a value in place of what was read with the clock. What the clock has not seen stays beside it.</summary>
+    /// <summary>
+    /// Replaces the values that were read with <paramref name="clock"/>. Values that were written concurrently remain as siblings. The new
+    /// value never expires.
+    /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="clock">The clock of the read this write follows.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
+    /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the read that this write is based on.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>The clock after the write.</returns>
     public Task<string> PutAsync<T>(string key, T value, string clock, int? quorum = null, CancellationToken cancellationToken = default) =>
         PutAsync(new KeyRequest(HttpMethod.Put, key, quorum), value, clock, cancellationToken);
 
-    /// <summary>Writes a value that ends by itself; see <see cref="PutAsync{T}(string, T, string, int?, CancellationToken)"/>.</summary>
+    /// <summary>Writes a value with a time to live. See <see cref="PutAsync{T}(string, T, string, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="clock">The clock of the read this write follows.</param>
-    /// <param name="ttl">How long the value lasts, in whole seconds, one second to ten years; it is rounded up.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
+    /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the read that this write is based on.</param>
+    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>The clock after the write.</returns>
-    /// <exception cref="ArgumentOutOfRangeException">The time is none that a store takes.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     [OverloadResolutionPriority(-1)]
     public Task<string> PutAsync<T>(string key, T value, string clock, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
         PutAsync(new KeyRequest(HttpMethod.Put, key, quorum) { TimeToLive = TimeToLive.Of(ttl) }, value, clock, cancellationToken);
 
-    /// <summary>Deletes what was read with the clock, or whatever is there now.</summary>
+    /// <summary>Deletes a key's values. A value that is written concurrently survives the delete.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="clock">The clock of the read; null to delete whatever is there now.</param>
-    /// <param name="quorum">How many replicas must answer, 1 or more; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the delete may still take effect.</param>
-    /// <returns>False when the key had no value.</returns>
+    /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the values to delete; null to delete all current values.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the request. The delete may still take effect.</param>
+    /// <returns>False if the key had no value.</returns>
     public async Task<bool> DeleteAsync(string key, string? clock = null, int? quorum = null, CancellationToken cancellationToken = default)
     {
         using var answer = await _store.SendOnceAsync(new KeyRequest(HttpMethod.Delete, key, quorum) { Clock = clock }, cancellationToken).ConfigureAwait(false);
         return answer.HasDeleted();
     }
 
-    /// <summary>Writes the key's first value if it has none. Of any number of clients that try, one succeeds: the way to a lock or a unique name.</summary>
+    /// <summary>
+    /// Atomically creates a key unless it already has a value. Of several concurrent callers, at most one succeeds. Use this method for
+    /// locks and unique names.
+    /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="quorum">How many replicas must have the value before this returns, if that is more than a majority; null for the cluster's default.</param>
-    /// <param name="ttl">How long the value lasts, in whole seconds, one second to ten years; null when it stays. A lock that ends by itself needs it.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
-    /// <returns>Whether the key is created by this call, and what it holds now.</returns>
+    /// <param name="quorum">
+    /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
+    /// </param>
+    /// <param name="ttl">
+    /// The time to live, from one second to ten years, rounded up to whole seconds; null if the value never expires.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>Whether this call created the key, and the key's current values.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<CreateResult<T>> TryCreateAsync<T>(
         string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
@@ -172,15 +199,25 @@ public sealed partial class DaprDynamoClient
         return answer.CreatedOrFound(value, Json);
     }
 
-    /// <summary>Writes a value if the key still holds what was read. Of any number of clients that have read the same, one succeeds.</summary>
+    /// <summary>
+    /// Replaces a key's values if its ETag still matches (compare-and-swap). Of several callers that pass the same ETag, at most one
+    /// succeeds.
+    /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="etag">The <see cref="Versioned{T}.ETag"/> of what was read; <c>*</c> to replace any value, but write none where there is none.</param>
-    /// <param name="quorum">How many replicas must have the value before this returns, if that is more than a majority; null for the cluster's default.</param>
-    /// <param name="ttl">How long the value lasts, in whole seconds, one second to ten years; null when it ends with what it replaces.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
-    /// <returns>Whether the value is written, and what the key holds now.</returns>
-    /// <exception cref="ArgumentException">The ETag is none.</exception>
+    /// <param name="etag">
+    /// The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> to match any existing value.
+    /// </param>
+    /// <param name="quorum">
+    /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
+    /// </param>
+    /// <param name="ttl">
+    /// The time to live, from one second to ten years, rounded up to whole seconds; null to keep the current expiry.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>Whether the value was written, and the key's current values.</returns>
+    /// <exception cref="ArgumentException"><paramref name="etag"/> is neither a quoted ETag nor <c>*</c>.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<ReplaceResult<T>> TryReplaceAsync<T>(
         string key, T value, string etag, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
@@ -189,26 +226,35 @@ public sealed partial class DaprDynamoClient
         return answer.ReplacedOrFound(value, Json);
     }
 
-    /// <summary>Deletes a key if it still holds what was read.</summary>
+    /// <summary>Deletes a key if its ETag still matches.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="etag">The <see cref="Versioned{T}.ETag"/> of what was read; <c>*</c> for any value.</param>
-    /// <param name="quorum">How many replicas must know of it before this returns, if that is more than a majority; null for the cluster's default.</param>
-    /// <param name="cancellationToken">Cancels the wait; the delete may still take effect.</param>
-    /// <returns>False when the key holds something else, or nothing.</returns>
-    /// <exception cref="ArgumentException">The ETag is none.</exception>
+    /// <param name="etag">
+    /// The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> to match any existing value.
+    /// </param>
+    /// <param name="quorum">
+    /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the request. The delete may still take effect.</param>
+    /// <returns>False if the ETag did not match, or the key had no value.</returns>
+    /// <exception cref="ArgumentException"><paramref name="etag"/> is neither a quoted ETag nor <c>*</c>.</exception>
     public async Task<bool> TryDeleteAsync(string key, string etag, int? quorum = null, CancellationToken cancellationToken = default)
     {
         using var answer = await _store.SendUntilKnownAsync(new KeyRequest(HttpMethod.Delete, key, quorum) { IfMatch = KeyRequest.TagOf(etag) }, cancellationToken).ConfigureAwait(false);
         return answer.HasDeletedIfMet();
     }
 
-    /// <summary>Writes a value in place of whatever is there, several values included, in one order with the key's conditional writes.</summary>
+    /// <summary>Replaces all of a key's values, or creates the key. The write is linearizable with the key's conditional writes.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
-    /// <param name="quorum">How many replicas must have the value before this returns, if that is more than a majority; null for the cluster's default.</param>
-    /// <param name="ttl">How long the value lasts, in whole seconds, one second to ten years; null when it stays.</param>
-    /// <param name="cancellationToken">Cancels the wait; the write may still take effect.</param>
-    /// <returns>What the key holds now.</returns>
+    /// <param name="quorum">
+    /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required.
+    /// </param>
+    /// <param name="ttl">
+    /// The time to live, from one second to ten years, rounded up to whole seconds; null if the new value never expires.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>The value that was written, with its clock and ETag.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<Versioned<T>> OverwriteAsync<T>(
         string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Client;
 
-/// <summary>Adds the client to an application.</summary>
+/// <summary>Extension methods that register <see cref="DaprDynamoClient"/> for dependency injection.</summary>
 public static class DaprDynamoClientExtensions
 {
     // By their names, as the client needs neither package.
@@ -15,23 +15,27 @@ public static class DaprDynamoClientExtensions
     // A machine that is gone answers nothing, and another node can be asked.
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// Adds <see cref="DaprDynamoClient"/>. The options are checked when the application starts. The builder returned takes
-    /// further handlers; leave retries out, as the client says itself which requests are safe to repeat. Those that the application has for
-    /// all its HTTP clients are left out.
-    /// </summary>
+    /// <summary>Registers <see cref="DaprDynamoClient"/>. The options are validated when the application starts.</summary>
     /// <remarks>
-    /// A second call reconfigures the client, as test hosts do: options that it does not set keep their values, and handlers stay. If it
-    /// sets another address, the earlier address and the earlier <see cref="DaprDynamoClientOptions.BearerToken"/> are dropped.
+    /// <para>
+    /// Do not add a retry handler: the client retries the requests that are safe to retry. For the same reason, it ignores resilience and
+    /// Polly handlers that the application has configured for all HTTP clients.
+    /// </para>
+    /// <para>
+    /// A second call reconfigures the client, for example in a test host. Other options and HTTP handlers are kept. If the second call sets
+    /// a different address, the earlier address and the earlier <see cref="DaprDynamoClientOptions.BearerToken"/> are discarded.
+    /// </para>
     /// </remarks>
+    /// <returns>A builder to which you can add HTTP handlers.</returns>
     public static IHttpClientBuilder AddDaprDynamoClient(this IServiceCollection services, Action<DaprDynamoClientOptions> configure) =>
         Add(services, key: null, configure);
 
     /// <summary>
-    /// Adds a <see cref="DaprDynamoClient"/> under a key, for applications that use several clusters: <c>[FromKeyedServices("carts")]</c>
-    /// gets it. Otherwise as <see cref="AddDaprDynamoClient"/>.
+    /// Registers a <see cref="DaprDynamoClient"/> as a keyed service, for applications that use several clusters. Inject it with
+    /// <c>[FromKeyedServices(key)]</c>. See also <see cref="AddDaprDynamoClient"/>.
     /// </summary>
-    /// <exception cref="InvalidOperationException">There is one under this key already.</exception>
+    /// <returns>A builder to which you can add HTTP handlers.</returns>
+    /// <exception cref="InvalidOperationException">A client is already registered under this key.</exception>
     public static IHttpClientBuilder AddKeyedDaprDynamoClient(this IServiceCollection services, string key, Action<DaprDynamoClientOptions> configure)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);

@@ -4,39 +4,48 @@ using System.Text.Json;
 
 namespace DaprDynamo.Client;
 
-/// <summary>Where the client sends its requests, and how. Either <see cref="Nodes"/> or <see cref="BaseAddress"/> is needed.</summary>
+/// <summary>The options of <see cref="DaprDynamoClient"/>. Set either <see cref="Nodes"/> or <see cref="BaseAddress"/>.</summary>
 public sealed record DaprDynamoClientOptions : IValidatableObject
 {
     /// <summary>
-    /// Some of the cluster's nodes, one at least: <c>http://host:port</c>, or the Dapr app ids of nodes, which are called through the application's sidecar.
-    /// The client finds the others by itself, sends each request to a node that keeps its key, and goes on to another when one fails. An address may
-    /// also be that of the portal, or a name that the application's service discovery resolves. Discovered nodes are called in the
-    /// namespace of the first app id, such as <c>store</c> for <c>node-1.store</c>.
+    /// One or more of the cluster's nodes, as URLs (<c>http://host:port</c>) or as Dapr app ids. The client discovers the other nodes,
+    /// sends each request to a replica of the key, and fails over if a node fails.
     /// </summary>
+    /// <remarks>
+    /// A URL can also point to the portal, or contain a name that the application's service discovery resolves. App ids are called through
+    /// the application's sidecar. Discovered nodes are called in the namespace of the first app id, such as <c>store</c> for
+    /// <c>node-1.store</c>.
+    /// </remarks>
     public IList<string> Nodes { get; set; } = [];
 
-    /// <summary>A single node or the portal, an absolute http or https address: everything is sent there, and when it fails, requests fail. See <see cref="Nodes"/>.</summary>
+    /// <summary>
+    /// The absolute http or https URL of one node, portal or load balancer that receives every request. There is no failover; for that, use
+    /// <see cref="Nodes"/>.
+    /// </summary>
     public Uri? BaseAddress { get; set; }
 
-    /// <summary>The Dapr app id that is called through the application's sidecar; null when <see cref="BaseAddress"/> is called itself.</summary>
+    /// <summary>The Dapr app id that was passed to <see cref="UseDapr"/>; null if that method was not called.</summary>
     public string? DaprAppId { get; internal set; }
 
-    /// <summary>Shown as <c>Authorization: Bearer</c>; null to show none.</summary>
+    /// <summary>The token to send in the <c>Authorization: Bearer</c> header; null to send none.</summary>
     public string? BearerToken { get; set; }
 
-    /// <summary>How long one request may take, in milliseconds, all tries together. Longer than the node's own limit, so that its answer is heard.</summary>
+    /// <summary>
+    /// The timeout of one request including all its attempts, in milliseconds, from 1 to 600,000. The default is 10,000. Keep it longer
+    /// than the nodes' own request timeout, so that the client receives their error responses.
+    /// </summary>
     [Range(1, 600_000)]
     public int TimeoutMs { get; set; } = 10_000;
 
     /// <summary>
-    /// How values are written and read, and nothing else of a request; null for web defaults: camel case, numbers also from strings. An application that is
-    /// trimmed or compiled ahead of time gives those of its source-generated context.
+    /// The serializer options for values; null for the web defaults (camel case, and numbers can be read from strings). Trimmed and native
+    /// AOT applications must supply the options of a source-generated context.
     /// </summary>
     public JsonSerializerOptions? Json { get; set; }
 
     /// <summary>
-    /// Whether <see cref="DaprDynamoClient.UpdateAsync"/> is atomic or writable without a majority, and whether it may fall back while
-    /// nodes are being upgraded. The default is <see cref="UpdateMode.PreferAtomic"/>.
+    /// Selects whether <see cref="DaprDynamoClient.UpdateAsync"/> uses compare-and-swap or merges siblings. The default is
+    /// <see cref="UpdateMode.PreferAtomic"/>.
     /// </summary>
     public UpdateMode UpdateMode { get; set; }
 
@@ -51,8 +60,9 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
         BaseAddress is { } address && Nodes.Count == 0 ? [new NodeAddress(address.ToString(), address)] : [.. Nodes.Select(NodeNames.Parse).OfType<NodeAddress>()];
 
     /// <summary>
-    /// Calls a node or the portal by Dapr's service invocation. The application's sidecar is where Dapr's SDK looks for it:
-    /// <c>DAPR_HTTP_ENDPOINT</c>, <c>DAPR_HTTP_PORT</c> and <c>DAPR_API_TOKEN</c>, which <c>dapr run</c> sets.
+    /// Sends every request to one node or the portal through Dapr service invocation. The Dapr SDK locates the sidecar with the environment
+    /// variables <c>DAPR_HTTP_ENDPOINT</c>, <c>DAPR_HTTP_PORT</c> and <c>DAPR_API_TOKEN</c>, as in an application started by <c>dapr
+    /// run</c>.
     /// </summary>
     /// <param name="appId">The app id of the node, or of the portal.</param>
     public void UseDapr(string appId)
@@ -81,12 +91,13 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
 
         if (!Enum.IsDefined(UpdateMode))
         {
-            yield return new ValidationResult($"'{UpdateMode}' is not an update mode.", [nameof(UpdateMode)]);
+            yield return new ValidationResult(
+                $"'{UpdateMode}' is not an update mode. Use PreferAtomic, Atomic or Merge.", [nameof(UpdateMode)]);
         }
 
         if (Nodes.Select(NodeNames.IsAppId).Distinct().Count() > 1)
         {
-            yield return new ValidationResult("Nodes are either all named by URLs or all by Dapr app ids.", [nameof(Nodes)]);
+            yield return new ValidationResult("Nodes cannot mix URLs and Dapr app ids. Use only one kind.", [nameof(Nodes)]);
         }
     }
 

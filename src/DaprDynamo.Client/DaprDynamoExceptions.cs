@@ -2,26 +2,33 @@ using System.Net;
 
 namespace DaprDynamo.Client;
 
-/// <summary>A request that the store did not carry out, or may not have.</summary>
+/// <summary>
+/// The exception that is thrown when a request fails. <see cref="Outcome"/> indicates whether a write may have taken effect.
+/// </summary>
 public class DaprDynamoException : Exception
 {
     private OperationOutcome? _outcome;
     private string? _message;
 
-    /// <summary>Makes the exception.</summary>
+    /// <summary>Creates an exception with a message, and optionally an HTTP status and an inner exception.</summary>
     public DaprDynamoException(string message, HttpStatusCode? status = null, Exception? cause = null)
         : base(message, cause) => Status = status;
 
-    /// <summary>The HTTP status; null when there was no answer.</summary>
+    /// <summary>The HTTP status code; null if there was no response.</summary>
     public HttpStatusCode? Status { get; }
 
-    /// <summary>The problem's type, one of <see cref="Contracts.PublicApi.ProblemTypes"/>; null when the answer was no problem of the store's.</summary>
+    /// <summary>
+    /// The error type, one of <see cref="Contracts.PublicApi.ProblemTypes"/>; null unless the error came from a node or the portal.
+    /// </summary>
     public string? ProblemType { get; init; }
 
-    /// <summary>Under which the store's logs tell more; null when it did not say.</summary>
+    /// <summary>The trace id with which to find the request in the nodes' logs; null if the response had none.</summary>
     public string? TraceId { get; init; }
 
-    /// <summary>Whether the failed call changed the store, over all its attempts. A read that extends no expiry never does.</summary>
+    /// <summary>
+    /// Whether any attempt of the failed call changed data. For a read, this is <see cref="OperationOutcome.NotApplied"/> unless the read
+    /// also extends an expiry.
+    /// </summary>
     public OperationOutcome Outcome
     {
         get => _outcome ?? this switch
@@ -46,37 +53,46 @@ public class DaprDynamoException : Exception
     internal void Reword(string message) => _message = message;
 }
 
-/// <summary>The request is wrong and will be refused again as it is: a bad clock, a bad key, a value that is too large.</summary>
+/// <summary>
+/// The request was rejected as invalid, for example because of a bad clock or a value that is too large. Retrying the same request will
+/// fail again.
+/// </summary>
 public sealed class DaprDynamoRequestException(string message, HttpStatusCode status) : DaprDynamoException(message, status);
 
 /// <summary>The token is missing or wrong.</summary>
 public sealed class DaprDynamoUnauthorizedException(string message) : DaprDynamoException(message, HttpStatusCode.Unauthorized);
 
-/// <summary>Too few replicas answered in time. A write may still take effect: read before writing again.</summary>
+/// <summary>Too few replicas responded in time. A write may still take effect, so read the key before you write again.</summary>
 public sealed class QuorumNotReachedException(string message, int needed, int answered, int replicas)
     : DaprDynamoException(message, HttpStatusCode.GatewayTimeout)
 {
-    /// <summary>How many replicas had to answer.</summary>
+    /// <summary>The number of replicas that had to respond.</summary>
     public int Needed { get; } = needed;
 
-    /// <summary>How many did.</summary>
+    /// <summary>The number of replicas that responded.</summary>
     public int Answered { get; } = answered;
 
-    /// <summary>How many there are.</summary>
+    /// <summary>The number of replicas that the key has.</summary>
     public int Replicas { get; } = replicas;
 }
 
-/// <summary>The store has too much to do and did nothing. Safe to try again after a while.</summary>
+/// <summary>
+/// The request was rejected with status 429 or 503, for example because of overload, a rate limit or a missing majority. It is safe to
+/// retry later if <see cref="DaprDynamoException.Outcome"/> is <see cref="OperationOutcome.NotApplied"/>.
+/// </summary>
 public sealed class DaprDynamoOverloadedException(string message, HttpStatusCode status, TimeSpan? retryAfter) : DaprDynamoException(message, status)
 {
-    /// <summary>When to try again; null when the store did not say.</summary>
+    /// <summary>How long to wait before retrying; null if the response had no <c>Retry-After</c> header.</summary>
     public TimeSpan? RetryAfter { get; } = retryAfter;
 }
 
-/// <summary>No answer of the store: it could not be reached, or something on the way failed. A write may have taken effect, unless it was never sent.</summary>
+/// <summary>
+/// No node responded: the cluster was unreachable, the request timed out, or a proxy returned an error. A write may have taken effect,
+/// unless <see cref="WasNeverSent"/> is true.
+/// </summary>
 public sealed class DaprDynamoUnavailableException(string message, HttpStatusCode? status = null, Exception? cause = null)
     : DaprDynamoException(message, status, cause)
 {
-    /// <summary>Whether no node has got the request. Then nothing was changed, and it is safe to try again.</summary>
+    /// <summary>Whether the request certainly reached no node. If true, nothing was changed, and it is safe to retry.</summary>
     public bool WasNeverSent { get; init; }
 }

@@ -8,8 +8,9 @@ using Microsoft.Extensions.Options;
 namespace DaprDynamo.Client;
 
 /// <summary>
-/// Adds the client to an application that knows its cluster by a connection string, such as
-/// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token=secret</c>. An Aspire app host passes one on with <c>WithReference</c>.
+/// Extension methods that register <see cref="DaprDynamoClient"/> from a connection string, such as
+/// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token=secret</c>. An Aspire app host supplies the connection string through
+/// <c>WithReference</c>.
 /// </summary>
 public static class DaprDynamoHostExtensions
 {
@@ -18,27 +19,34 @@ public static class DaprDynamoHostExtensions
     private const string HealthCheckName = "DaprDynamo.Client";
 
     /// <summary>
-    /// Adds <see cref="DaprDynamoClient"/> for the cluster that <c>ConnectionStrings:{connectionName}</c> names, and a health check of it.
-    /// <c>TimeoutMs</c>, <c>UpdateMode</c> and <c>BearerToken</c> are read from <c>Aspire:DaprDynamo:Client</c>, or for this cluster alone
-    /// from <c>Aspire:DaprDynamo:Client:{connectionName}</c>; <c>DisableHealthChecks=true</c> there leaves the health check out. The
-    /// application does not start without an address.
+    /// Registers <see cref="DaprDynamoClient"/> and a health check for the cluster in <c>ConnectionStrings:{connectionName}</c>. The
+    /// application fails to start if no address is configured.
     /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The settings <c>TimeoutMs</c>, <c>UpdateMode</c>, <c>BearerToken</c> and <c>DisableHealthChecks</c> are read from the configuration
+    /// section <c>Aspire:DaprDynamo:Client:{connectionName}</c>, with <c>Aspire:DaprDynamo:Client</c> as the fallback.
+    /// </para>
+    /// <para>
+    /// A second call reconfigures the client with the address and the token of its own connection string.
+    /// </para>
+    /// </remarks>
     /// <param name="builder">The application's builder.</param>
-    /// <param name="connectionName">The name of the connection string, which with Aspire is that of the resource.</param>
-    /// <param name="configure">Sets options last of all; null for none.</param>
-    /// <returns>Takes further handlers: see <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.</returns>
-    /// <remarks>A second call reconfigures the client, with the address and the token of its own connection string.</remarks>
+    /// <param name="connectionName">The name of the connection string. With Aspire, this is the name of the resource.</param>
+    /// <param name="configure">An optional callback that overrides the options read from the configuration.</param>
+    /// <returns>A builder to which you can add HTTP handlers. See <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.</returns>
     public static IHttpClientBuilder AddDaprDynamoClient(this IHostApplicationBuilder builder, string connectionName, Action<DaprDynamoClientOptions>? configure = null) =>
         Add(builder, connectionName, isKeyed: false, configure);
 
     /// <summary>
-    /// Adds a <see cref="DaprDynamoClient"/> under a key, for applications that use several clusters: <c>[FromKeyedServices("orders")]</c> gets
-    /// it. Otherwise as <see cref="AddDaprDynamoClient"/>.
+    /// Registers a <see cref="DaprDynamoClient"/> as a keyed service, for applications that use several clusters. Inject it with
+    /// <c>[FromKeyedServices(name)]</c>. See also <see cref="AddDaprDynamoClient"/>.
     /// </summary>
     /// <param name="builder">The application's builder.</param>
-    /// <param name="name">The key, and the name of the connection string.</param>
-    /// <param name="configure">Sets options last of all; null for none.</param>
-    /// <exception cref="InvalidOperationException">There is one under this key already.</exception>
+    /// <param name="name">The service key, which is also the name of the connection string.</param>
+    /// <param name="configure">An optional callback that overrides the options read from the configuration.</param>
+    /// <returns>A builder to which you can add HTTP handlers.</returns>
+    /// <exception cref="InvalidOperationException">A client is already registered under this key.</exception>
     public static IHttpClientBuilder AddKeyedDaprDynamoClient(this IHostApplicationBuilder builder, string name, Action<DaprDynamoClientOptions>? configure = null) =>
         Add(builder, name, isKeyed: true, configure);
 
@@ -88,8 +96,8 @@ public static class DaprDynamoHostExtensions
             if (options.BaseAddress is null && options.Nodes.Count == 0)
             {
                 throw new InvalidOperationException(
-                    $"There is no address of DaprDynamo. Set 'ConnectionStrings:{connectionName}'; "
-                    + "with Aspire, WithReference in the app host does.");
+                    $"No DaprDynamo address is configured. Set 'ConnectionStrings:{connectionName}' or, "
+                    + "with Aspire, call WithReference in the app host.");
             }
         });
         var isDisabled = string.Equals(Setting(DisableHealthChecks), bool.TrueString, StringComparison.OrdinalIgnoreCase);

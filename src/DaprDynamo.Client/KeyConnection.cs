@@ -206,8 +206,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             : status is not null ? $"but a proxy or sidecar did. {result.Failure!.Message}"
             : isUndelivered ? $"and cannot be reached: {result.Failure!.Message}"
             : $"and the connection was lost: {result.Failure!.Message}";
-        var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes, {order[0].Name} first,";
-        return new DaprDynamoUnavailableException($"{nodes} did not answer {reason}", status, result.Failure)
+        var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes (starting with {order[0].Name})";
+        return new DaprDynamoUnavailableException($"{nodes} did not respond {reason}", status, result.Failure)
         {
             WasNeverSent = wasNeverSent,
             Outcome = isReadOnly || wasNeverSent ? OperationOutcome.NotApplied : OperationOutcome.Unknown,

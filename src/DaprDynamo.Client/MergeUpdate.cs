@@ -38,7 +38,8 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
 
             if (tries == update.MaxTries)
             {
-                throw new DaprDynamoException($"The merge did not finish: other clients wrote the key concurrently in all {tries} tries.")
+                throw new DaprDynamoException(
+                    $"The merge did not finish: all {tries} attempts conflicted with other writes. Retry, or increase maxTries.")
                 {
                     Outcome = written is null ? OperationOutcome.NotApplied : OperationOutcome.Applied,
                 };

@@ -1,6 +1,6 @@
 namespace DaprDynamo.Client;
 
-/// <summary>Where a node is reached.</summary>
-/// <param name="Name">What messages call it: its id, or its address as long as the id is not known.</param>
-/// <param name="Uri">Its address; through Dapr the app id stands for the host.</param>
+/// <summary>The name and address of a node.</summary>
+/// <param name="Name">The name to use in messages: the node's id, or its address if the id is not known.</param>
+/// <param name="Uri">The node's URL. With Dapr, the host is the node's app id.</param>
 public sealed record NodeAddress(string Name, Uri Uri);

@@ -1,13 +1,16 @@
 namespace DaprDynamo.Client;
 
-/// <summary>How recent a read must be.</summary>
+/// <summary>The consistency level of a read.</summary>
 public enum ReadConsistency
 {
-    /// <summary>As many replicas as the quorum says, whoever stands in for them. While nodes are down it may miss the latest writes.</summary>
+    /// <summary>
+    /// A quorum read, in which fallback nodes can replace unreachable replicas. It can miss recent writes while nodes are down.
+    /// </summary>
     Eventual,
 
     /// <summary>
-    /// A majority of the key's own replicas. It sees every conditional write that was answered before, and fails when there is no majority.
+    /// A linearizable read, which sees every conditional write and overwrite that completed before it started. It fails without a majority
+    /// of the key's replicas.
     /// </summary>
     Strong,
 }

@@ -20,6 +20,6 @@ internal static class TimeToLive
         var seconds = (long)Math.Ceiling(time.TotalSeconds);
         return seconds is >= 1 and <= KeyApi.MaxTimeToLiveSeconds
             ? seconds.ToString(CultureInfo.InvariantCulture)
-            : throw new ArgumentOutOfRangeException(nameof(ttl), ttl, "A value can last from one second to ten years.");
+            : throw new ArgumentOutOfRangeException(nameof(ttl), ttl, "The TTL must be positive and at most ten years.");
     }
 }

@@ -4,13 +4,14 @@ namespace DaprDynamo.Client;
 public enum UpdateMode
 {
     /// <summary>
-    /// Like <see cref="Atomic"/>, except while a node runs release 0.1.0, which has no conditional writes: then like <see cref="Merge"/>,
-    /// with a warning in the log. It never falls back for lack of a majority, or after a write whose outcome is unknown.
+    /// Behaves like <see cref="Atomic"/>, but falls back to <see cref="Merge"/> and logs a warning while any node runs release 0.1.0, which
+    /// has no conditional writes. It never falls back for lack of a majority, or after a write whose outcome is unknown.
     /// </summary>
     PreferAtomic,
 
     /// <summary>
-    /// Compare-and-swap, as counters need it. Fails without a majority of the key's replicas, and while a node runs release 0.1.0.
+    /// Always uses compare-and-swap, which counters require. It fails without a majority of the key's replicas, and while any node runs
+    /// release 0.1.0.
     /// </summary>
     Atomic,
 

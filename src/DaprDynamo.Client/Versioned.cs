@@ -1,45 +1,53 @@
 namespace DaprDynamo.Client;
 
-/// <summary>What a key held when it was read.</summary>
-/// <typeparam name="T">What the values are read as.</typeparam>
-/// <param name="Siblings">The values: none when the key has none, several when writes were concurrent and nobody has resolved them.</param>
-/// <param name="Clock">What to write back with, so that exactly these values are replaced; null when the key has none.</param>
-/// <param name="Coordinator">The node that coordinated the request; null when it did not say.</param>
+/// <summary>A key's values and version at the time of a read or write.</summary>
+/// <typeparam name="T">The type of the values.</typeparam>
+/// <param name="Siblings">
+/// The key's values: empty if the key has no value, and more than one if concurrent writes have not been merged.
+/// </param>
+/// <param name="Clock">
+/// The vector clock to pass to <c>PutAsync</c> or <c>DeleteAsync</c> to replace exactly these values; null if there is none.
+/// </param>
+/// <param name="Coordinator">The id of the node that coordinated the request; null if the response did not include it.</param>
 public sealed record Versioned<T>(IReadOnlyList<T> Siblings, string? Clock, string? Coordinator)
 {
     /// <summary>
-    /// Names exactly these values, for conditional writes such as <see cref="DaprDynamoClient.TryReplaceAsync"/>: the text of the HTTP header,
-    /// quotation marks included. Null when the key has no value, and after a plain write beside which another value stands.
+    /// The ETag of these values, including its quotation marks, for conditional writes such as
+    /// <see cref="DaprDynamoClient.TryReplaceAsync"/>. Null if the key has no value, or if this is the result of an unconditional write
+    /// that left siblings.
     /// </summary>
     public string? ETag { get; init; }
 
-    /// <summary>When the last of the values ends by itself; null when one stays, or the key has none.</summary>
+    /// <summary>When the last of the values expires; null if any value never expires, or the key has no value.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
     /// <summary>Whether the key has a value.</summary>
     public bool Exists => Siblings.Count > 0;
 
-    /// <summary>Whether there are several values to be resolved.</summary>
+    /// <summary>Whether the key has several concurrent values (siblings) that need to be merged.</summary>
     public bool HasConflict => Siblings.Count > 1;
 
-    /// <summary>The value.</summary>
-    /// <exception cref="InvalidOperationException">There is none, or there are several.</exception>
+    /// <summary>The key's only value.</summary>
+    /// <exception cref="InvalidOperationException">The key has no value, or more than one.</exception>
     public T Value => Siblings.Count switch
     {
         1 => Siblings[0],
-        0 => throw new InvalidOperationException("The key has no value."),
-        _ => throw new InvalidOperationException($"The key has {Siblings.Count} concurrent values. Merge them and put the result with the clock."),
+        0 => throw new InvalidOperationException("The key has no value. Check Exists before you read Value."),
+        _ => throw new InvalidOperationException(
+            $"The key has {Siblings.Count} concurrent values. Read them from Siblings, or merge them with MergeAsync."),
     };
 }
 
-/// <summary>What came of a create.</summary>
-/// <typeparam name="T">What the values are read as.</typeparam>
-/// <param name="Created">Whether the value was written; false when the key already had one.</param>
-/// <param name="Current">What the key holds now: the value written, or those found.</param>
+/// <summary>The result of creating a key.</summary>
+/// <typeparam name="T">The type of the values.</typeparam>
+/// <param name="Created">True if the value was written; false if the key already had a value.</param>
+/// <param name="Current">The value that was written or, if the key already existed, its current values.</param>
 public sealed record CreateResult<T>(bool Created, Versioned<T> Current);
 
-/// <summary>What came of a replacement.</summary>
-/// <typeparam name="T">What the values are read as.</typeparam>
-/// <param name="Replaced">Whether the value was written; false when the key no longer held what was to be replaced.</param>
-/// <param name="Current">What the key holds now: the value written, or what was found, which is nothing when the key was deleted.</param>
+/// <summary>The result of a compare-and-swap.</summary>
+/// <typeparam name="T">The type of the values.</typeparam>
+/// <param name="Replaced">True if the value was written; false if the ETag did not match.</param>
+/// <param name="Current">
+/// The value that was written or, if the ETag did not match, the key's current values (none if it was deleted).
+/// </param>
 public sealed record ReplaceResult<T>(bool Replaced, Versioned<T> Current);

@@ -51,7 +51,8 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
         ArgumentNullException.ThrowIfNull(options);
         if (value.Length > KeyApi.MaxValueSizeBytes)
         {
-            throw new ArgumentException($"An entry may have up to {KeyApi.MaxValueSizeBytes} bytes, not {value.Length}.", nameof(value));
+            throw new ArgumentException(
+                $"The cache entry has {value.Length} bytes, which exceeds the limit of {KeyApi.MaxValueSizeBytes}.", nameof(value));
         }
 
         var lifetime = EntryLifetime.Of(options, time.GetUtcNow());

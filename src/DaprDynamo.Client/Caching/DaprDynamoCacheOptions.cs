@@ -1,15 +1,17 @@
 namespace DaprDynamo.Client.Caching;
 
-/// <summary>Where a cache keeps its entries.</summary>
+/// <summary>The options of the distributed cache.</summary>
 public sealed class DaprDynamoCacheOptions
 {
     /// <summary>
-    /// What the store's keys of all entries begin with. Applications that share a cluster need different ones, unless they share the
-    /// entries too. If the prefix and a key together exceed 1,024 bytes of UTF-8, the entry is stored under the prefix, <c>sha256/</c> and
-    /// the key's hash.
+    /// The prefix of all cache keys in the cluster. The default is <c>cache/</c>. Give each application its own prefix, unless they should
+    /// share entries. If the prefix and a key together exceed 1,024 bytes of UTF-8, the entry is stored as <c>{prefix}sha256/{hash}</c>.
     /// </summary>
     public string KeyPrefix { get; set; } = "cache/";
 
-    /// <summary>The key under which the client was added with <see cref="DaprDynamoClientExtensions.AddKeyedDaprDynamoClient"/>; null for the one without.</summary>
+    /// <summary>
+    /// The service key of a client that was registered with <see cref="DaprDynamoClientExtensions.AddKeyedDaprDynamoClient"/>; null for the
+    /// default client.
+    /// </summary>
     public string? ClientKey { get; set; }
 }

@@ -8,26 +8,30 @@ using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Client;
 
-/// <summary>Lets ASP.NET keep sessions, caches and data-protection keys in a cluster.</summary>
+/// <summary>Extension methods that store ASP.NET Core sessions, cache entries and data-protection keys in a cluster.</summary>
 public static class DaprDynamoCachingExtensions
 {
     /// <summary>
-    /// Adds an <see cref="IDistributedCache"/> in the cluster of a client that <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/> adds. ASP.NET's sessions
-    /// and <c>HybridCache</c> use it. An entry may have up to 1 MiB. It lasts for whole seconds, rounded up, and ten years at most.
+    /// Registers an <see cref="IDistributedCache"/> that stores its entries in the cluster. ASP.NET Core sessions and <c>HybridCache</c>
+    /// use it automatically. Also register a client, for example with <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
     /// </summary>
     /// <remarks>
-    /// <para>Each call is one request. The asynchronous methods are better: the others keep a thread waiting as long, and look for a second one.</para>
     /// <para>
-    /// When the cluster cannot be reached, or not enough of it, calls end with a <see cref="DaprDynamoException"/>; never is an entry said to be missing then. Sessions
-    /// and <c>HybridCache</c> log it and go on without the entry. <see cref="DaprDynamoClientOptions.TimeoutMs"/> bounds how long that takes.
+    /// An entry holds up to 1 MiB. Expirations are rounded up to whole seconds and limited to ten years. Each call sends one request.
+    /// Prefer the asynchronous methods, because the synchronous ones block a thread.
     /// </para>
     /// <para>
-    /// The store ends entries by its own clock. Only the absolute end of an entry that slides as well is judged by the clocks of the machines that write and
-    /// read it.
+    /// If the cluster is unavailable, a call throws a <see cref="DaprDynamoException"/> within
+    /// <see cref="DaprDynamoClientOptions.TimeoutMs"/>. An outage is never reported as a cache miss. Sessions and <c>HybridCache</c> log
+    /// the exception and continue without the entry.
+    /// </para>
+    /// <para>
+    /// Entries expire according to the cluster's clock. If an entry has both a sliding and an absolute expiration, the absolute one is
+    /// checked against the application's clock.
     /// </para>
     /// </remarks>
     /// <param name="services">The application's services.</param>
-    /// <param name="configure">Sets what the keys begin with, and which client is used; null for the defaults.</param>
+    /// <param name="configure">An optional callback that sets the key prefix and selects the client.</param>
     public static IServiceCollection AddDaprDynamoCache(this IServiceCollection services, Action<DaprDynamoCacheOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -41,16 +45,19 @@ public static class DaprDynamoCachingExtensions
     }
 
     /// <summary>
-    /// Keeps the data-protection keys in the cluster of a client that <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/> adds, so that all instances of an
-    /// application read each other's cookies. They never end. Give the instances the same name with <c>SetApplicationName</c>.
+    /// Stores the data-protection keys in the cluster, without an expiry, so that all instances of an application can read each other's
+    /// cookies. Give the instances the same name with <c>SetApplicationName</c>. Also register a client, for example with
+    /// <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
     /// </summary>
     /// <remarks>
-    /// Whoever can read the store can read the keys, and forge cookies with them, unless they are encrypted: <c>ProtectKeysWithCertificate</c> does that.
-    /// Without a majority of the replicas, existing keys are read from the nodes that respond, but no key can be added.
+    /// Anyone who can read the store can forge cookies with these keys, so encrypt them with <c>ProtectKeysWithCertificate</c>. Without a
+    /// majority of the replicas, existing keys are read from the nodes that respond, but no key can be added.
     /// </remarks>
-    /// <param name="builder">What <c>AddDataProtection</c> returns.</param>
-    /// <param name="storeKey">The store's key that holds them all. Applications that share a cluster may share it; they tell their cookies apart by their names.</param>
-    /// <param name="clientKey">The key under which the client was added; null for the one without.</param>
+    /// <param name="builder">The builder returned by <c>AddDataProtection</c>.</param>
+    /// <param name="storeKey">
+    /// The key under which the key ring is stored. Applications with different names can share it without accepting each other's cookies.
+    /// </param>
+    /// <param name="clientKey">The service key of a keyed client; null for the default client.</param>
     public static IDataProtectionBuilder PersistKeysToDaprDynamo(this IDataProtectionBuilder builder, string storeKey = "data-protection-keys", string? clientKey = null)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -108,7 +108,8 @@ internal sealed class DataProtectionKeys(DaprDynamoClient client, string storeKe
         return values.TrueForAll(static value => value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(static key => key.ValueKind == JsonValueKind.String))
             ? [.. values.SelectMany(static value => value.EnumerateArray()).Select(static key => key.GetString()!)
                 .Distinct(StringComparer.Ordinal)]
-            : throw new DaprDynamoException($"The key '{storeKey}' holds something else than data-protection keys. Give them another key.");
+            : throw new DaprDynamoException(
+                $"The key '{storeKey}' does not contain data-protection keys. Pass another storeKey to PersistKeysToDaprDynamo.");
     }
 
     private static ReadOnlyMemory<byte> BodyOf(IReadOnlyList<string> keys)

@@ -1,31 +1,31 @@
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>
-/// Some keys of the whole cluster: the answer of <c>GET /admin/keys?prefix=&amp;after=&amp;limit=</c>. It is what is found quickly, also while replicas are
-/// silent: then keys may be missing. <c>GET /v1</c> has all keys, or says that it does not.
+/// A page of the cluster's keys: the response of <c>GET /admin/keys?prefix=&amp;after=&amp;limit=</c>. The list is best effort, and can
+/// omit keys while replicas do not respond. In contrast, <c>GET /v1</c> fails if keys could be missing.
 /// </summary>
 public sealed record KeysResponse
 {
-    /// <summary>Keys that have a value, in the order of their bytes.</summary>
+    /// <summary>The keys that have a value, in the order of their UTF-8 bytes.</summary>
     public required IReadOnlyList<ListedKeyResponse> Keys { get; init; }
 
     /// <summary>
-    /// What to give as <c>after</c> for the next page; null on the last. It may be there although the page has few keys or none:
-    /// where very many deleted keys lie, a page ends early.
+    /// The value of <c>after</c> for the next page; null on the last page. A page can have few keys or none and still not be the last,
+    /// because it ends early if the node has to skip many deleted keys.
     /// </summary>
     public string? Next { get; init; }
 
-    /// <summary>The partitions that nobody answered for; their keys are missing. None when all is well.</summary>
+    /// <summary>The partitions for which no replica responded, so that their keys are missing. Normally empty.</summary>
     public required IReadOnlyList<int> MissingPartitions { get; init; }
 }
 
 /// <summary>A key that has a value.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Siblings">How many values it has, 1 or more.</param>
-/// <param name="SizeBytes">What they take, in bytes.</param>
-/// <param name="ChangedAt">When the replica that told of it last changed it, by its own clock.</param>
+/// <param name="Siblings">The number of values, 1 or more.</param>
+/// <param name="SizeBytes">The total size of the values, in bytes.</param>
+/// <param name="ChangedAt">When the responding replica last changed the key, according to that replica's clock.</param>
 public sealed record ListedKeyResponse(string Key, int Siblings, long SizeBytes, DateTimeOffset ChangedAt)
 {
-    /// <summary>When the last of the values ends by itself; null when one stays.</summary>
+    /// <summary>When the last of the values expires; null if any value never expires.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 }

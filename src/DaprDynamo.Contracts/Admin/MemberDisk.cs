@@ -7,13 +7,13 @@ namespace DaprDynamo.Contracts.Admin;
 [JsonConverter(typeof(TolerantEnumConverter<MemberDisk>))]
 public enum MemberDisk
 {
-    /// <summary>A state that only later releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
     /// <summary>Reads and writes succeed.</summary>
     Healthy,
 
-    /// <summary>A recent write found no free space. Reads succeed.</summary>
+    /// <summary>A recent write failed because the disk had no free space. Reads succeed.</summary>
     Full,
 
     /// <summary>Reads or writes have not completed for several seconds. Other replicas coordinate the member's keys.</summary>

@@ -3,56 +3,56 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>What a member's own record says of it.</summary>
+/// <summary>A member's stage in its life cycle, from joining to leaving.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<MemberState>))]
 public enum MemberState
 {
-    /// <summary>Something that only newer releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
-    /// <summary>Known, and holds nothing yet.</summary>
+    /// <summary>The cluster knows the member, but it stores no partitions yet.</summary>
     New,
 
-    /// <summary>Takes over its partitions: already written to, not yet read from.</summary>
+    /// <summary>The member is copying its partitions. It already receives writes, but does not serve reads yet.</summary>
     Pending,
 
-    /// <summary>Serves its partitions.</summary>
+    /// <summary>The member serves its partitions.</summary>
     Ready,
 
-    /// <summary>Hands its partitions over.</summary>
+    /// <summary>The member is transferring its partitions to other members.</summary>
     Leaving,
 
-    /// <summary>Belongs to the cluster no more.</summary>
+    /// <summary>The member no longer belongs to the cluster.</summary>
     Left,
 }
 
-/// <summary>How far a member's change of the ring is.</summary>
+/// <summary>The phase of a member's ring change, such as a join or a leave.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<ChangePhase>))]
 public enum ChangePhase
 {
-    /// <summary>Something that only newer releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
-    /// <summary>It changes nothing.</summary>
+    /// <summary>The member has no ring change in progress.</summary>
     None,
 
-    /// <summary>The new owners copy what the old ones hold.</summary>
+    /// <summary>The new owners are copying the partitions from the old owners.</summary>
     Copying,
 
     /// <summary>Reads go to the new owners.</summary>
     Switched,
 }
 
-/// <summary>How the answering node finds a member.</summary>
+/// <summary>A member's health, as seen by the responding node.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<MemberHealth>))]
 public enum MemberHealth
 {
-    /// <summary>Something that only newer releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
-    /// <summary>It answers.</summary>
+    /// <summary>The member responds.</summary>
     Up,
 
-    /// <summary>It does not answer.</summary>
+    /// <summary>The member does not respond.</summary>
     Suspect,
 }

@@ -1,93 +1,103 @@
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>The members as a node sees them: the answer of <c>GET /admin/members</c>.</summary>
+/// <summary>The cluster's members, as seen by one node: the response of <c>GET /admin/members</c>.</summary>
 public sealed record MembersResponse
 {
-    /// <summary>The members in the order of their ids, those that have left among them.</summary>
+    /// <summary>The members, ordered by id, including those that have left.</summary>
     public required IReadOnlyList<MemberResponse> Members { get; init; }
 
-    /// <summary>Tells the cluster from all others ever formed, also those of the same name; null while the answering node belongs to none.</summary>
+    /// <summary>
+    /// The cluster's unique id, which distinguishes it even from clusters with the same name; null while the responding node belongs to no
+    /// cluster.
+    /// </summary>
     public string? Formation { get; init; }
 
-    /// <summary>The same on two nodes exactly when they know the same of all members.</summary>
+    /// <summary>A hash of the membership information. Two nodes have the same digest exactly if they have the same information.</summary>
     public required string ViewDigest { get; init; }
 
-    /// <summary>How many steps the ring has made since the cluster was formed; each change is three.</summary>
+    /// <summary>The ring's version: the number of steps since the cluster was formed. Each membership change takes three steps.</summary>
     public required ulong Epoch { get; init; }
 
-    /// <summary>Why the answering node serves no clients, in a sentence; null when it does.</summary>
+    /// <summary>Why the responding node does not serve clients; null if it serves them.</summary>
     public string? Trouble { get; init; }
 
     /// <summary>Why the responding node is not ready; null if it is, or if it runs a release before 0.3.0.</summary>
     public string? NotReadyReason { get; init; }
 
-    /// <summary>What the answering node waits for with a change of the ring that it leads or wants, an even ring included, in a sentence; null when it waits for nothing.</summary>
+    /// <summary>
+    /// A message that says what the responding node's current or planned ring change (including a rebalance) is waiting for; null if it is
+    /// not waiting.
+    /// </summary>
     public string? ChangeWaitsFor { get; init; }
 }
 
-/// <summary>One member.</summary>
+/// <summary>A member of the cluster.</summary>
 public sealed record MemberResponse
 {
     /// <summary>The member's id.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>Where peers reach it.</summary>
+    /// <summary>The URL at which other nodes reach the member.</summary>
     public required string Address { get; init; }
 
-    /// <summary>What fails together with it.</summary>
+    /// <summary>The member's failure domain, such as a rack or an availability zone.</summary>
     public required string Zone { get; init; }
 
-    /// <summary>What its own record says.</summary>
+    /// <summary>The member's stage in its life cycle.</summary>
     public required MemberState State { get; init; }
 
-    /// <summary>How far its change of the ring is.</summary>
+    /// <summary>The phase of the member's ring change.</summary>
     public required ChangePhase Phase { get; init; }
 
-    /// <summary>Whether others took it out of the cluster.</summary>
+    /// <summary>Whether the member was removed by another node, as opposed to leaving on its own.</summary>
     public required bool IsRemoved { get; init; }
 
-    /// <summary>The dead member whose place it took; null for none.</summary>
+    /// <summary>The id of the dead member that this member replaced; null if it replaced none.</summary>
     public string? Replaces { get; init; }
 
-    /// <summary>Counts how often others took the member out; earlier releases also counted its returns.</summary>
+    /// <summary>How many times the member has been removed. Earlier releases also counted each time that it rejoined.</summary>
     public required ulong Incarnation { get; init; }
 
-    /// <summary>Counts the changes of its record within a life.</summary>
+    /// <summary>The version of the member's membership record. It increases with each change.</summary>
     public required ulong Version { get; init; }
 
-    /// <summary>How the answering node finds it, which changes no ring.</summary>
+    /// <summary>The member's health, as seen by the responding node. Health does not affect the ring.</summary>
     public required MemberHealth Health { get; init; }
 
     /// <summary>
-    /// Whether it has joined, has copied what its live peers hold for it, and can serve requests. Null if it does not respond, or if it or
-    /// the responding node runs a release before 0.3.0.
+    /// Whether the member has joined, has copied its data from the live peers, and can serve requests. Null if the member does not respond,
+    /// or if either node runs a release before 0.3.0.
     /// </summary>
     public bool? IsReady { get; init; }
 
-    /// <summary>The state of its disk. Null in the same cases as <see cref="IsReady"/>.</summary>
+    /// <summary>The state of the member's disk. Null in the same cases as <see cref="IsReady"/>.</summary>
     public MemberDisk? Disk { get; init; }
 
-    /// <summary>Whether it is the answering node itself.</summary>
+    /// <summary>Whether this member is the responding node.</summary>
     public required bool IsSelf { get; init; }
 
-    /// <summary>What it copies from others at present; null when it copies nothing.</summary>
+    /// <summary>The member's progress in copying partitions from other members; null if it is not copying.</summary>
     public TransferResponse? Transfer { get; init; }
 
-    /// <summary>The partitions that it took over while most of their owners were down; null when it has all they held.</summary>
+    /// <summary>
+    /// The partitions that the member acquired while most of their replicas were down, so that it may lack data; null if there are none.
+    /// </summary>
     public IncompleteCopiesResponse? IncompleteCopies { get; init; }
 }
 
 /// <summary>Partitions in which a member may lack older writes.</summary>
-/// <param name="Partitions">How many there are.</param>
-/// <param name="WaitsFor">The members that may have these writes: the copies are completed when they are back, or removed.</param>
+/// <param name="Partitions">The number of such partitions.</param>
+/// <param name="WaitsFor">
+/// The members that may have the missing writes. The copies are completed when these members return or are removed.
+/// </param>
 public sealed record IncompleteCopiesResponse(int Partitions, IReadOnlyList<string> WaitsFor);
 
-/// <summary>How far a member has come in copying the partitions it takes over.</summary>
-/// <param name="PartitionsDone">Partitions copied.</param>
-/// <param name="PartitionsTotal">Partitions to copy, those included.</param>
-/// <param name="SizeBytesDone">Bytes copied.</param>
-/// <param name="SizeBytesTotal">Bytes to copy, judged by what the copied partitions held; null before the first.</param>
-/// <param name="BytesPerSecond">How fast it goes.</param>
-/// <param name="SecondsLeft">How long the rest will take at this speed; null while that cannot be told.</param>
+/// <summary>A member's progress in copying the partitions that it is acquiring.</summary>
+/// <param name="PartitionsDone">The number of partitions copied so far.</param>
+/// <param name="PartitionsTotal">The total number of partitions to copy, including those already copied.</param>
+/// <param name="SizeBytesDone">The number of bytes copied so far.</param>
+/// <param name="SizeBytesTotal">The estimated total size, in bytes; null until the first partition has been copied.</param>
+/// <param name="BytesPerSecond">The transfer rate, in bytes per second.</param>
+/// <param name="SecondsLeft">The estimated remaining time, in seconds; null if there is no estimate yet.</param>
 public sealed record TransferResponse(
     int PartitionsDone, int PartitionsTotal, long SizeBytesDone, long? SizeBytesTotal, double BytesPerSecond, double? SecondsLeft);

@@ -1,26 +1,26 @@
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>What a node goes by where its settings say nothing, for whoever starts nodes.</summary>
+/// <summary>The default values of a node's settings, for programs that start nodes.</summary>
 public static class NodeDefaults
 {
     /// <summary>The cluster's name.</summary>
     public const string ClusterName = "daprdynamo";
 
-    /// <summary>What fails together with the node.</summary>
+    /// <summary>The node's failure domain.</summary>
     public const string Zone = "default";
 
     /// <summary>Q: the number of partitions.</summary>
     public const int Partitions = 256;
 
-    /// <summary>N: how many nodes keep each key.</summary>
+    /// <summary>N: the number of nodes that store each key.</summary>
     public const int Replicas = 3;
 
-    /// <summary>R: how many replicas answer a read.</summary>
+    /// <summary>R: the number of replicas that must respond to a read.</summary>
     public const int ReadQuorum = 2;
 
-    /// <summary>W: how many replicas have a write on disk before it is acknowledged.</summary>
+    /// <summary>W: the number of replicas that must have a write on disk before it is acknowledged.</summary>
     public const int WriteQuorum = 2;
 
-    /// <summary>How far above its first port for clients the node has the one for other nodes, or for its sidecar.</summary>
+    /// <summary>The offset from a node's first client port to its peer port, on which other nodes or its sidecar connect.</summary>
     public const int PeerPortDistance = 1000;
 }

@@ -23,7 +23,8 @@ public sealed record SafetyResponse
     public required SafetyVerdict Verdict { get; init; }
 
     /// <summary>
-    /// The partitions that the verdict is due to, in ascending order. Empty if it is safe, or if the cause is not specific to partitions.
+    /// The partitions that the action would put at risk, in ascending order. Empty if the action is safe, or if the cause is not specific
+    /// to partitions.
     /// </summary>
     public required IReadOnlyList<int> PartitionsAtRisk { get; init; }
 

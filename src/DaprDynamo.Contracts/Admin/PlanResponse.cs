@@ -1,48 +1,51 @@
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>What a change of the ring would do: the answer of <c>GET /admin/plan</c>. Nothing is changed by asking.</summary>
+/// <summary>A preview of a ring change: the response of <c>GET /admin/plan</c>. The request changes nothing.</summary>
 public sealed record PlanResponse
 {
-    /// <summary>The change in words.</summary>
+    /// <summary>A description of the change.</summary>
     public required string Change { get; init; }
 
-    /// <summary>The ring's digest as it is.</summary>
+    /// <summary>The digest of the current ring.</summary>
     public required string DigestBefore { get; init; }
 
-    /// <summary>The ring's digest when all is done. Of a change in one step, what the members must agree on for it to begin.</summary>
+    /// <summary>The digest of the ring after the change. A single-step change starts only when the members agree on this digest.</summary>
     public required string DigestAfter { get; init; }
 
-    /// <summary>How many replicas of partitions have to be copied, in all steps together.</summary>
+    /// <summary>The total number of partition replicas that the change would copy.</summary>
     public required int MovedReplicas { get; init; }
 
-    /// <summary>How many would have to be copied whatever the plan; to make loads even, how many in a single step to the same ring.</summary>
+    /// <summary>
+    /// The minimum number of partition replicas that any plan would have to copy. For a rebalance, this is the number needed to reach the
+    /// same ring in a single step.
+    /// </summary>
     public required double UnavoidableReplicas { get; init; }
 
-    /// <summary>How many bytes that is, judged by what the answering node keeps.</summary>
+    /// <summary>The number of bytes to copy, estimated from the responding node's data.</summary>
     public required long MovedSizeBytes { get; init; }
 
-    /// <summary>How even the ring is.</summary>
+    /// <summary>How evenly the partitions are distributed now.</summary>
     public required RingBalanceResponse BalanceBefore { get; init; }
 
-    /// <summary>How even it will be.</summary>
+    /// <summary>How evenly the partitions would be distributed after the change.</summary>
     public required RingBalanceResponse BalanceAfter { get; init; }
 
-    /// <summary>The members in the order of their ids.</summary>
+    /// <summary>The members, ordered by id.</summary>
     public required IReadOnlyList<PlannedMemberResponse> Members { get; init; }
 
-    /// <summary>For each partition the ids of the members that will keep it, the primary first.</summary>
+    /// <summary>For each partition, the ids of the members that would store it, starting with the primary.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceListsAfter { get; init; }
 }
 
-/// <summary>One member's part before and after a change.</summary>
+/// <summary>A member's share of the partitions before and after a change.</summary>
 /// <param name="NodeId">The member's id.</param>
-/// <param name="PrimariesBefore">How many partitions it is primary of.</param>
-/// <param name="PrimariesAfter">How many it will be primary of.</param>
-/// <param name="ReplicasBefore">How many partitions it keeps.</param>
-/// <param name="ReplicasAfter">How many it will keep.</param>
-/// <param name="Gains">How many it has to copy.</param>
+/// <param name="PrimariesBefore">The number of partitions for which the member is the primary now.</param>
+/// <param name="PrimariesAfter">The number of partitions for which it would be the primary.</param>
+/// <param name="ReplicasBefore">The number of partitions that it stores now.</param>
+/// <param name="ReplicasAfter">The number of partitions that it would store.</param>
+/// <param name="Gains">The number of partitions that it would have to copy.</param>
 public sealed record PlannedMemberResponse(string NodeId, int PrimariesBefore, int PrimariesAfter, int ReplicasBefore, int ReplicasAfter, int Gains);
 
-/// <summary>The answer to a change of the ring that has begun.</summary>
-/// <param name="Message">What goes on now.</param>
+/// <summary>The response to a request that started a ring change.</summary>
+/// <param name="Message">A description of what the cluster is doing now.</param>
 public sealed record ChangeResponse(string Message);

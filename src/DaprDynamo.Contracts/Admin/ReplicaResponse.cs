@@ -2,27 +2,27 @@ using System.Text.Json;
 
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>What one node itself keeps of a key, without asking any other: the answer of <c>GET /admin/replica?key=</c>.</summary>
+/// <summary>One node's local copy of a key, read without contacting other nodes: the response of <c>GET /admin/replica?key=</c>.</summary>
 public sealed record ReplicaResponse
 {
     /// <summary>The node's id.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>Whether the node is one of those that keep the key.</summary>
+    /// <summary>Whether the node is one of the key's replicas.</summary>
     public required bool IsReplica { get; init; }
 
-    /// <summary>Its record of the key; null when it has none.</summary>
+    /// <summary>The node's record of the key; null if it has none.</summary>
     public ReplicaRecordResponse? Record { get; init; }
 
-    /// <summary>The records of the key it keeps for members that could not be reached, by the member they are for.</summary>
+    /// <summary>The hints for this key that the node holds for unreachable members, by the id of the target member.</summary>
     public required IReadOnlyDictionary<string, ReplicaRecordResponse> Hints { get; init; }
 }
 
-/// <summary>A record as a node keeps it.</summary>
-/// <param name="Values">The values not known to be replaced; none when the key is deleted.</param>
-/// <param name="Dots">The name of the write of each value, in the same order.</param>
-/// <param name="Context">All writes known of, those of the values included, as text for people.</param>
-/// <param name="Digest">The same for two records exactly when they hold the same: 16 hexadecimal digits.</param>
-/// <param name="ChangedAt">When the node last changed it, by its own clock.</param>
+/// <summary>A key's record, as one node stores it.</summary>
+/// <param name="Values">The values that are current as far as this node knows; empty if the key is deleted.</param>
+/// <param name="Dots">For each value, the dot (the unique id) of the write that created it.</param>
+/// <param name="Context">The causal context as readable text: all writes that the record has seen, including those of the values.</param>
+/// <param name="Digest">A hash of the record, as 16 hexadecimal digits. Equal records have equal digests.</param>
+/// <param name="ChangedAt">When the node last changed the record, according to that node's clock.</param>
 public sealed record ReplicaRecordResponse(
     IReadOnlyList<JsonElement> Values, IReadOnlyList<string> Dots, string Context, string Digest, DateTimeOffset ChangedAt);

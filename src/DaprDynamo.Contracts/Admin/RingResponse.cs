@@ -1,6 +1,6 @@
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>The ring as a node sees it: the answer of <c>GET /admin/ring</c>.</summary>
+/// <summary>The ring, as seen by one node: the response of <c>GET /admin/ring</c>.</summary>
 public sealed record RingResponse
 {
     /// <summary>The cluster's name.</summary>
@@ -9,59 +9,59 @@ public sealed record RingResponse
     /// <summary>Q: the number of partitions.</summary>
     public required int Partitions { get; init; }
 
-    /// <summary>N: how many members keep each key.</summary>
+    /// <summary>N: the number of members that store each key.</summary>
     public required int Replicas { get; init; }
 
-    /// <summary>R: how many replicas answer a read by default.</summary>
+    /// <summary>R: the default number of replicas that must respond to a read.</summary>
     public required int ReadQuorum { get; init; }
 
-    /// <summary>W: how many replicas have a write on disk by default.</summary>
+    /// <summary>W: the default number of replicas that must have a write on disk before it is acknowledged.</summary>
     public required int WriteQuorum { get; init; }
 
-    /// <summary>The same on two nodes exactly when they see the same ring.</summary>
+    /// <summary>A hash of the ring. Two nodes have the same digest exactly if they see the same ring.</summary>
     public required string Digest { get; init; }
 
-    /// <summary>How many steps the ring has made since the cluster was formed; each change is three.</summary>
+    /// <summary>The ring's version: the number of steps since the cluster was formed. Each membership change takes three steps.</summary>
     public required ulong Epoch { get; init; }
 
-    /// <summary>Whether a change is under way. Then this is the ring that reads use.</summary>
+    /// <summary>Whether a ring change is in progress. If so, this response describes the ring that reads use.</summary>
     public required bool IsChanging { get; init; }
 
-    /// <summary>The members in the order of their ids.</summary>
+    /// <summary>The members, ordered by id.</summary>
     public required IReadOnlyList<RingMemberResponse> Members { get; init; }
 
-    /// <summary>For each partition the ids of the members that keep it, the primary first.</summary>
+    /// <summary>For each partition, the ids of the members that store it, starting with the primary.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceLists { get; init; }
 
-    /// <summary>The same when the change that is under way is done; null without a change.</summary>
+    /// <summary>The preference lists after the current ring change; null if no change is in progress.</summary>
     public IReadOnlyList<IReadOnlyList<string>>? PreferenceListsAfter { get; init; }
 
     /// <summary>How evenly the partitions are spread.</summary>
     public required RingBalanceResponse Balance { get; init; }
 
-    /// <summary>Where the key of <c>?key=</c> lies; null when none was asked for.</summary>
+    /// <summary>The placement of the key given in <c>?key=</c>; null if the request had no key.</summary>
     public KeyPlacementResponse? Key { get; init; }
 }
 
-/// <summary>One member's part of the ring.</summary>
+/// <summary>A member's share of the ring.</summary>
 /// <param name="NodeId">The member's id.</param>
-/// <param name="Address">Where peers reach it.</param>
-/// <param name="Zone">What fails together with it.</param>
-/// <param name="Tokens">The partitions at which its arcs begin.</param>
-/// <param name="Primaries">How many partitions it is primary of.</param>
-/// <param name="ReplicaPartitions">How many partitions it keeps, those included.</param>
+/// <param name="Address">The URL at which other nodes reach the member.</param>
+/// <param name="Zone">The member's failure domain, such as a rack or an availability zone.</param>
+/// <param name="Tokens">The member's ring positions: the first partition of each range that it owns.</param>
+/// <param name="Primaries">The number of partitions for which the member is the primary.</param>
+/// <param name="ReplicaPartitions">The number of partitions that it stores, including those for which it is the primary.</param>
 public sealed record RingMemberResponse(
     string NodeId, string Address, string Zone, IReadOnlyList<int> Tokens, int Primaries, int ReplicaPartitions);
 
-/// <summary>The most loaded member against the mean; 1 is perfect.</summary>
-/// <param name="PrimariesMaxToMean">By partitions it is primary of.</param>
-/// <param name="ReplicasMaxToMean">By partitions it keeps.</param>
+/// <summary>The ratio of the highest load of any member to the mean load. A perfectly balanced ring has the ratio 1.</summary>
+/// <param name="PrimariesMaxToMean">The ratio for the number of primary partitions per member.</param>
+/// <param name="ReplicasMaxToMean">The ratio for the number of stored partitions per member.</param>
 public sealed record RingBalanceResponse(double PrimariesMaxToMean, double ReplicasMaxToMean);
 
-/// <summary>Where a key lies.</summary>
-/// <param name="KeyHash">The first 64 bits of its MD5, in hexadecimal: what logs show in place of the key.</param>
-/// <param name="Partition">Its partition, 0 to Q - 1.</param>
-/// <param name="Primaries">The members that keep it, the primary first.</param>
-/// <param name="Fallbacks">The members that stand in for them, the next best first.</param>
+/// <summary>The placement of a key on the ring.</summary>
+/// <param name="KeyHash">The first 64 bits of the key's MD5 hash, in hexadecimal. Logs show this hash instead of the key.</param>
+/// <param name="Partition">The key's partition, from 0 to Q - 1.</param>
+/// <param name="Primaries">The key's replicas, starting with the primary.</param>
+/// <param name="Fallbacks">The members that act as fallbacks for unreachable replicas, in order of preference.</param>
 public sealed record KeyPlacementResponse(
     string KeyHash, int Partition, IReadOnlyList<string> Primaries, IReadOnlyList<string> Fallbacks);

@@ -4,8 +4,8 @@ using DaprDynamo.Contracts.Telemetry;
 namespace DaprDynamo.Contracts.Hub;
 
 /// <summary>
-/// What the portal's SignalR hub (<c>/hubs/cluster</c>) tells its clients. A client says which of the three groups it watches with
-/// the hub's methods <c>Watch(group)</c> and <c>Unwatch(group)</c>, where a group is one of <see cref="ClusterHubGroups"/>.
+/// The messages that the portal's SignalR hub (<c>/hubs/cluster</c>) sends to its clients. A client subscribes and unsubscribes with the
+/// hub methods <c>Watch(group)</c> and <c>Unwatch(group)</c>. <see cref="ClusterHubGroups"/> lists the groups.
 /// </summary>
 /// <example>
 /// In JavaScript:
@@ -19,22 +19,26 @@ namespace DaprDynamo.Contracts.Hub;
 /// </example>
 public interface IClusterHubClient
 {
-    /// <summary>To the group <c>ring</c>: when the client begins to watch, and whenever the ring, a member or a node's reachability has changed.</summary>
+    /// <summary>
+    /// Sent to the group <c>ring</c> when the client subscribes, and whenever the ring, a member or a node's reachability changes.
+    /// </summary>
     Task RingChanged(RingMessage message);
 
-    /// <summary>To the group <c>traces</c>: the requests learnt since the last message, the oldest first, four times a second at most.</summary>
-    /// <param name="messages">The latest of them.</param>
-    /// <param name="missed">How many more there were: too many for one message, or for a client that is slow to take them.</param>
+    /// <summary>
+    /// Sent to the group <c>traces</c> with the requests traced since the previous message, at most four times per second.
+    /// </summary>
+    /// <param name="messages">The most recent requests, oldest first.</param>
+    /// <param name="missed">The number of requests that were omitted because the message was full or the client was too slow.</param>
     Task TracesAdded(IReadOnlyList<TraceMessage> messages, int missed);
 
-    /// <summary>To the group <c>activity</c>: when the client begins to watch, and then once a second at most.</summary>
+    /// <summary>Sent to the group <c>activity</c> when the client subscribes, and then at most once per second.</summary>
     Task ActivityTold(ActivityMessage message);
 }
 
 /// <summary>Where clients connect to the hub.</summary>
 public static class ClusterHubEndpoint
 {
-    /// <summary>The path on the portal.</summary>
+    /// <summary>The hub's path on the portal.</summary>
     public const string Path = "/hubs/cluster";
 }
 
@@ -44,39 +48,41 @@ public static class ClusterHubGroups
     /// <summary>The ring and its members.</summary>
     public const string Ring = "ring";
 
-    /// <summary>Requests as they happen.</summary>
+    /// <summary>Live traces of client requests.</summary>
     public const string Traces = "traces";
 
-    /// <summary>The nodes' figures.</summary>
+    /// <summary>The nodes' statistics.</summary>
     public const string Activity = "activity";
 
-    /// <summary>All of them.</summary>
+    /// <summary>The names of all groups.</summary>
     public static IReadOnlyList<string> All { get; } = [Ring, Traces, Activity];
 }
 
 /// <summary>The cluster as the portal sees it.</summary>
-/// <param name="Ring">The ring; null as long as no node has told it.</param>
-/// <param name="Members">The members; null as long as no node has told them.</param>
-/// <param name="Nodes">The nodes that the portal follows.</param>
-/// <param name="Trouble">Why the portal cannot tell how the cluster stands, in a sentence; null when it can.</param>
+/// <param name="Ring">The ring; null until a node has reported it.</param>
+/// <param name="Members">The members; null until a node has reported them.</param>
+/// <param name="Nodes">The nodes that the portal monitors.</param>
+/// <param name="Trouble">Why the portal cannot determine the cluster's state; null if it can.</param>
 public sealed record RingMessage(RingResponse? Ring, MembersResponse? Members, IReadOnlyList<NodeMessage> Nodes, string? Trouble);
 
-/// <summary>A node that the portal follows.</summary>
-/// <param name="NodeId">Its id.</param>
-/// <param name="Feed"><c>Connecting</c>, <c>Live</c> or <c>Lost</c>: whether it answers the portal.</param>
-/// <param name="FeedSince">Since when that is so.</param>
-/// <param name="Trouble">Why it does not answer, or why the portal does not learn what happens at it, in a sentence; null when all is well.</param>
+/// <summary>A node that the portal monitors.</summary>
+/// <param name="NodeId">The node's id.</param>
+/// <param name="Feed">The state of the portal's connection to the node: <c>Connecting</c>, <c>Live</c> or <c>Lost</c>.</param>
+/// <param name="FeedSince">When the connection entered this state.</param>
+/// <param name="Trouble">Why the node does not respond, or why the portal cannot read its events; null if there is no problem.</param>
 public sealed record NodeMessage(string NodeId, string Feed, DateTimeOffset FeedSince, string? Trouble);
 
-/// <summary>A client's request.</summary>
-/// <param name="Id">Tells requests apart. The same again is the same request: more is known of it, and this takes the other's place.</param>
-/// <param name="NodeId">The node that the client asked.</param>
-/// <param name="Request">What that node tells of it.</param>
-/// <param name="CoordinatorId">The node it was passed on to; null when it was not.</param>
-/// <param name="Coordination">What that node tells of it; null when it was not passed on, or that is not known.</param>
+/// <summary>The trace of a client request.</summary>
+/// <param name="Id">The trace's id. A later message with the same id has more detail and replaces the earlier one.</param>
+/// <param name="NodeId">The node that received the request from the client.</param>
+/// <param name="Request">The event that the receiving node recorded.</param>
+/// <param name="CoordinatorId">The node to which the request was forwarded; null if it was not forwarded.</param>
+/// <param name="Coordination">
+/// The event that the coordinator recorded; null if the request was not forwarded, or the event is unavailable.
+/// </param>
 public sealed record TraceMessage(long Id, string NodeId, RequestEvent Request, string? CoordinatorId, RequestEvent? Coordination);
 
-/// <summary>The nodes' figures since their start: two messages subtracted tell what was done in between.</summary>
-/// <param name="At">When the portal sent it.</param>
-/// <param name="Nodes">What each node has told last.</param>
+/// <summary>The nodes' cumulative statistics. Subtract the counters of two messages to get the activity between them.</summary>
+/// <param name="At">When the portal sent the message.</param>
+/// <param name="Nodes">The latest statistics of each node.</param>
 public sealed record ActivityMessage(DateTimeOffset At, IReadOnlyList<StatsResponse> Nodes);

@@ -5,20 +5,22 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DaprDynamo.Contracts.PublicApi;
 
-/// <summary>How the answers of nodes are read, however deep the values in them are nested, and how values are written for them.</summary>
+/// <summary>
+/// JSON settings for requests to nodes and for their responses. They allow the deepest nesting that a stored value can have.
+/// </summary>
 public static class ApiJson
 {
-    /// <summary>Escapes what JSON itself wants escaped, and nothing else: for JSON that is sent and shown as such, never put into a page's markup.</summary>
+    /// <summary>An encoder that escapes only the characters that JSON requires. Its output is not safe to embed in HTML.</summary>
     // First of all: the options are made with it.
     public static JavaScriptEncoder Encoder { get; } = new PlainJsonEncoder();
 
     /// <summary>
-    /// Serializer options; they cannot be changed. Text takes no more room than it must, and a <see cref="JsonElement"/> goes out as it
-    /// came in.
+    /// Read-only serializer options. They use the web defaults and <see cref="Encoder"/>, and write a <see cref="JsonElement"/> with its
+    /// original escapes and number formats.
     /// </summary>
     public static JsonSerializerOptions Options { get; } = MakeOptions();
 
-    /// <summary>Document options.</summary>
+    /// <summary>Options for parsing a response as a <see cref="JsonDocument"/>.</summary>
     public static JsonDocumentOptions DocumentOptions { get; } = new() { MaxDepth = KeyApi.MaxAnswerDepth };
 
     private static JsonSerializerOptions MakeOptions()

@@ -1,8 +1,8 @@
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
-/// The request header in which a client sends its version, so that a later node can tell which responses the client can read.
-/// Clients before 0.3.0 do not send it, and no request requires it.
+/// The request header in which a client sends its version, so that a newer node can choose a response that the client can read. The header
+/// is optional, and clients before 0.3.0 do not send it.
 /// </summary>
 public static class ClientVersion
 {

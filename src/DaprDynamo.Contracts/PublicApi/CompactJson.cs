@@ -5,16 +5,16 @@ using System.Text.Json;
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
-/// Copies one JSON value without insignificant white space, and otherwise byte for byte: numbers and escapes stay as
-/// their sender wrote them. This is how values are stored, and so how they are measured and sent.
+/// Copies a JSON value without insignificant white space, preserving the original number formats and escapes. Values are stored, measured
+/// and sent in this form.
 /// </summary>
 public static class CompactJson
 {
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxAnswerDepth };
 
-    /// <summary>The value as it is stored.</summary>
-    /// <param name="value">The value, however it is laid out.</param>
-    /// <exception cref="JsonException">A string in it holds half a surrogate pair.</exception>
+    /// <summary>Returns the compact form of a value as UTF-8.</summary>
+    /// <param name="value">The value, with any formatting.</param>
+    /// <exception cref="JsonException">A string in the value contains an unpaired surrogate.</exception>
     public static ReadOnlyMemory<byte> Of(JsonElement value)
     {
         var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(value), ReaderOptions);
@@ -24,10 +24,10 @@ public static class CompactJson
         return buffer.WrittenMemory;
     }
 
-    /// <summary>Copies the value the reader stands on, and leaves the reader on its last token.</summary>
-    /// <param name="reader">Stands on the value's first token.</param>
-    /// <param name="to">Takes the copy.</param>
-    /// <exception cref="JsonException">The text is not JSON, or a string holds half a surrogate pair.</exception>
+    /// <summary>Copies the value at the reader's position in compact form, and leaves the reader on the value's last token.</summary>
+    /// <param name="reader">A reader positioned on the value's first token.</param>
+    /// <param name="to">The buffer that receives the copy.</param>
+    /// <exception cref="JsonException">The text is not valid JSON, or a string contains an unpaired surrogate.</exception>
     public static void Copy(ref Utf8JsonReader reader, IBufferWriter<byte> to)
     {
         ArgumentNullException.ThrowIfNull(to);
@@ -45,9 +45,9 @@ public static class CompactJson
         while ((reader.CurrentDepth > depth || reader.TokenType is JsonTokenType.StartObject or JsonTokenType.StartArray) && Read(ref reader));
     }
 
-    /// <summary>Refuses half a surrogate pair: it stands for no character, and readers differ in what they make of it.</summary>
-    /// <param name="reader">Stands on a string or a name.</param>
-    /// <exception cref="JsonException">It holds one.</exception>
+    /// <summary>Throws if the current token contains an unpaired surrogate, which JSON parsers handle inconsistently.</summary>
+    /// <param name="reader">A reader positioned on a string or a property name.</param>
+    /// <exception cref="JsonException">The token contains an unpaired surrogate.</exception>
     public static void RequireWholeCharacters(ref Utf8JsonReader reader)
     {
         if (!reader.ValueIsEscaped)

@@ -1,122 +1,134 @@
 namespace DaprDynamo.Contracts.PublicApi;
 
-/// <summary>The fixed names of the key API.</summary>
+/// <summary>The paths, query parameters, headers and limits of the key API.</summary>
 public static class KeyApi
 {
-    /// <summary>The path of what concerns many keys.</summary>
+    /// <summary>The path of operations on multiple keys: list, watch, batch and delete by prefix.</summary>
     public const string Path = "/v1";
 
-    /// <summary>What the path of every key begins with.</summary>
+    /// <summary>The prefix of every key's path.</summary>
     public const string PathPrefix = Path + "/";
 
-    /// <summary>The path that tells the nodes, and which of them keep which keys.</summary>
+    /// <summary>The path that lists the nodes and the replicas of each partition.</summary>
     public const string NodesPath = "/nodes";
 
-    /// <summary>The longest key, in bytes of UTF-8.</summary>
+    /// <summary>The maximum size of a key, in bytes of UTF-8.</summary>
     public const int MaxKeySizeBytes = 1024;
 
     /// <summary>
-    /// The largest value, in bytes of JSON without insignificant white space. Of a value that is a data URL in base64, with up to 1 KiB around it, the bytes
-    /// count that it stands for.
+    /// The maximum size of a value, in bytes of JSON without insignificant white space. For a base64 data URL with up to 1 KiB of JSON
+    /// around it, the limit applies to the decoded bytes.
     /// </summary>
     public const int MaxValueSizeBytes = 1024 * 1024;
 
-    /// <summary>The largest body of a request, in bytes: a value of the largest size, some white space in it, and a clock that hundreds of nodes have written.</summary>
+    /// <summary>
+    /// The maximum size of a request body, in bytes. It allows for the largest value, some white space and a large clock.
+    /// </summary>
     public const int MaxBodySizeBytes = (2 * MaxValueSizeBytes) + (32 * 1024);
 
-    /// <summary>The most operations of a batch.</summary>
+    /// <summary>The maximum number of operations in a batch request.</summary>
     public const int MaxBatchOperations = 1000;
 
-    /// <summary>The largest body of a batch, and the most that the values in its answer take, in bytes.</summary>
+    /// <summary>The maximum size of a batch request's body, and of all values in its response, in bytes.</summary>
     public const int MaxBatchSizeBytes = 4 * 1024 * 1024;
 
-    /// <summary>The deepest that a value's arrays and objects may be nested in each other: any document, and no reader runs out of stack.</summary>
+    /// <summary>The maximum nesting depth of the arrays and objects in a value.</summary>
     public const int MaxValueDepth = 127;
 
-    /// <summary>How deep an answer that holds values may be nested; JSON readers allow 64 when nothing is said.</summary>
+    /// <summary>The maximum nesting depth of a response that contains values. This exceeds .NET's default limit of 64.</summary>
     public const int MaxAnswerDepth = MaxValueDepth + 8;
 
-    /// <summary>The query parameter that says how many replicas must answer.</summary>
+    /// <summary>The query parameter that sets how many replicas must respond.</summary>
     public const string QuorumParameter = "quorum";
 
-    /// <summary>The query parameter that says how the path holds the key.</summary>
+    /// <summary>The query parameter that specifies how the key in the path is encoded.</summary>
     public const string EncodingParameter = "encoding";
 
-    /// <summary>The value of <see cref="EncodingParameter"/> that says the path holds the key in base64url (RFC 4648, section 5).</summary>
+    /// <summary>The value of <see cref="EncodingParameter"/> for a key that is encoded in base64url (RFC 4648, section 5).</summary>
     public const string Base64UrlEncoding = "base64url";
 
     /// <summary>The query parameter that carries the clock of a delete.</summary>
     public const string ClockParameter = "clock";
 
-    /// <summary>The query parameter of a read that says how much of what was written it must see.</summary>
+    /// <summary>The query parameter that sets the consistency level of a read.</summary>
     public const string ConsistencyParameter = "consistency";
 
-    /// <summary>The value of <see cref="ConsistencyParameter"/> for a read that sees every conditional write answered before it.</summary>
+    /// <summary>The value of <see cref="ConsistencyParameter"/> for a linearizable read.</summary>
     public const string StrongConsistency = "strong";
 
-    /// <summary>The query parameter of a put that replaces whatever is there when it is <c>true</c>.</summary>
+    /// <summary>The query parameter that, if <c>true</c>, makes a <c>PUT</c> replace all existing values without a clock.</summary>
     public const string OverwriteParameter = "overwrite";
 
     /// <summary>
-    /// The query parameter that says for how many seconds the value is to last, or <see cref="KeepEnd"/>. On a read the values found last so long from now on, if
-    /// they would have ended earlier; there it may also be a JSON pointer (RFC 6901) to the number of seconds in the value itself.
+    /// The query parameter that sets a value's time to live (TTL): a number of seconds, or <see cref="KeepEnd"/>. On a read, it extends an
+    /// existing expiry to at least that many seconds from now. A read also accepts a JSON pointer (RFC 6901) to a number of seconds within
+    /// the value.
     /// </summary>
     public const string TimeToLiveParameter = "ttl";
 
-    /// <summary>The value of <see cref="TimeToLiveParameter"/> for a write whose value ends when the one that it replaces would have ended.</summary>
+    /// <summary>
+    /// The value of <see cref="TimeToLiveParameter"/> that makes the new value keep the expiry time of the value that it replaces.
+    /// </summary>
     public const string KeepEnd = "keep";
 
-    /// <summary>The longest time to live, in seconds: ten years.</summary>
+    /// <summary>The maximum time to live, in seconds (ten years).</summary>
     public const long MaxTimeToLiveSeconds = 10L * 365 * 24 * 60 * 60;
 
-    /// <summary>The answer's header that says in how many seconds the last of the values ends. Missing when one stays.</summary>
+    /// <summary>
+    /// The response header with the number of seconds until the key's last value expires. It is absent if any value never expires.
+    /// </summary>
     public const string ExpiresInHeader = "X-Dynamo-Expires-In";
 
-    /// <summary>The header that names a conditional write, so that it can be repeated and takes effect once.</summary>
+    /// <summary>The request header that identifies a conditional write or an overwrite, so that a retry is not applied twice.</summary>
     public const string IdempotencyKeyHeader = "Idempotency-Key";
 
-    /// <summary>The longest value of <see cref="IdempotencyKeyHeader"/>, in characters.</summary>
+    /// <summary>The maximum length of the value of <see cref="IdempotencyKeyHeader"/>, in characters.</summary>
     public const int MaxIdempotencyKeyLength = 255;
 
-    /// <summary>The query parameter of a read that says for how many seconds it may wait for something new.</summary>
+    /// <summary>The query parameter that sets how many seconds a read waits for the key to change (long polling).</summary>
     public const string WaitParameter = "wait";
 
-    /// <summary>The longest such wait, in seconds: sidecars and proxies mostly give up after 60.</summary>
+    /// <summary>The maximum value of <see cref="WaitParameter"/>. Most sidecars and proxies time out after 60 seconds.</summary>
     public const int MaxWaitSeconds = 50;
 
-    /// <summary>The query parameter of a stream of changes with the id from which it goes on.</summary>
+    /// <summary>The query parameter with the event id from which a watch resumes.</summary>
     public const string FromParameter = "from";
 
-    /// <summary>The header with the same id. It counts where both are sent: browsers add it when they connect again.</summary>
+    /// <summary>
+    /// The request header with the event id from which a watch resumes. Browsers send it when they reconnect, so it takes precedence over
+    /// <see cref="FromParameter"/>.
+    /// </summary>
     public const string LastEventIdHeader = "Last-Event-ID";
 
-    /// <summary>The answer's header that names the node which coordinated the request.</summary>
+    /// <summary>The response header with the id of the node that coordinated the request.</summary>
     public const string CoordinatorHeader = "X-Dynamo-Coordinator";
 
-    /// <summary>The answer's header that names the replicas whose answers count, separated by commas.</summary>
+    /// <summary>The response header with the comma-separated ids of the replicas that counted towards the quorum.</summary>
     public const string ReplicasHeader = "X-Dynamo-Replicas";
 
-    /// <summary>The query parameter that says what the keys of a list begin with.</summary>
+    /// <summary>The query parameter that selects the keys with a given prefix.</summary>
     public const string PrefixParameter = "prefix";
 
-    /// <summary>The query parameter that says after which key a page begins: the <c>next</c> of the page before.</summary>
+    /// <summary>The query parameter that makes a page start after a given key. Pass the previous page's <c>next</c> value.</summary>
     public const string AfterParameter = "after";
 
-    /// <summary>The query parameter that says how many keys a page has at most.</summary>
+    /// <summary>The query parameter that sets the maximum number of keys in a page.</summary>
     public const string LimitParameter = "limit";
 
-    /// <summary>The query parameter of a list that brings the values along when it is <c>true</c>.</summary>
+    /// <summary>The query parameter that, if <c>true</c>, includes the values in a list.</summary>
     public const string ValuesParameter = "values";
 
-    /// <summary>The query parameter of a delete of many keys that only counts them when it is <c>true</c>.</summary>
+    /// <summary>The query parameter that, if <c>true</c>, makes a delete by prefix count the keys without deleting them.</summary>
     public const string DryRunParameter = "dryRun";
 
-    /// <summary>How many keys a page has when nobody says.</summary>
+    /// <summary>The default value of <see cref="LimitParameter"/>.</summary>
     public const int PageLimitDefault = 100;
 
-    /// <summary>The most keys that a page may have.</summary>
+    /// <summary>The maximum value of <see cref="LimitParameter"/>.</summary>
     public const int MaxPageLimit = 1000;
 
-    /// <summary>The largest page of values, in bytes; a key that is larger comes alone.</summary>
+    /// <summary>
+    /// The maximum size of a page with values, in bytes. A key whose values exceed this size is returned on its own page.
+    /// </summary>
     public const int MaxPageSizeBytes = 4 * 1024 * 1024;
 }

@@ -7,14 +7,17 @@ using System.Text.Unicode;
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
-/// Reads the key out of a request's target. The server's own decoding is of no use here: it leaves <c>%2F</c> as it is and
-/// resolves <c>..</c>, while a key is every byte after <c>/v1/</c>, percent-decoded once.
+/// Extracts the key from a raw request target. A key is everything after <c>/v1/</c>, percent-decoded once. ASP.NET Core's decoded path
+/// cannot be used for this, because it leaves <c>%2F</c> encoded and resolves <c>..</c> segments.
 /// </summary>
 public static class KeyPath
 {
-    /// <summary>The part of a request target that names the key, still encoded; false when the target is not below <see cref="KeyApi.PathPrefix"/>.</summary>
-    /// <param name="target">In origin form (<c>/v1/a?b</c>) or absolute form (<c>http://host/v1/a?b</c>; RFC 9112, section 3.2).</param>
-    /// <param name="encodedKey">The key's part.</param>
+    /// <summary>Finds the encoded key in a request target.</summary>
+    /// <param name="target">
+    /// The request target, in origin form (<c>/v1/a?b</c>) or absolute form (<c>http://host/v1/a?b</c>). See RFC 9112, section 3.2.
+    /// </param>
+    /// <param name="encodedKey">The key, still percent-encoded.</param>
+    /// <returns>False if the target's path does not start with <see cref="KeyApi.PathPrefix"/>.</returns>
     public static bool TryFind(string target, [NotNullWhen(true)] out string? encodedKey)
     {
         var path = PathOf(target);
@@ -22,11 +25,12 @@ public static class KeyPath
         return encodedKey is not null;
     }
 
-    /// <summary>The key that the part names.</summary>
-    /// <param name="encodedKey">What <see cref="TryFind"/> found.</param>
-    /// <param name="isBase64Url">Whether the part is the key in base64url, as <c>?encoding=base64url</c> says.</param>
-    /// <param name="utf8">The key's bytes: 1 to <see cref="KeyApi.MaxKeySizeBytes"/> of valid UTF-8.</param>
-    /// <param name="problem">What is wrong when there is none: a sentence for the client.</param>
+    /// <summary>Decodes and validates an encoded key.</summary>
+    /// <param name="encodedKey">The encoded key, as returned by <see cref="TryFind"/>.</param>
+    /// <param name="isBase64Url">Whether the key is encoded in base64url (<c>?encoding=base64url</c>).</param>
+    /// <param name="utf8">The decoded key: 1 to <see cref="KeyApi.MaxKeySizeBytes"/> bytes of valid UTF-8.</param>
+    /// <param name="problem">An error message for the client; null if the key is valid.</param>
+    /// <returns>False if the key is invalid.</returns>
     public static bool TryDecode(
         string encodedKey, bool isBase64Url, [NotNullWhen(true)] out byte[]? utf8, [NotNullWhen(false)] out string? problem)
     {
@@ -53,15 +57,18 @@ public static class KeyPath
         return utf8 is not null;
     }
 
-    /// <summary>The bytes of a query parameter, in which <c>+</c> stands for a space; false when they are not percent-encoded correctly, or are no UTF-8.</summary>
+    /// <summary>Decodes the value of a query parameter, in which <c>+</c> represents a space.</summary>
+    /// <returns>False if the value is not correctly percent-encoded, or is not valid UTF-8.</returns>
     public static bool TryDecodeParameter(string text, out byte[] utf8)
     {
         ArgumentNullException.ThrowIfNull(text);
         return TryPercentDecode(text.Replace('+', ' '), out utf8) && Utf8.IsValid(utf8);
     }
 
-    /// <summary>Whether a request target is <see cref="KeyApi.Path"/> itself, which concerns many keys.</summary>
-    /// <param name="target">See <see cref="TryFind"/>.</param>
+    /// <summary>
+    /// Returns whether a request target's path is exactly <see cref="KeyApi.Path"/>, the path of operations on multiple keys.
+    /// </summary>
+    /// <param name="target">The request target, in origin form or absolute form.</param>
     public static bool IsOfManyKeys(string target) => PathOf(target) is KeyApi.Path;
 
     /// <summary>The path of a request target as it was sent.</summary>
@@ -79,8 +86,8 @@ public static class KeyPath
         return end < 0 ? path : path[..end];
     }
 
-    /// <summary>Says that a key is none, or too long.</summary>
-    /// <param name="sizeBytes">How many bytes it has.</param>
+    /// <summary>Returns the error message for a key that is empty or too long.</summary>
+    /// <param name="sizeBytes">The size of the key, in bytes of UTF-8.</param>
     public static string SizeDetail(int sizeBytes) =>
         string.Create(CultureInfo.InvariantCulture, $"A key must be 1 to {KeyApi.MaxKeySizeBytes} bytes of UTF-8, not {sizeBytes}.");
 

@@ -5,8 +5,8 @@ using System.Text.Json.Serialization;
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
-/// Writes an enum as its name, and reads a value that only a newer release knows as the enum's member <c>Unknown</c>, so that one new
-/// value does not make a whole response unreadable.
+/// Writes an enum value as its name, and reads any unrecognized value as the member <c>Unknown</c>. This lets a client read responses that
+/// contain values added in a later release.
 /// </summary>
 /// <typeparam name="TEnum">An enum with a member named <c>Unknown</c>.</typeparam>
 public class TolerantEnumConverter<TEnum> : JsonConverter<TEnum>

@@ -3,79 +3,81 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
-/// <summary>What was asked of one member in the course of a request.</summary>
-/// <param name="NodeId">The member.</param>
-/// <param name="Kind">What was asked.</param>
-/// <param name="ServesId">The replica for which the member stands in; null when it is one itself.</param>
-/// <param name="IsHedge">Whether it was asked because another was slow.</param>
-/// <param name="StartMs">How long after the request began, in milliseconds.</param>
-/// <param name="DurationMs">How long the answer took; null when none had come when the event was written.</param>
-/// <param name="Outcome">What came of it; null while it is waited for.</param>
-/// <param name="Siblings">How many values the member held; null but for reads.</param>
-/// <param name="Versions">Which writes the member knew of, as text for people, cut where it is long; null but for reads.</param>
+/// <summary>A call that a node made to one member while it handled a request.</summary>
+/// <param name="NodeId">The id of the member that was called.</param>
+/// <param name="Kind">The purpose of the call.</param>
+/// <param name="ServesId">The replica for which the member acted as a fallback; null if the member is itself a replica.</param>
+/// <param name="IsHedge">Whether the call was a hedge, made because another member was slow.</param>
+/// <param name="StartMs">When the call started, in milliseconds after the start of the request.</param>
+/// <param name="DurationMs">The duration of the call, in milliseconds; null if it was still in flight when the event was recorded.</param>
+/// <param name="Outcome">The outcome of the call; null if it was still in flight.</param>
+/// <param name="Siblings">The number of values that the member returned; null unless the call is a read.</param>
+/// <param name="Versions">
+/// The member's causal context for the key as readable text, truncated if it is long; null unless the call is a read.
+/// </param>
 public sealed record RequestCall(
     string NodeId, RequestCallKind Kind, string? ServesId, bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null);
 
-/// <summary>What a request asks of a member.</summary>
+/// <summary>The purpose of a call to a member.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<RequestCallKind>))]
 public enum RequestCallKind
 {
-    /// <summary>Something that only newer releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
-    /// <summary>To read its copy.</summary>
+    /// <summary>Reads the member's copy of the key.</summary>
     Read,
 
-    /// <summary>To write its copy.</summary>
+    /// <summary>Writes the member's copy of the key.</summary>
     Write,
 
-    /// <summary>To keep the value for a replica that cannot be reached.</summary>
+    /// <summary>Stores a hint for an unreachable replica.</summary>
     Hint,
 
-    /// <summary>To bring its copy up to date.</summary>
+    /// <summary>Updates the member's stale copy (read repair).</summary>
     Repair,
 
-    /// <summary>To coordinate the request.</summary>
+    /// <summary>Forwards the request for the member to coordinate.</summary>
     Coordinate,
 }
 
-/// <summary>What came of a call.</summary>
+/// <summary>The outcome of a call to a member.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<RequestCallOutcome>))]
 public enum RequestCallOutcome
 {
-    /// <summary>Something that only newer releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
-    /// <summary>The member did what it was asked.</summary>
+    /// <summary>The call succeeded.</summary>
     Ok = 0,
 
-    /// <summary>The request never reached it.</summary>
+    /// <summary>The call never reached the member.</summary>
     Unreachable = 1,
 
-    /// <summary>No answer came in time, or it was lost.</summary>
+    /// <summary>The call timed out, or its response was lost.</summary>
     NoAnswer = 2,
 
-    /// <summary>It had too much to do.</summary>
+    /// <summary>The member was overloaded.</summary>
     Overloaded = 3,
 
-    /// <summary>Its disk is full.</summary>
+    /// <summary>The member's disk is full.</summary>
     StoreFull = 4,
 
-    /// <summary>It does not accept the sender.</summary>
+    /// <summary>The member rejected the calling node, for example because of a wrong token or a different cluster.</summary>
     Refused = 5,
 
-    /// <summary>It failed; its log says why.</summary>
+    /// <summary>An error occurred on the member. See its log for the cause.</summary>
     Failed = 6,
 
-    /// <summary>The message arrived too late.</summary>
+    /// <summary>The member rejected the message because it arrived too late.</summary>
     Stale = 7,
 
     /// <summary>The ring has changed since the message was sent.</summary>
     StaleView = 8,
 
-    /// <summary>It is still copying its data.</summary>
+    /// <summary>The member is still copying its data.</summary>
     NotCopied = 9,
 
-    /// <summary>The answer was not needed any more.</summary>
+    /// <summary>The call was cancelled because its response was no longer needed.</summary>
     GivenUp = 10,
 }

@@ -3,11 +3,11 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
-/// <summary>What came of a request.</summary>
+/// <summary>The result of a request.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<RequestStatus>))]
 public enum RequestStatus
 {
-    /// <summary>Something that only newer releases know.</summary>
+    /// <summary>A value that was added in a later release.</summary>
     Unknown = -1,
 
     /// <summary>A read found values.</summary>
@@ -16,45 +16,45 @@ public enum RequestStatus
     /// <summary>The key has no value.</summary>
     NotFound = 2,
 
-    /// <summary>The first value is written.</summary>
+    /// <summary>The key was created.</summary>
     Created = 3,
 
-    /// <summary>The value is written.</summary>
+    /// <summary>The value was written.</summary>
     Written = 4,
 
-    /// <summary>The values read are deleted.</summary>
+    /// <summary>The key's values were deleted.</summary>
     Deleted = 5,
 
-    /// <summary>A create found a value.</summary>
+    /// <summary>A create failed because the key already has a value.</summary>
     AlreadyExists = 6,
 
-    /// <summary>Too few replicas answered in time. A write may still take effect.</summary>
+    /// <summary>Too few replicas responded in time. A write may still take effect.</summary>
     QuorumNotReached = 7,
 
-    /// <summary>The node had too much to do. Nothing was done.</summary>
+    /// <summary>The node was overloaded. Nothing was changed.</summary>
     Overloaded = 8,
 
     /// <summary>A disk is full.</summary>
     StoreFull = 9,
 
-    /// <summary>The key has as many unresolved values as it may have. Nothing was done.</summary>
+    /// <summary>The key has reached its limit of siblings. Nothing was changed.</summary>
     TooManySiblings = 10,
 
-    /// <summary>The node failed; its log says why.</summary>
+    /// <summary>An unexpected error occurred. See the node's log for the cause.</summary>
     Failed = 11,
 
-    /// <summary>The node is not ready yet. Nothing was done.</summary>
+    /// <summary>The node is not ready yet. Nothing was changed.</summary>
     NotServing = 12,
 
     /// <summary>The client cancelled the request.</summary>
     GivenUp = 13,
 
-    /// <summary>The key was not as the client expected. Nothing was done.</summary>
+    /// <summary>The request's precondition failed. Nothing was changed.</summary>
     ConditionFailed = 14,
 
-    /// <summary>Some node runs a release that cannot do it yet. Nothing was done.</summary>
+    /// <summary>A node runs an older release that does not support the operation. Nothing was changed.</summary>
     NotSupportedYet = 15,
 
-    /// <summary>A read of a batch whose answer had no room for it.</summary>
+    /// <summary>A read was omitted from a batch because the response had reached its size limit.</summary>
     LeftOut = 16,
 }

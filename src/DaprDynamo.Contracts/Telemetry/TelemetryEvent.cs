@@ -5,7 +5,7 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
-/// <summary>Something that happened at a node.</summary>
+/// <summary>An event that a node recorded.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "kind")]
 [JsonDerivedType(typeof(RequestEvent), "request")]
 [JsonDerivedType(typeof(MemberEvent), "member")]
@@ -14,14 +14,14 @@ namespace DaprDynamo.Contracts.Telemetry;
 [JsonDerivedType(typeof(TransferEvent), "transfer")]
 public abstract record TelemetryEvent
 {
-    /// <summary>Counts the events of the node's life, from 1.</summary>
+    /// <summary>The event's sequence number. Numbers start at 1 each time the node starts.</summary>
     public long Sequence { get; init; }
 
-    /// <summary>When it began, by the node's clock.</summary>
+    /// <summary>When the event started, according to the node's clock.</summary>
     public required DateTimeOffset At { get; init; }
 }
 
-/// <summary>An operation that the node coordinated, or passed on.</summary>
+/// <summary>A request that the node coordinated or forwarded.</summary>
 public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
 {
     private RequestStatus _status;
@@ -29,60 +29,67 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     // Set only during deserialization: JSON may have "status" and "detailedStatus" in either order.
     private string? _receivedDetailedStatus;
 
-    /// <summary>The W3C trace id that all nodes which had a part in the request share; null when there is none.</summary>
+    /// <summary>The W3C trace id, shared by all nodes that handled the request; null if there is none.</summary>
     public string? TraceId { get; init; }
 
     /// <summary><c>get</c>, <c>create</c>, <c>put</c> or <c>delete</c>.</summary>
     public required string Verb { get; init; }
 
-    /// <summary>Whether a majority of the key's replicas had to decide it: a conditional write, an overwrite or a strong read.</summary>
+    /// <summary>Whether the operation is linearizable: a conditional write, an overwrite or a strong read.</summary>
     public bool IsDecided { get; init; }
 
     /// <summary>The key.</summary>
     public required string Key { get; init; }
 
     /// <summary>The result of the request.</summary>
-    /// <remarks>In JSON, <c>status</c> is the nearest status that release 0.1.0 knows, and <c>detailedStatus</c> is this one.</remarks>
+    /// <remarks>
+    /// In JSON, <c>detailedStatus</c> holds this value, and <c>status</c> holds the closest status that exists in release 0.1.0.
+    /// </remarks>
     [JsonConverter(typeof(ReleasedStatusConverter))]
     public required RequestStatus Status { get => _status; init => _status = value; }
 
-    /// <summary>The name of <see cref="Status"/>, for serialization. Nodes before 0.3.0 omit it, and later ones may add names.</summary>
+    /// <summary>
+    /// The name of <see cref="Status"/>, for serialization. Nodes before 0.3.0 omit it, and later releases may add names.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public string? DetailedStatus { get => _status.ToString(); init => _receivedDetailedStatus = value; }
 
-    /// <summary>Whether the store failed its client.</summary>
+    /// <summary>Whether the request failed with a server error. Results such as "not found" are not failures.</summary>
     public required bool IsFailure { get; init; }
 
-    /// <summary>How long it took until the client could be answered, in milliseconds.</summary>
+    /// <summary>The time until the response was ready, in milliseconds.</summary>
     public required double DurationMs { get; init; }
 
-    /// <summary>When as many replicas had answered as were needed, in milliseconds after it began; null when that was never so, or is another node's to tell.</summary>
+    /// <summary>
+    /// When the quorum was reached, in milliseconds after the start of the request; null if it was not reached, or if another node
+    /// coordinated the request.
+    /// </summary>
     public double? QuorumMs { get; init; }
 
-    /// <summary>Who coordinated it.</summary>
+    /// <summary>The id of the node that coordinated the request.</summary>
     public required string Coordinator { get; init; }
 
-    /// <summary>Whether another node passed it on to this one.</summary>
+    /// <summary>Whether another node forwarded the request to this node.</summary>
     public required bool IsForwarded { get; init; }
 
-    /// <summary>How many replicas had to answer.</summary>
+    /// <summary>The number of replicas that had to respond.</summary>
     public required int Needed { get; init; }
 
     /// <summary>How many replicas the key has.</summary>
     public required int Replicas { get; init; }
 
-    /// <summary>Who had answered when the client was answered.</summary>
+    /// <summary>The ids of the members that had responded by the time the response was sent to the client.</summary>
     public required IReadOnlyList<string> Answered { get; init; }
 
-    /// <summary>How many values the key has now.</summary>
+    /// <summary>The number of values that the key had after the request.</summary>
     public required int Siblings { get; init; }
 
-    /// <summary>What was asked of whom, in the order of asking.</summary>
+    /// <summary>The calls to members, in the order in which they started.</summary>
     public required IReadOnlyList<RequestCall> Calls { get; init; }
 
     /// <summary>
-    /// Whether its calls were noted. Where very many requests run at once they are noted of some only; <see cref="Calls"/> is then
-    /// empty for the others, of which failures and slow ones are told all the same. Also of a request that was refused at the door.
+    /// Whether <see cref="Calls"/> was recorded. It is false, and the list is empty, if the request was rejected before processing or was
+    /// not sampled. Under heavy load, a node samples requests, but still reports failed and slow ones without their calls.
     /// </summary>
     public bool HasCallsNoted { get; init; } = true;
 
@@ -95,26 +102,26 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     }
 }
 
-/// <summary>The record of a member has changed: it joins, leaves, or a step of that is done.</summary>
-/// <param name="NodeId">The member.</param>
-/// <param name="State">Its state now, as in <c>/admin/members</c>.</param>
-/// <param name="Phase">How far its change of the ring is.</param>
-/// <param name="IsRemoved">Whether others took it out.</param>
+/// <summary>A member's state changed, for example during a join or a leave.</summary>
+/// <param name="NodeId">The member's id.</param>
+/// <param name="State">The member's new state, as in <c>/admin/members</c>.</param>
+/// <param name="Phase">The phase of the member's ring change.</param>
+/// <param name="IsRemoved">Whether the member was removed by another node, as opposed to leaving on its own.</param>
 public sealed record MemberEvent(string NodeId, MemberState State, ChangePhase Phase, bool IsRemoved) : TelemetryEvent;
 
-/// <summary>The node's verdict on a member has changed.</summary>
-/// <param name="NodeId">The member.</param>
-/// <param name="IsSuspect">Whether it does not answer.</param>
+/// <summary>A member stopped responding to the node, or started responding again.</summary>
+/// <param name="NodeId">The member's id.</param>
+/// <param name="IsSuspect">True if the member stopped responding.</param>
 public sealed record HealthEvent(string NodeId, bool IsSuspect) : TelemetryEvent;
 
-/// <summary>The number of records that the node keeps for a member has changed.</summary>
-/// <param name="OwnerId">The member.</param>
-/// <param name="Pending">How many there are now.</param>
+/// <summary>The number of hints that the node holds for a member changed.</summary>
+/// <param name="OwnerId">The id of the member for which the hints are held.</param>
+/// <param name="Pending">The new number of hints.</param>
 public sealed record HintsEvent(string OwnerId, long Pending) : TelemetryEvent;
 
-/// <summary>A member has come further in copying what it takes over, or is done.</summary>
-/// <param name="NodeId">The member.</param>
-/// <param name="PartitionsDone">Partitions copied.</param>
-/// <param name="PartitionsTotal">Partitions to copy; 0 when it copies nothing any more.</param>
-/// <param name="SizeBytesDone">Bytes copied.</param>
+/// <summary>A member made progress in copying partitions, or finished copying.</summary>
+/// <param name="NodeId">The member's id.</param>
+/// <param name="PartitionsDone">The number of partitions copied so far.</param>
+/// <param name="PartitionsTotal">The total number of partitions to copy; 0 if the member is no longer copying.</param>
+/// <param name="SizeBytesDone">The number of bytes copied so far.</param>
 public sealed record TransferEvent(string NodeId, int PartitionsDone, int PartitionsTotal, long SizeBytesDone) : TelemetryEvent;

@@ -1,24 +1,26 @@
 namespace DaprDynamo.Contracts.Telemetry;
 
 /// <summary>
-/// What happened at a node since a reader asked last: the answer of <c>GET /telemetry/events?after=&amp;wait=</c>. A node keeps the
-/// latest events only; who reads too seldom misses some and is told how many.
+/// A node's events since the previous poll: the response of <c>GET /telemetry/events?after=&amp;wait=</c>. A node retains only its latest
+/// events. If a client polls too rarely, <see cref="Dropped"/> counts the events that it missed.
 /// </summary>
 public sealed record TelemetryResponse
 {
-    /// <summary>The node.</summary>
+    /// <summary>The node's id.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>Tells the node's lives apart: after a restart, sequences begin anew.</summary>
+    /// <summary>An id that changes each time the node starts. Sequence numbers restart with each session.</summary>
     public required string Session { get; init; }
 
-    /// <summary>What to ask with next time: the sequence of the last event told or missed.</summary>
+    /// <summary>
+    /// The value of <c>after</c> for the next request: the sequence number of the last event that was returned or dropped.
+    /// </summary>
     public required long Next { get; init; }
 
-    /// <summary>How many events after the reader's last were dropped before it asked.</summary>
+    /// <summary>The number of events since <c>after</c> that the node no longer retains.</summary>
     public required long Dropped { get; init; }
 
-    /// <summary>How many requests since the node's start went by without a trace of their own, as there were too many.</summary>
+    /// <summary>The number of requests since the node started that were not traced because of sampling.</summary>
     public required long SampledOut { get; init; }
 
     /// <summary>The events, oldest first.</summary>

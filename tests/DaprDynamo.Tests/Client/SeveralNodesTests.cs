@@ -83,7 +83,7 @@ public sealed class SeveralNodesTests
         var error = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => Client(nodes, "http://n1", "http://n2").CreateAsync("cart", 1));
 
         Assert.True(error.WasNeverSent);
-        Assert.Contains("2 nodes, http://n1 first, did not answer and cannot be reached", error.Message, StringComparison.Ordinal);
+        Assert.Contains("2 nodes (starting with http://n1) did not respond and cannot be reached", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class SeveralNodesTests
     [InlineData("", "neither")]
     [InlineData("localhost:5081", "neither")]
     [InlineData("ftp://n1", "neither")]
-    [InlineData("node-1 http://n2", "all named")]
+    [InlineData("node-1 http://n2", "cannot mix")]
     [InlineData(null, "Set either")]
     public void Nonsense_as_nodes_is_refused_with_a_sentence(string? names, string sentence)
     {
