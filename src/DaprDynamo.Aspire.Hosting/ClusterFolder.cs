@@ -38,8 +38,9 @@ internal sealed class ClusterFolder(string path)
         if (missing.Count > 0)
         {
             throw new DistributedApplicationException(
-                $"The folder {Path} has data of {string.Join(", ", missing)}, which the app host does not start. Start them too, with WithNodes. "
-                + "To have fewer nodes, let some leave in the portal first, then delete their folders. To start afresh, delete the whole folder.");
+                $"The folder {Path} contains data of nodes that the app host does not start: {string.Join(", ", missing)}. "
+                + "Increase the count in WithNodes to start them. To shrink the cluster, make those nodes leave in the portal, "
+                + "then delete their folders. To start with an empty cluster, delete the whole folder.");
         }
     }
 

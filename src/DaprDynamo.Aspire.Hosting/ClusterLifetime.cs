@@ -47,7 +47,7 @@ internal static class ClusterLifetime
         {
             if (await notifications.WaitForResourceAsync(process.Name, ends, cancellationToken) != KnownResourceStates.Running)
             {
-                start.Logger.LogError("{Process} could not start: see its log.", process.Name);
+                start.Logger.LogError("{Process} failed to start. See its console log for the cause.", process.Name);
                 await notifications.PublishUpdateAsync(cluster, static state => state with { State = KnownResourceStates.FailedToStart });
                 return;
             }

@@ -23,10 +23,12 @@ internal sealed class ClusterProgram(string folder)
     {
         var folder = appHost?.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(entry => entry.Key == MetadataKey)?.Value
             ?? throw new DistributedApplicationException(
-                $"The app host {appHost?.GetName().Name} does not know where DaprDynamo's program is. Add the package DaprDynamo.Aspire.Hosting to its project.");
+                $"The app host {appHost?.GetName().Name} cannot locate the DaprDynamo binaries. "
+                + "Add the package DaprDynamo.Aspire.Hosting to its project.");
         return Directory.Exists(folder)
             ? new(folder)
-            : throw new DistributedApplicationException($"DaprDynamo's program is no longer in {folder}. Restore and build the app host again.");
+            : throw new DistributedApplicationException(
+                $"The DaprDynamo binaries were not found in {folder}. Restore and build the app host again.");
     }
 
     // One list of libraries serves both, as they are published together.

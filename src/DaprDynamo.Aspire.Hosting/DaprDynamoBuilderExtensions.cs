@@ -3,20 +3,23 @@ using DaprDynamo.Aspire.Hosting;
 
 namespace Aspire.Hosting;
 
-/// <summary>Adds a DaprDynamo cluster to an app host.</summary>
+/// <summary>Extension methods that add a DaprDynamo cluster to an Aspire app host and configure it.</summary>
 public static class DaprDynamoBuilderExtensions
 {
     private const int NodesDefault = 3;
     private const int MaxNodes = 32;
 
     /// <summary>
-    /// Adds a cluster of three nodes with a portal. Projects get its connection string from <c>WithReference</c>, and read it with
-    /// <c>AddDaprDynamoClient</c> of the package DaprDynamo.Client. Data is kept in memory: see <see cref="WithDataVolume"/>. A published
-    /// application runs no nodes: its connection string is the parameter <c>{name}-connection</c>, which names a cluster that runs elsewhere.
+    /// Adds a cluster with three nodes and a portal. Pass the resource to a project's <c>WithReference</c>, and call
+    /// <c>AddDaprDynamoClient</c> from the package DaprDynamo.Client in that project.
     /// </summary>
+    /// <remarks>
+    /// Data is kept in memory unless you call <see cref="WithDataVolume"/> or <see cref="WithDataFolder"/>. A published application runs no
+    /// nodes. Instead, it reads the connection string of an existing cluster from the parameter <c>{name}-connection</c>.
+    /// </remarks>
     /// <param name="builder">The app host's builder.</param>
-    /// <param name="name">The name of the resource, and of its connection string.</param>
-    /// <exception cref="DistributedApplicationException">The app host does not know the program that the package has with it.</exception>
+    /// <param name="name">The name of the resource, which is also the name of its connection string.</param>
+    /// <exception cref="DistributedApplicationException">The app host cannot locate the binaries that this package includes.</exception>
     public static IResourceBuilder<DaprDynamoResource> AddDaprDynamo(this IDistributedApplicationBuilder builder, [ResourceName] string name)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -32,10 +35,10 @@ public static class DaprDynamoBuilderExtensions
         return store.WithNodes(NodesDefault);
     }
 
-    /// <summary>Sets how many nodes there are. Each key is kept by three of them, or by all if there are fewer.</summary>
+    /// <summary>Sets the number of nodes. Each key is stored on three nodes, or on all nodes if there are fewer than three.</summary>
     /// <param name="store">The cluster.</param>
     /// <param name="count">The number of nodes, 1 to 32.</param>
-    /// <exception cref="ArgumentOutOfRangeException">There cannot be so many.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1 or greater than 32.</exception>
     public static IResourceBuilder<DaprDynamoResource> WithNodes(this IResourceBuilder<DaprDynamoResource> store, int count)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -57,11 +60,12 @@ public static class DaprDynamoBuilderExtensions
     }
 
     /// <summary>
-    /// Keeps the data between runs, in a folder of the user's own application data: <c>DaprDynamo/{volume}</c> in <c>~/.local/share</c> on
-    /// Linux, <c>~/Library/Application Support</c> on macOS, <c>%LocalAppData%</c> on Windows. To start afresh, delete it.
+    /// Keeps the data between runs, in the folder <c>DaprDynamo/{name}</c> of the user's application data. That is <c>~/.local/share</c> on
+    /// Linux, <c>~/Library/Application Support</c> on macOS, and <c>%LocalAppData%</c> on Windows. To start with an empty cluster, delete
+    /// the folder.
     /// </summary>
     /// <param name="store">The cluster.</param>
-    /// <param name="name">The name of the volume; null for one that only this resource of this app host has.</param>
+    /// <param name="name">The name of the volume; null to generate a name that is unique to this app host and resource.</param>
     public static IResourceBuilder<DaprDynamoResource> WithDataVolume(this IResourceBuilder<DaprDynamoResource> store, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -71,9 +75,11 @@ public static class DaprDynamoBuilderExtensions
             name ?? VolumeNameGenerator.Generate(store, "data")));
     }
 
-    /// <summary>Keeps the data between runs, in a folder of your choice.</summary>
+    /// <summary>Keeps the data between runs, in the specified folder.</summary>
     /// <param name="store">The cluster.</param>
-    /// <param name="path">The folder, absolute or relative to that of the app host. It is made when it is not there.</param>
+    /// <param name="path">
+    /// The folder's path, either absolute or relative to the app host's folder. The folder is created if it does not exist.
+    /// </param>
     public static IResourceBuilder<DaprDynamoResource> WithDataFolder(this IResourceBuilder<DaprDynamoResource> store, string path)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -82,9 +88,9 @@ public static class DaprDynamoBuilderExtensions
         return store;
     }
 
-    /// <summary>Sets a secret that clients have to show. Projects get it with the connection string.</summary>
+    /// <summary>Sets the token that clients must send. It is included in the connection string.</summary>
     /// <param name="store">The cluster.</param>
-    /// <param name="token">The secret.</param>
+    /// <param name="token">The parameter that holds the token.</param>
     public static IResourceBuilder<DaprDynamoResource> WithApiToken(this IResourceBuilder<DaprDynamoResource> store, IResourceBuilder<ParameterResource> token)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -93,9 +99,9 @@ public static class DaprDynamoBuilderExtensions
         return store;
     }
 
-    /// <summary>Sets a secret that nodes show each other, and that their admin API asks for. The portal knows it.</summary>
+    /// <summary>Sets the token that protects the admin API and the traffic between nodes. The portal receives it automatically.</summary>
     /// <param name="store">The cluster.</param>
-    /// <param name="token">The secret.</param>
+    /// <param name="token">The parameter that holds the token.</param>
     public static IResourceBuilder<DaprDynamoResource> WithClusterToken(this IResourceBuilder<DaprDynamoResource> store, IResourceBuilder<ParameterResource> token)
     {
         ArgumentNullException.ThrowIfNull(store);

@@ -2,33 +2,34 @@ using DaprDynamo.Aspire.Hosting;
 
 namespace Aspire.Hosting.ApplicationModel;
 
-/// <summary>A DaprDynamo cluster: nodes and a portal, each a process of its own below this resource.</summary>
-/// <param name="name">The name of the resource, and of its connection string.</param>
-/// <remarks>Environment variables that are set here hold for every node, such as <c>Dynamo__SloppyQuorum</c>.</remarks>
+/// <summary>An Aspire resource for a DaprDynamo cluster. Each node and the portal run as separate child resources.</summary>
+/// <remarks>Environment variables that you set on this resource, such as <c>Dynamo__SloppyQuorum</c>, apply to every node.</remarks>
+/// <param name="name">The name of the resource, which is also the name of its connection string.</param>
 public sealed class DaprDynamoResource(string name) : Resource(name), IResourceWithConnectionString, IResourceWithEnvironment
 {
     internal const string EndpointName = "http";
 
     private readonly List<ExecutableResource> _nodes = [];
 
-    /// <summary>The nodes. Empty when the app host publishes: it then runs none.</summary>
+    /// <summary>The nodes. The list is empty in publish mode, in which no nodes run.</summary>
     public IReadOnlyList<ExecutableResource> Nodes => _nodes;
 
-    /// <summary>The admin portal; null when the app host publishes.</summary>
+    /// <summary>The portal; null in publish mode.</summary>
     public ExecutableResource? Portal { get; internal set; }
 
-    /// <summary>The folder that keeps the data between runs; null when all is kept in memory.</summary>
+    /// <summary>The folder in which data is kept between runs; null if data is kept in memory.</summary>
     public string? DataFolder => Folder?.Path;
 
-    /// <summary>What clients have to show; null for nothing.</summary>
+    /// <summary>The token that clients must send; null if none is required.</summary>
     public ParameterResource? ApiToken { get; internal set; }
 
-    /// <summary>What nodes and operators have to show; null for nothing.</summary>
+    /// <summary>The token that protects the admin API and the traffic between nodes; null if none is required.</summary>
     public ParameterResource? ClusterToken { get; internal set; }
 
     /// <summary>
-    /// The addresses of all nodes and the token: <c>Endpoints=http://localhost:5081,http://localhost:5082;Token="secret"</c>. In a published
-    /// application it is a parameter, which names a cluster that runs elsewhere.
+    /// The connection string, with the addresses of all nodes and the API token, such as
+    /// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token="secret"</c>. In publish mode, it is a parameter that you set to the
+    /// connection string of an existing cluster.
     /// </summary>
     public ReferenceExpression ConnectionStringExpression
     {

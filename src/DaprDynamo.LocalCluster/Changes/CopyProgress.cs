@@ -27,7 +27,7 @@ internal static class CopyProgress
         var left = transfers.Max(transfer => transfer.SecondsLeft) is { } seconds
             ? string.Create(CultureInfo.InvariantCulture, $", {Math.Ceiling(seconds):0} s left")
             : "";
-        return $"{what}: {done} of {total} partitions, {Size(transfers.Sum(transfer => transfer.SizeBytesDone))}{sizeTotal}{left}.";
+        return $"{what}: {done} of {total} partitions copied, {Size(transfers.Sum(transfer => transfer.SizeBytesDone))}{sizeTotal}{left}.";
     }
 
     private static string Size(long bytes) => bytes switch

@@ -24,7 +24,7 @@ internal sealed class LocalChanges(ControlClient cluster, Action<string> show)
                 return added;
             }
 
-            await ShowAsync($"{added.Id} joins", joining, nodes, cancellationToken);
+            await ShowAsync($"{added.Id} is joining", joining, nodes, cancellationToken);
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed class LocalChanges(ControlClient cluster, Action<string> show)
                 return;
             }
 
-            await ShowAsync($"{id} leaves", leaving, nodes, cancellationToken);
+            await ShowAsync($"{id} is leaving", leaving, nodes, cancellationToken);
         }
     }
 

@@ -24,7 +24,7 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         {
             { State: MemberState.Ready, Phase: ChangePhase.None } => null,
             null or { State: MemberState.Left } => $"Waiting for {nodeId} to start.",
-            _ => Describe($"{nodeId} joins", members),
+            _ => Describe($"{nodeId} is joining", members),
         },
         cancellationToken);
 
@@ -40,11 +40,19 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         }
         catch (DaprDynamoUnavailableException silence) when (!member.IsSelf && silence.Outcome == OperationOutcome.NotApplied)
         {
-            throw new ToolException($"{silence.Message} Its address is {member.Address}. If it has another one here, set that with --address. A dead node is removed with 'remove'.", ExitCodes.Unavailable);
+            throw new ToolException(
+                $"{silence.Message} Its advertised address is {member.Address}. If this machine reaches it at a different address, "
+                + "pass that with --address. If the node is dead, use 'remove' instead.",
+                ExitCodes.Unavailable);
         }
 
         // It says that it has left only when the others know.
-        await FollowAsync([leaver, cluster.Node], members => Find(members, nodeId) is null or { State: MemberState.Left } ? null : Describe($"{nodeId} leaves", members), cancellationToken);
+        await FollowAsync(
+            [leaver, cluster.Node],
+            members => Find(members, nodeId) is null or { State: MemberState.Left }
+                ? null
+                : Describe($"{nodeId} is leaving", members),
+            cancellationToken);
     }
 
     /// <summary>Takes a dead member out.</summary>
@@ -57,7 +65,7 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         var member = await RequireAsync(nodeId, cancellationToken);
         var witness = !member.IsSelf ? cluster.Node
             : (await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken)).Members.FirstOrDefault(other => !other.IsSelf && other is { State: MemberState.Ready, Health: MemberHealth.Up }) is { } another ? AddressOf(another)
-            : throw new ToolException($"No other member than {nodeId} answers.");
+            : throw new ToolException($"Cannot remove {nodeId}: no other member is ready and responding.");
         await cluster.Admin.RemoveAsync(witness, nodeId, isForced, cancellationToken);
         await FollowAsync([witness], members => Find(members, nodeId) is null or { State: MemberState.Left } ? null : Describe($"{nodeId} is being removed", members), cancellationToken);
     }
@@ -109,7 +117,7 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         catch (DaprDynamoException failure)
         {
             // This read changed nothing, but the rebalance has started.
-            throw new ToolException($"{failure.Message} See 'members' for how far the change is.", ExitCodes.OutcomeUnknown);
+            throw new ToolException($"{failure.Message} Run 'members' to check the progress of the rebalance.", ExitCodes.OutcomeUnknown);
         }
     }
 
@@ -134,7 +142,8 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
             }
             else if (TimeProvider.System.GetElapsedTime(answeredAt) > MaxSilence)
             {
-                throw new ToolException($"{nodes[0].Name} does not answer any more. See 'members' for how far the change is.", ExitCodes.OutcomeUnknown);
+                throw new ToolException(
+                    $"{nodes[0].Name} stopped responding. Run 'members' to check the progress of the change.", ExitCodes.OutcomeUnknown);
             }
 
             await Task.Delay(PollInterval, cancellationToken);

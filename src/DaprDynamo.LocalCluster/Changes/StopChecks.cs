@@ -68,7 +68,9 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
         }
         catch (DaprDynamoUnavailableException failure) when (node != cluster.Node)
         {
-            throw new ToolException($"{failure.Message} Its address is {node.Uri}. If it has another one here, set that with --address.",
+            throw new ToolException(
+                $"{failure.Message} Its advertised address is {node.Uri}. If this machine reaches it at a different address, "
+                + "pass that with --address.",
                 ExitCodes.Unavailable);
         }
     }
@@ -87,7 +89,7 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
             PartitionsAtRisk = [],
             Reasons =
             [
-                $"{nodeId} runs a release before 0.3.0, which has no such check. "
+                $"{nodeId} runs a release before 0.3.0, which does not support this check. "
                     + "Stop it only while 'daprdynamo members' shows every node as Ready, and upgrade all nodes before you replace a disk.",
             ],
         };

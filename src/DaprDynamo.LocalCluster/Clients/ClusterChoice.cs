@@ -55,7 +55,7 @@ internal sealed record ClusterChoice(Uri? Address, string? ApiToken, string? Clu
         Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var address)
             && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps) && address.Host.Length > 0
             ? address
-            : throw new ToolException($"'{text}' is not an address. Write it as http://10.0.0.1:5081.", ExitCodes.BadArguments);
+            : throw new ToolException($"'{text}' is not a valid address. Use a URL such as http://10.0.0.1:5081.", ExitCodes.BadArguments);
 
     public override string ToString() => $"{nameof(ClusterChoice)} of {Address}";
 }

@@ -20,6 +20,6 @@ internal static class ClusterFinder
         var nodes = await control.ReadAsync(cancellationToken);
         return nodes.Find(node => node.IsReady) is { } ready
             ? new Uri(ready.Address)
-            : throw new ToolException("The local cluster is still starting.", ExitCodes.Unavailable);
+            : throw new ToolException("The local cluster is still starting. Try again when it is ready.", ExitCodes.Unavailable);
     }
 }

@@ -16,12 +16,15 @@ internal static class BenchCommand
 
     internal static Command Create(CommandSet set)
     {
-        var seconds = Number("--seconds", "How long it measures.", 10, 1, MaxSeconds);
-        var connections = Number("--connections", "How many requests are under way at once.", 16, 1, MaxConnections);
-        var keys = Number("--keys", "How many keys it uses, at least one for each connection.", 200, 1, MaxKeys);
+        var seconds = Number("--seconds", "Duration of the benchmark, in seconds.", 10, 1, MaxSeconds);
+        var connections = Number("--connections", "Number of concurrent requests.", 16, 1, MaxConnections);
+        var keys = Number("--keys", "Number of keys. At least one key per connection is used.", 200, 1, MaxKeys);
         var size = Number("--size", "Size of each value in bytes.", 128, 2, KeyApi.MaxValueSizeBytes);
-        var reads = Number("--reads", "How many of 100 requests are reads. The others write.", 50, 0, 100);
-        var command = new Command("bench", "Reads and writes for some seconds, and shows rates and latencies. It uses keys of its own and deletes them.") { seconds, connections, keys, size, reads };
+        var reads = Number("--reads", "Percentage of requests that are reads. The rest are writes.", 50, 0, 100);
+        var command = new Command("bench", "Measures read and write throughput and latency, using temporary keys.")
+        {
+            seconds, connections, keys, size, reads,
+        };
         return set.ForKeys(command, isChange: false, async run =>
         {
             var plan = new LoadPlan(
@@ -43,7 +46,7 @@ internal static class BenchCommand
 
             if (report.FirstFailure is { } failure)
             {
-                await run.Terminal.SayAsync($"{report.Reads.Failed + report.Writes.Failed} requests failed. The first: {failure}");
+                await run.Terminal.SayAsync($"{report.Reads.Failed + report.Writes.Failed} requests failed. First error: {failure}");
             }
 
             return report.Reads.Count + report.Writes.Count > 0 ? ExitCodes.Done : ExitCodes.Unavailable;
@@ -56,7 +59,7 @@ internal static class BenchCommand
     private static Table TableOf(LoadReport report)
     {
         var table = new Table().Border(TableBorder.Rounded).AddColumn("");
-        foreach (var heading in new[] { "Per second", "50 % (ms)", "90 %", "99 %", "99.9 %", "Max", "Failed" })
+        foreach (var heading in new[] { "Per second", "p50 (ms)", "p90", "p99", "p99.9", "Max", "Failed" })
         {
             table.AddColumn(new TableColumn(heading).RightAligned());
         }

@@ -15,7 +15,7 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     private const int MaxPort = 65_535;
 
     private readonly Option<bool> _json = new("--json") { Description = "Print the result as JSON, for scripts." };
-    private readonly Option<bool> _noColor = new("--no-color") { Description = "Use no colors. So does the environment variable NO_COLOR." };
+    private readonly Option<bool> _noColor = new("--no-color") { Description = "Disable colors. Setting NO_COLOR has the same effect." };
     private readonly Option<string?> _address = new("--address")
     {
         Description = "Address of a node, such as http://10.0.0.1:5081. Default: the saved address, or else the local cluster.",
@@ -23,12 +23,14 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     };
     private readonly Option<string?> _apiToken = new("--api-token")
     {
-        Description = $"Token for keys (Dynamo:ApiToken). Others on this machine can see it: better save it with 'config set', or use {ClusterChoice.ApiTokenVariable}.",
+        Description = "Token for the key API (Dynamo:ApiToken). Other users of this machine can see arguments, "
+            + $"so prefer 'config set' or {ClusterChoice.ApiTokenVariable}.",
         HelpName = "token",
     };
     private readonly Option<string?> _clusterToken = new("--cluster-token")
     {
-        Description = $"Token for operators (Dynamo:ClusterToken). Better save it with 'config set', or use {ClusterChoice.ClusterTokenVariable}.",
+        Description = "Token for the admin API (Dynamo:ClusterToken). Other users of this machine can see arguments, "
+            + $"so prefer 'config set' or {ClusterChoice.ClusterTokenVariable}.",
         HelpName = "token",
     };
 
@@ -73,7 +75,7 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     private static Option<int> CreatePort() => Limit(
         new Option<int>("--port")
         {
-            Description = "Port of the local cluster's portal. Its nodes use the ports after it.",
+            Description = "Port of the local cluster's portal. Node N listens on this port plus N.",
             DefaultValueFactory = _ => LocalClusterOptions.PortDefault,
         },
         1,
@@ -120,7 +122,7 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
         int? port = parsed.GetResult(Port) is { Implicit: false } ? parsed.GetValue(Port) : null;
         var given = new ClusterArguments(parsed.GetValue(_address), port, parsed.GetValue(_apiToken), parsed.GetValue(_clusterToken));
         return given is { Address: not null, LocalPort: not null }
-            ? throw new ToolException("Use either --address or --port, which is for the local cluster.", ExitCodes.BadArguments)
+            ? throw new ToolException("Use either --address or --port, not both. --port selects a local cluster.", ExitCodes.BadArguments)
             : ClusterChoice.Of(given, terminal.Variable, SettingsFile.Find(terminal.Variable).Read());
     }
 }

@@ -8,7 +8,7 @@ internal static class CompletionCommand
 {
     private const string Notes =
         """
-        Add the line for your shell to the file that it reads at its start:
+        To enable completion, add the matching line to your shell's startup file:
           ~/.bashrc                      eval "$(daprdynamo completion bash)"
           ~/.zshrc, after 'compinit'     eval "$(daprdynamo completion zsh)"
           $PROFILE                       daprdynamo completion pwsh | Out-String | Invoke-Expression
@@ -54,7 +54,7 @@ internal static class CompletionCommand
     internal static Command Create(CommandSet set)
     {
         var shell = new Argument<string>("shell") { Description = "The shell." }.AcceptOnlyFromAmong([.. Scripts.Keys]);
-        var command = new NotedCommand("completion", "Prints a script that completes this tool's commands and options in a shell.", Notes) { shell };
+        var command = new NotedCommand("completion", "Prints a tab-completion script for a shell.", Notes) { shell };
         command.SetAction(async (parsed, _) =>
         {
             await set.Terminal.Out.WriteLineAsync(Scripts[parsed.GetValue(shell)!].ReplaceLineEndings("\n"));

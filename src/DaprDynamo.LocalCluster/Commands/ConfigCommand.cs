@@ -18,7 +18,7 @@ internal static class ConfigCommand
 
     internal static Command Create(CommandSet set)
     {
-        var command = new Command("config", "Shows or changes the saved address and tokens, so that other commands need no options.")
+        var command = new Command("config", "Shows or changes the saved address and tokens, which other commands use by default.")
         {
             CreateSet(set),
             CreateUnset(set),
@@ -31,7 +31,7 @@ internal static class ConfigCommand
         var name = NameArgument();
         var value = new Argument<string?>("value")
         {
-            Description = "Its value. Leave out a token to be asked for it: it is not shown then, nor kept in the shell's history.",
+            Description = "The value. Omit a token's value to enter it at a hidden prompt, which keeps it out of the shell history.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         return set.ForSettings(new Command("set", "Saves a setting.") { name, value }, async run =>
@@ -40,7 +40,8 @@ internal static class ConfigCommand
             var text = (run.ValueOf(value) ?? (setting.IsSecret ? await run.Terminal.AskSecretAsync(setting.Name, run.Stopping) : "")).Trim();
             if (text.Length == 0)
             {
-                throw new ToolException($"Give a value for {setting.Name}, or use 'config unset {setting.Name}'.", ExitCodes.BadArguments);
+                throw new ToolException(
+                    $"Specify a value for {setting.Name}, or use 'config unset {setting.Name}'.", ExitCodes.BadArguments);
             }
 
             return await SaveAsync(run, setting, setting.IsSecret ? text : ClusterChoice.Parse(text).ToString().TrimEnd('/'));
@@ -50,7 +51,8 @@ internal static class ConfigCommand
     private static Command CreateUnset(CommandSet set)
     {
         var name = NameArgument();
-        return set.ForSettings(new Command("unset", "Forgets a setting.") { name }, run => SaveAsync(run, Find(run.ValueOf(name)), null));
+        var command = new Command("unset", "Removes a saved setting.") { name };
+        return set.ForSettings(command, run => SaveAsync(run, Find(run.ValueOf(name)), null));
     }
 
     private static Argument<string> NameArgument()
@@ -65,7 +67,7 @@ internal static class ConfigCommand
     {
         var file = SettingsFile.Find(run.Terminal.Variable);
         file.Write(setting.Change(file.Read(), value));
-        await run.Terminal.SayAsync(value is null ? $"{setting.Name} is forgotten." : $"{setting.Name} is saved in {file.Path}.");
+        await run.Terminal.SayAsync(value is null ? $"Removed {setting.Name}." : $"Saved {setting.Name} in {file.Path}.");
         return ExitCodes.Done;
     }
 
@@ -89,7 +91,10 @@ internal static class ConfigCommand
         foreach (var setting in Settings)
         {
             var isOverridden = !string.IsNullOrEmpty(run.Terminal.Variable(setting.Variable));
-            table.AddRow(new Text(setting.Name), new Text(Shown(setting, saved)), new Text(setting.Variable + (isOverridden ? " (set, and counts)" : "")));
+            table.AddRow(
+                new Text(setting.Name),
+                new Text(Shown(setting, saved)),
+                new Text(setting.Variable + (isOverridden ? " (set; takes precedence)" : "")));
         }
 
         run.Terminal.Write(table);

@@ -11,18 +11,22 @@ internal static class DeleteCommand
     {
         var key = KeyArguments.Key();
         key.Arity = ArgumentArity.ZeroOrOne;
-        var match = new Option<string?>("--if-match") { Description = "Delete only if the key still holds what 'get --json' showed with this ETag.", HelpName = "etag" };
-        var clock = new Option<string?>("--clock") { Description = "Delete only the values that 'get --json' showed with this clock." };
+        var match = new Option<string?>("--if-match")
+        {
+            Description = "Delete only if the key's ETag matches (see 'get --json').",
+            HelpName = "etag",
+        };
+        var clock = new Option<string?>("--clock") { Description = "Delete only the values read with this clock (see 'get --json')." };
         var quorum = KeyArguments.Quorum();
-        var prefix = new Option<string?>("--prefix") { Description = "Delete all keys that begin so, after a question." };
-        var dryRun = new Option<bool>("--dry-run") { Description = "With --prefix: count the keys, and delete none." };
+        var prefix = new Option<string?>("--prefix") { Description = "Delete all keys with this prefix. Asks for confirmation first." };
+        var dryRun = new Option<bool>("--dry-run") { Description = "With --prefix: count the keys without deleting them." };
         var yes = Confirmation.Yes();
-        var command = new Command("delete", "Deletes a key.") { key, match, clock, quorum, prefix, dryRun, yes };
+        var command = new Command("delete", "Deletes a key, or all keys with a prefix.") { key, match, clock, quorum, prefix, dryRun, yes };
         command.Validators.Add(result =>
         {
             if (result.GetResult(key) is { Tokens.Count: > 0 } == result.GetResult(prefix) is { Implicit: false })
             {
-                result.AddError("Give either a key or --prefix.");
+                result.AddError("Specify either a key or --prefix.");
             }
 
             if (result.GetResult(match) is { Implicit: false } && result.GetResult(clock) is { Implicit: false })
@@ -56,12 +60,15 @@ internal static class DeleteCommand
 
         else if (isDeleted)
         {
-            await run.Terminal.SayAsync($"{key} is deleted.");
+            await run.Terminal.SayAsync($"Deleted {key}.");
         }
 
         if (!isDeleted)
         {
-            await run.Terminal.SayAsync(match is null ? $"{key} has no value." : $"Nothing was deleted: {key} holds something else, or nothing.");
+            await run.Terminal.SayAsync(
+                match is null
+                    ? $"{key} has no value."
+                    : $"Nothing was deleted: the ETag of {key} does not match, or the key has no value.");
             return match is null ? ExitCodes.NotFound : ExitCodes.ConditionNotMet;
         }
 

@@ -21,10 +21,12 @@ internal sealed record Failure(string? Sentence, int ExitCode)
         DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isChange && IsFromRequest(unknown) =>
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
-            "The token is missing or wrong. Save it with 'config set api-token', or for commands about nodes with 'config set cluster-token'.", ExitCodes.Unauthorized),
+            "The token is missing or wrong. Run 'config set api-token' for key commands, or 'config set cluster-token' for node commands.",
+            ExitCodes.Unauthorized),
         DaprDynamoOverloadedException or QuorumNotReachedException or DaprDynamoUnavailableException =>
             new(exception.Message, ExitCodes.Unavailable),
-        DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new("The portal has no answer to this. Set --address to the address of a node.", ExitCodes.BadArguments),
+        DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new(
+            "The server does not support this command. Set --address to a node, not to the portal.", ExitCodes.BadArguments),
         DaprDynamoRequestException { Status: System.Net.HttpStatusCode.Conflict } refused => new(refused.Message, ExitCodes.Failed),
         DaprDynamoRequestException wrong => new(wrong.Message, ExitCodes.BadArguments),
         DaprDynamoException other => new(other.Message, ExitCodes.Failed),

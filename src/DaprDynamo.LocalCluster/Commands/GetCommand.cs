@@ -12,8 +12,8 @@ internal static class GetCommand
     internal static Command Create(CommandSet set)
     {
         var key = KeyArguments.Key();
-        var text = new Option<bool>("--text") { Description = "Print a text value without quotation marks." };
-        var strong = new Option<bool>("--strong") { Description = "See every conditional write that was answered before. Needs a majority of the key's replicas." };
+        var text = new Option<bool>("--text") { Description = "Print a string value without quotation marks." };
+        var strong = new Option<bool>("--strong") { Description = "Use a linearizable read. Needs a majority of the key's replicas." };
         var quorum = KeyArguments.Quorum();
         return set.ForKeys(new Command("get", "Prints the value of a key.") { key, text, strong, quorum }, isChange: false, async run =>
         {

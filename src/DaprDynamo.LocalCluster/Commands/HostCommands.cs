@@ -26,12 +26,13 @@ internal static class HostCommands
         _ => null,
     };
 
-    internal static Command CreateNode() => Create<NodeOptions>(NodeName, "Runs one storage node, to build a cluster on several machines.", NodeOptions.Section);
+    internal static Command CreateNode() =>
+        Create<NodeOptions>(NodeName, "Runs one storage node of a cluster that can span several machines.", NodeOptions.Section);
 
     internal static Command CreatePortal()
     {
         var portal = Create<PortalOptions>(PortalName, "Runs the portal of a cluster.", PortalOptions.Section);
-        portal.Add(new Option<bool>("--read-only") { Description = "Read-only mode: nobody can change anything." });
+        portal.Add(new Option<bool>("--read-only") { Description = "Disable all changes through the portal." });
         return portal;
     }
 

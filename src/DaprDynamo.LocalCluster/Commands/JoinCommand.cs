@@ -13,10 +13,10 @@ internal static class JoinCommand
     {
         var node = new Argument<string?>("node")
         {
-            Description = "With --address: the id of a node that you start yourself ('node --help'). The command waits until it is a full member.",
+            Description = "With --address: the id of a node that you start yourself (see 'node --help'). Waits until it has joined.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var zone = new Option<string?>("--zone") { Description = "Failure domain of the local cluster's new node. Replicas are spread over zones." };
+        var zone = new Option<string?>("--zone") { Description = "Failure domain of the new node (local cluster only)." };
         return set.ForMembers(new Command(Name, "Adds a node to the running cluster.") { node, zone }, isChange: true, run =>
             run.Choice.Value.Address is null ? JoinLocalAsync(run, run.ValueOf(node), run.ValueOf(zone)) : JoinAsync(run, run.ValueOf(node), run.ValueOf(zone)));
     }
@@ -25,7 +25,7 @@ internal static class JoinCommand
     {
         if (node is not null)
         {
-            throw new ToolException($"The local cluster names its nodes itself: leave out '{node}'.", ExitCodes.BadArguments);
+            throw new ToolException($"The local cluster assigns node ids automatically. Omit '{node}'.", ExitCodes.BadArguments);
         }
 
         var added = await run.ChangeLocalAsync(changes => changes.JoinAsync(zone, run.Stopping));
@@ -38,14 +38,16 @@ internal static class JoinCommand
         if (node is null || zone is not null)
         {
             throw new ToolException(
-                "Only the local cluster starts nodes itself. Elsewhere, start one with 'node' and wait for it with 'join ID'; its zone is its own setting.", ExitCodes.BadArguments);
+                "'join' can start a node only in the local cluster. For other clusters, start the node with 'node', setting its zone "
+                + "with --Dynamo:Zone. Then run 'join ID' without --zone to wait until it has joined.",
+                ExitCodes.BadArguments);
         }
 
         using var cluster = await run.ConnectAsync();
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
         if (members.Members.All(member => member.NodeId != node || member.State == Contracts.Admin.MemberState.Left))
         {
-            await run.Terminal.SayAsync($"Start the node where it is to run: {StartLine.Of(node, members)}");
+            await run.Terminal.SayAsync($"Run this command on the new node's machine: {StartLine.Of(node, members)}");
         }
 
         await run.ChangeMembersAsync(cluster, changes => changes.JoinAsync(node, run.Stopping));

@@ -26,7 +26,7 @@ internal static class KeyArguments
     /// <summary>What keys begin with; all if it is left out.</summary>
     internal static Argument<string> Prefix() => new("prefix")
     {
-        Description = "What the keys begin with. Default: all keys.",
+        Description = "Include only keys with this prefix. Default: all keys.",
         DefaultValueFactory = _ => "",
         Arity = ArgumentArity.ZeroOrOne,
     };
@@ -34,7 +34,7 @@ internal static class KeyArguments
     /// <summary>How many replicas must answer.</summary>
     internal static Option<int?> Quorum()
     {
-        var quorum = new Option<int?>("--quorum") { Description = "How many replicas must answer. Default: what the cluster is set to." };
+        var quorum = new Option<int?>("--quorum") { Description = "Number of replicas that must respond. Default: the cluster's setting." };
         quorum.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && int.TryParse(token.Value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number < 1)
@@ -48,7 +48,7 @@ internal static class KeyArguments
     /// <summary>A length of time such as <c>90s</c>.</summary>
     internal static Option<TimeSpan?> Duration(string name, string description) => new(name)
     {
-        Description = description + " In seconds, or such as 90s, 15m, 12h or 30d.",
+        Description = description + " Use seconds or a unit suffix: 90s, 15m, 12h, 30d.",
         HelpName = "time",
         CustomParser = ParseDuration,
     };
@@ -67,7 +67,7 @@ internal static class KeyArguments
         if (!long.TryParse(seconds == 0 ? text : text[..^1], NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             || count < 1 || count > KeyApi.MaxTimeToLiveSeconds / Math.Max(1, seconds))
         {
-            result.AddError($"'{text}' is not a time from 1 s to 10 years, such as 90s, 15m, 12h or 30d.");
+            result.AddError($"'{text}' is not a duration from 1 second to 10 years. Examples: 90s, 15m, 12h, 30d.");
             return null;
         }
 

@@ -11,7 +11,8 @@ internal static class LeaveCommand
     internal static Command Create(CommandSet set)
     {
         var node = new Argument<string>("node") { Description = "Id of the node, such as node-6." };
-        return set.ForMembers(new Command(Name, "Removes a node from the running cluster, after it has handed over its data.") { node }, isChange: true, async run =>
+        var command = new Command(Name, "Moves a running node's data to the other nodes, then removes it.") { node };
+        return set.ForMembers(command, isChange: true, async run =>
         {
             var id = run.ValueOf(node);
             if (run.Choice.Value.Address is null)

@@ -13,10 +13,19 @@ internal static class ListCommand
     internal static Command Create(CommandSet set)
     {
         var prefix = KeyArguments.Prefix();
-        var after = new Option<string>("--after") { Description = "Only keys after this one.", DefaultValueFactory = _ => "", HelpName = "key" };
-        var limit = CommandSet.Limit(new Option<int>("--limit") { Description = "At most so many keys.", DefaultValueFactory = _ => int.MaxValue }, 1, int.MaxValue);
-        var values = new Option<bool>("--values") { Description = "Show their values too." };
-        return set.ForKeys(new Command("list", "Lists keys in order.") { prefix, after, limit, values }, isChange: false, async run =>
+        var after = new Option<string>("--after")
+        {
+            Description = "Start after this key.",
+            DefaultValueFactory = _ => "",
+            HelpName = "key",
+        };
+        var limit = CommandSet.Limit(
+            new Option<int>("--limit") { Description = "Maximum number of keys.", DefaultValueFactory = _ => int.MaxValue },
+            1,
+            int.MaxValue);
+        var values = new Option<bool>("--values") { Description = "Also print the values." };
+        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values };
+        return set.ForKeys(command, isChange: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var (start, from, most) = (run.ValueOf(prefix), run.ValueOf(after)!, run.ValueOf(limit));

@@ -10,7 +10,7 @@ internal static class MembersCommand
 {
     internal static Command Create(CommandSet set)
     {
-        var all = new Option<bool>("--all") { Description = "Show also those that have left." };
+        var all = new Option<bool>("--all") { Description = "Include nodes that have left or were removed." };
         return set.ForMembers(new Command("members", "Shows the nodes of the cluster.") { all }, isChange: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
@@ -49,7 +49,7 @@ internal static class MembersCommand
     {
         { IsRemoved: true } => "[grey]Removed[/]",
         { State: MemberState.Left } => "[grey]Left[/]",
-        { Health: MemberHealth.Suspect } => "[red]Does not answer[/]",
+        { Health: MemberHealth.Suspect } => "[red]Not responding[/]",
         { Disk: MemberDisk.Stalled } => "[red]Disk stalled[/]",
         { Disk: MemberDisk.Failing } => "[red]Disk failing[/]",
         { Disk: MemberDisk.Full } => "[red]Disk full[/]",

@@ -20,14 +20,14 @@ internal static class OkToStopCommand
             Description = "Id of the node. Default: the node at --address.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var disk = new Option<bool>("--disk") { Description = "Base the exit code on losing the node's disk, not on stopping it." };
-        var wait = new Option<bool>("--wait") { Description = "Repeat the check until it is safe." };
+        var disk = new Option<bool>("--disk") { Description = "Make the exit code report whether the disk can be erased." };
+        var wait = new Option<bool>("--wait") { Description = "Repeat the check until the result is safe." };
         var timeout = new Option<int>("--timeout")
         {
-            Description = "Longest time for --wait, in seconds.",
+            Description = "Maximum time to wait with --wait, in seconds.",
             DefaultValueFactory = _ => DefaultTimeoutSeconds,
         };
-        var command = new Command("ok-to-stop", "Checks whether a node can be stopped, and whether its disk can be lost, right now.")
+        var command = new Command("ok-to-stop", "Checks whether it is safe to stop a node now, and whether it is safe to erase its disk.")
         {
             node, disk, wait, CommandSet.Limit(timeout, 1, MaxTimeoutSeconds),
         };
@@ -40,7 +40,7 @@ internal static class OkToStopCommand
 
             if (run.ValueOf(node) is null && run.Choice.Value.Address is null)
             {
-                throw new ToolException("Name the node to check, such as node-1, or set --address.", ExitCodes.BadArguments);
+                throw new ToolException("Specify the node to check, such as node-1, or set --address.", ExitCodes.BadArguments);
             }
 
             SafetyResponse Select(OkToStopResponse response) => run.ValueOf(disk) ? response.LoseDisk : response.Stop;

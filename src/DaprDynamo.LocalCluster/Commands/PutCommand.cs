@@ -11,9 +11,9 @@ internal static class PutCommand
 
     private const string Notes =
         """
-        The value takes the place of the one that is there, if there is one. No other write is lost: when somebody else writes the key at the
-        same moment, or when it has several concurrent values, nothing is written and the exit code is 4. Look at them with 'get', then use
-        --if-match to replace exactly these, or --overwrite to replace whatever is there.
+        By default, 'put' creates the key or replaces its value with compare-and-swap. If another client writes the key at the same time,
+        or the key has concurrent values (siblings), nothing is written and the exit code is 4. Inspect the values with 'get'. Then use
+        --if-match to replace exactly those values, or --overwrite to replace all values.
         """;
 
     internal static Command Create(CommandSet set)
@@ -21,16 +21,24 @@ internal static class PutCommand
         var key = KeyArguments.Key();
         var value = new Argument<string?>("value")
         {
-            Description = "The value as JSON, such as 5, '[\"milk\"]' or '{\"size\":2}'. Without it, or with -, it is read from standard input.",
+            Description = "The value as JSON, such as 5, '[\"milk\"]' or '{\"size\":2}'. Omit it or pass - to read standard input.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var file = new Option<FileInfo>("--file") { Description = "Read the value from a file." }.AcceptExistingOnly();
-        var text = new Option<bool>("--text") { Description = "The value is plain text, not JSON." };
-        var create = new Option<bool>("--create") { Description = "Write only if the key has no value. Of all who try, one succeeds." };
-        var match = new Option<string?>("--if-match") { Description = "Write only if the key still holds what 'get --json' showed with this ETag; * for any value.", HelpName = "etag" };
-        var overwrite = new Option<bool>("--overwrite") { Description = "Write whatever is there, several concurrent values included." };
-        var clock = new Option<string?>("--clock") { Description = "Replace what 'get --json' showed with this clock. Values written since then stay beside the new one." };
-        var ttl = KeyArguments.Duration("--ttl", "How long the value lasts. Without it, it ends when the one that it replaces would have ended; after --overwrite and --clock it stays.");
+        var text = new Option<bool>("--text") { Description = "Treat the value as plain text instead of JSON." };
+        var create = new Option<bool>("--create") { Description = "Write only if the key has no value (atomic create)." };
+        var match = new Option<string?>("--if-match")
+        {
+            Description = "Write only if the key's ETag matches (see 'get --json'). * matches any existing value.",
+            HelpName = "etag",
+        };
+        var overwrite = new Option<bool>("--overwrite") { Description = "Replace all existing values, including siblings." };
+        var clock = new Option<string?>("--clock")
+        {
+            Description = "Replace the values read with this clock (see 'get --json'). Values written since then remain as siblings.",
+        };
+        var ttl = KeyArguments.Duration(
+            "--ttl", "Time to live. If omitted, the key keeps its expiry, except that --overwrite and --clock remove the expiry.");
         var quorum = KeyArguments.Quorum();
         var command = new NotedCommand("put", "Writes the value of a key.", Notes) { key, value, file, text, create, match, overwrite, clock, ttl, quorum };
         command.Validators.Add(result =>
@@ -42,7 +50,7 @@ internal static class PutCommand
 
             if (result.GetResult(file) is { Implicit: false } && result.GetResult(value) is { Tokens.Count: > 0 })
             {
-                result.AddError("Give either a value or --file.");
+                result.AddError("Specify either a value or --file.");
             }
         });
         return set.ForKeys(command, isChange: true, async run =>
@@ -79,7 +87,7 @@ internal static class PutCommand
 
         if (value is null && run.Terminal.IsInTerminal)
         {
-            throw new ToolException("Give a value, or - to type it.", ExitCodes.BadArguments);
+            throw new ToolException("Specify a value, or - to read it from standard input.", ExitCodes.BadArguments);
         }
 
         var read = await run.Terminal.In.ReadToEndAsync(run.Stopping);
@@ -91,7 +99,7 @@ internal static class PutCommand
     {
         await (run.IsJson
             ? run.Terminal.Out.WriteLineAsync(JsonOutput.Of(WriteReport.Of(key, outcome)))
-            : outcome.IsWritten ? run.Terminal.SayAsync($"{key} is written.") : Task.CompletedTask);
+            : outcome.IsWritten ? run.Terminal.SayAsync($"Wrote {key}.") : Task.CompletedTask);
         if (outcome.IsWritten)
         {
             return ExitCodes.Done;
@@ -99,8 +107,9 @@ internal static class PutCommand
 
         var found = outcome.Held;
         await run.Terminal.SayAsync(
-            found.HasConflict ? $"Nothing was written: {key} has {found.Siblings.Count} concurrent values. Look at them with 'get', then use --if-match {Bare(found.ETag)} to replace them."
-            : found.Exists ? $"Nothing was written: {key} has another value. Look at it with 'get'."
+            found.HasConflict ? $"Nothing was written: {key} has {found.Siblings.Count} concurrent values. "
+                + $"Inspect them with 'get', then use --if-match {Bare(found.ETag)} to replace them."
+            : found.Exists ? $"Nothing was written: {key} has another value. Inspect it with 'get'."
             : $"Nothing was written: {key} has no value.");
         return ExitCodes.ConditionNotMet;
     }

@@ -10,18 +10,21 @@ internal sealed class StartCommand
     private readonly Option<int> _nodes = CommandSet.Limit(
         new Option<int>("--nodes")
         {
-            Description = "Number of nodes in a new cluster. An existing one keeps its nodes.",
+            Description = "Number of nodes in a new cluster. An existing cluster keeps its nodes.",
             DefaultValueFactory = _ => LocalClusterOptions.NodesDefault,
         },
         1,
         LocalClusterOptions.MaxNodes);
     private readonly Option<string> _data = new("--data") { Description = "Folder for the data.", DefaultValueFactory = _ => Path.Combine("data", "local-cluster") };
-    private readonly Option<bool> _ephemeral = new("--ephemeral") { Description = "Keep everything in memory. It is lost when the cluster stops." };
+    private readonly Option<bool> _ephemeral = new("--ephemeral")
+    {
+        Description = "Keep data in memory only. It is lost when the cluster stops.",
+    };
 
     internal StartCommand(CommandSet set) => _set = set;
 
     /// <summary>The command.</summary>
-    internal Command Create() => AddTo(new Command("start", "Starts a cluster of several nodes, and the portal, in this one process."));
+    internal Command Create() => AddTo(new Command("start", "Starts a local cluster and its portal in one process."));
 
     /// <summary>Gives a command the options and the action of a start.</summary>
     internal Command AddTo(Command command)

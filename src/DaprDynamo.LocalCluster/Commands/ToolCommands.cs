@@ -51,7 +51,9 @@ internal static class ToolCommands
     {
         var set = new CommandSet(terminal, stopping);
         var start = new StartCommand(set);
-        var root = new RootCommand("DaprDynamo, a leaderless key-value store: starts clusters, reads and writes keys, and manages nodes. Options without a command are those of 'start'.")
+        var root = new RootCommand(
+            "Starts clusters of DaprDynamo, a leaderless key-value store, reads and writes keys, and manages nodes. "
+            + "If you pass options without a command, 'start' runs.")
         {
             start.Create(),
             HostCommands.CreateNode(),

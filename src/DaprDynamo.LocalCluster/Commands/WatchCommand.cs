@@ -11,8 +11,13 @@ internal static class WatchCommand
     internal static Command Create(CommandSet set)
     {
         var prefix = KeyArguments.Prefix();
-        var from = new Option<string?>("--from") { Description = "Go on from the 'position' that --json showed, up to 10 minutes later.", HelpName = "position" };
-        return set.ForKeys(new Command("watch", "Shows which keys change, until Ctrl-C.") { prefix, from }, isChange: false, async run =>
+        var from = new Option<string?>("--from")
+        {
+            Description = "Resume from a 'position' in --json output, up to 10 minutes old.",
+            HelpName = "position",
+        };
+        var command = new Command("watch", "Prints changes to keys until you press Ctrl-C.") { prefix, from };
+        return set.ForKeys(command, isChange: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var position = run.ValueOf(from) ?? await cluster.Keys.GetWatchPositionAsync(run.Stopping);

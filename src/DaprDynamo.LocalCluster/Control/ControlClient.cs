@@ -60,7 +60,8 @@ internal sealed class ControlClient(int port) : IDisposable
         catch (Exception failure) when (failure is HttpRequestException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             throw new ToolException(
-                $"No local cluster answers at {_address}. Start one with 'start', set the port of its portal with --port, or name another cluster's node with --address.",
+                $"No local cluster responded at {_address}. Start one with 'start'. If it uses another port, pass --port. "
+                + "For a remote cluster, pass a node's URL with --address.",
                 ExitCodes.Unavailable);
         }
 

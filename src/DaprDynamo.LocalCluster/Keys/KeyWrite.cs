@@ -25,7 +25,10 @@ internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, Time
         var found = await keys.GetAsync<JsonElement>(Key, ReadConsistency.Strong, Quorum, cancellationToken);
         return found.HasConflict ? new(false, found)
             : !found.Exists ? await CreateAsync(keys, cancellationToken)
-            : await ReplaceAsync(keys, found.ETag ?? throw new ToolException("The cluster's nodes run a release without conditional writes. Use --clock."), cancellationToken);
+            : await ReplaceAsync(
+                keys,
+                found.ETag ?? throw new ToolException("A node runs a release without conditional writes. Upgrade it, or use --clock."),
+                cancellationToken);
     }
 
     /// <summary>Writes the value if the key has none.</summary>

@@ -20,7 +20,7 @@ internal sealed class LoadTest(DaprDynamoClient client, LoadPlan plan, Action<st
         var workers = Enumerable.Range(0, plan.Connections).Select(worker => new LoadWorker(client, KeysOf(worker), value)).ToList();
         try
         {
-            show($"Writing {plan.Keys} keys first");
+            show($"Creating {plan.Keys} keys");
             await Task.WhenAll(workers.Select(worker => worker.PrepareAsync(stopping)));
 
             var startedAt = TimeProvider.System.GetTimestamp();

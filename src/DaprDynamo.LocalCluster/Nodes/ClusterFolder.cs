@@ -48,7 +48,7 @@ internal sealed class ClusterFolder
             return options.IsNodesGiven && nodes.Count != options.Nodes
                 ? throw new StartupFailureException(
                     $"The folder {folder} contains a cluster of {Counted(nodes)}: {string.Join(", ", nodes.Select(node => node.Id))}. "
-                    + "Start without --nodes and use 'join' or 'leave', or set another folder with --data.")
+                    + "Start without --nodes and use 'join' or 'leave', or choose another folder with --data.")
                 : new(file, nodes, isNew: false);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -97,7 +97,7 @@ internal sealed class ClusterFolder
             // Told below, as anything else that is no list of nodes.
         }
 
-        throw new StartupFailureException($"The file {file} is not a valid list of nodes. Set another folder with --data.");
+        throw new StartupFailureException($"The file {file} is not a valid list of nodes. Choose another folder with --data.");
     }
 
     private static List<NodeEntry> FirstNodes(int count) => [.. Enumerable.Range(1, count).Select(number => new NodeEntry(number))];

@@ -85,7 +85,7 @@ internal sealed class LocalNodes(LocalClusterOptions options) : IAsyncDisposable
             var before = _folder!.Nodes;
             if (NextNumber is not { } number)
             {
-                return (null, Conflict($"A local cluster has at most {LocalClusterOptions.MaxNodes} nodes."));
+                return (null, Conflict($"A local cluster can have at most {LocalClusterOptions.MaxNodes} nodes."));
             }
 
             // Written down first: a node that has joined must never be forgotten.
@@ -197,7 +197,7 @@ internal sealed class LocalNodes(LocalClusterOptions options) : IAsyncDisposable
         {
             if (_stopped.Find(stopped => stopped.Id == id) is not { } entry)
             {
-                return new Refusal(StatusCodes.Status404NotFound, $"{id} was not stopped.");
+                return new Refusal(StatusCodes.Status404NotFound, $"{id} is not a stopped node.");
             }
 
             // It must never form a cluster of its own, so that it asks all others, and itself last.
@@ -292,7 +292,7 @@ internal sealed class LocalNodes(LocalClusterOptions options) : IAsyncDisposable
 
     private static bool HasJustLeft(NodeReport report) => report is { State: LocalNodeStates.Left, Node.HasBeenMember: true };
 
-    private static Refusal StillStarting => Conflict("The cluster is still starting.");
+    private static Refusal StillStarting => Conflict("The cluster is still starting. Try again when it is ready.");
 
     private static Refusal Conflict(string sentence) => new(StatusCodes.Status409Conflict, sentence);
 }

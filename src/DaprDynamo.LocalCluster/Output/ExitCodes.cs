@@ -41,14 +41,14 @@ internal static class ExitCodes
     [
         (Done, "Success"),
         (Failed, "Failed for another reason"),
-        (BadArguments, "Wrong arguments or settings"),
+        (BadArguments, "Invalid arguments or settings"),
         (NotFound, "The key has no value, or there is no such node"),
-        (ConditionNotMet, "The key holds something else than expected; nothing was written"),
-        (Unavailable, "The cluster did not answer or is too busy; nothing was changed"),
+        (ConditionNotMet, "A precondition failed or a write conflicted; nothing was written"),
+        (Unavailable, "The cluster is unavailable or overloaded; nothing was changed"),
         (OutcomeUnknown, "The outcome is unknown: a write may have taken effect"),
         (Unauthorized, "The token is missing or wrong"),
-        (Unsafe, "ok-to-stop: it is not safe"),
-        (SafetyUnknown, "ok-to-stop: the node cannot determine whether it is safe"),
+        (Unsafe, "ok-to-stop: the action is not safe"),
+        (SafetyUnknown, "ok-to-stop: the node cannot determine whether the action is safe"),
         (Interrupted, "Interrupted with Ctrl-C"),
     ];
 }

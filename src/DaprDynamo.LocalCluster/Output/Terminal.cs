@@ -67,7 +67,7 @@ internal sealed record Terminal
     {
         if (!IsInTerminal)
         {
-            throw new ToolException($"{question} Add --yes to do it without being asked.", ExitCodes.BadArguments);
+            throw new ToolException($"{question} Add --yes to confirm without a prompt.", ExitCodes.BadArguments);
         }
 
         await Error.WriteAsync($"{PlainText.Of(question)} [y/N] ");

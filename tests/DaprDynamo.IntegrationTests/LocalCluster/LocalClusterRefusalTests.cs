@@ -122,7 +122,7 @@ public sealed class LocalClusterRefusalTests : IDisposable
         var (exitCode, text) = await RunAsync([.. arguments, "--port", $"{port}"]);
 
         Assert.NotEqual(0, exitCode);
-        Assert.Contains($"No local cluster answers at http://127.0.0.1:{port}.", text, StringComparison.Ordinal);
+        Assert.Contains($"No local cluster responded at http://127.0.0.1:{port}.", text, StringComparison.Ordinal);
         ShouldShowNoInsides(text);
     }
 
