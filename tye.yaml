@@ -1,12 +1,13 @@
-# Five nodes and the portal with their Dapr sidecars, for Tye: tye run. Tye itself is archived; the file is kept valid to its schema.
-# Sidecars call the first port of a service, which APP_PORT tells it, as the dapr CLI would. Its arguments say where clients call it:
-# Tye would have it serve them on both.
+# Runs five nodes and the portal with their Dapr sidecars: tye run. The Tye project is archived; this file still conforms to its schema.
+#
+# A sidecar calls its service's first port. APP_PORT passes that port to the service, as the Dapr CLI would. --urls sets the port for
+# clients, because Tye would otherwise make the service accept clients on both ports.
 name: daprdynamo
 extensions:
   - name: dapr
     components-path: ./components
     log-level: info
-    # The portal takes HTTP/1.1, as applications do that say nothing.
+    # The portal is not listed here, because it uses the default protocol, HTTP/1.1.
     services:
       node-1: { app-protocol: h2c }
       node-2: { app-protocol: h2c }

@@ -1,13 +1,13 @@
-# How sidecars carry what nodes are asked: requests of applications and the portal, and the links between nodes, which are gRPC streams.
-# For a stream that says it is one, by the metadata dapr-stream, all this holds for its opening alone.
+# Resiliency policy for calls to nodes: requests from applications and the portal, and the gRPC streams between nodes. For those streams
+# (marked with the dapr-stream metadata), the policy applies only to opening the stream.
 #
-# Retries are the nodes' own: a sidecar that tries again keeps a request or a new link waiting for seconds when a node is dead, and may
-# deliver a write twice. There is no timeout on purpose: each request carries a deadline of its own, and Dapr 1.17's sidecar crashes when
-# a client hangs up during a call that has a timeout here.
+# Sidecar retries are disabled, because nodes retry themselves. A retrying sidecar delays requests and new connections by seconds when a
+# node is down, and can deliver a write twice. There is deliberately no timeout: each request has its own deadline, and the Dapr 1.17
+# sidecar crashes if a client disconnects during a call that has a timeout policy.
 #
-# A policy applies in the calling sidecar, so the sidecar of every application that calls nodes needs this file too.
+# Policies are applied by the calling sidecar, so the sidecar of every application that calls nodes also needs this file.
 #
-# Dapr has no pattern for app ids: a node that joins under another name needs a line of its own here.
+# Dapr does not support wildcards in app ids, so add a line for each node that has another id.
 apiVersion: dapr.io/v1alpha1
 kind: Resiliency
 metadata:

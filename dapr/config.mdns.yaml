@@ -1,10 +1,11 @@
-# For a laptop: sidecars find each other by multicast DNS, which needs nothing installed, and every app may call every other. That
-# is not this machine alone: "dapr run" has no option for where sidecars take calls of other sidecars, which is at every address. On a
-# network that is not trusted set Dynamo__ClusterToken, which guards the links between nodes and their admin endpoints, and
-# Dynamo__ApiToken for the keys; without Portal__Token the portal serves its sidecar nothing but the key API. Nodes started this way find
-# their cluster by Dynamo__Seeds, the app ids of some nodes.
+# For local development. Sidecars find each other by multicast DNS, which needs no other software, and every app may call every other app.
+# Nodes find their cluster through Dynamo__Seeds, which lists the app ids of some nodes.
 #
-# Where a collector runs, sidecars send it their part of each trace too, with this under spec:
+# Other machines can reach these apps too, because "dapr run" makes sidecars accept calls from other sidecars on all addresses. On an
+# untrusted network, set Dynamo__ClusterToken to protect the connections between nodes and the admin endpoints, and Dynamo__ApiToken to
+# protect the keys. Without Portal__Token, the portal exposes only the key API to its sidecar.
+#
+# To export the sidecars' traces to an OpenTelemetry collector, add this under spec:
 #   tracing: { samplingRate: "1", otel: { endpointAddress: "localhost:4317", isSecure: false, protocol: grpc } }
 apiVersion: dapr.io/v1alpha1
 kind: Configuration

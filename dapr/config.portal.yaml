@@ -1,5 +1,5 @@
-# The portal's sidecar where nodes are found in Consul: it looks nodes up and is looked up by nobody, so it does not register. Under the
-# nodes' own configuration it would carry their tag, and nodes would ask it for the cluster.
+# Configuration for the portal's sidecar with Consul. The sidecar looks up nodes, but does not register itself. With the nodes'
+# configuration, it would get their tag, and nodes would mistake the portal for a seed.
 apiVersion: dapr.io/v1alpha1
 kind: Configuration
 metadata:

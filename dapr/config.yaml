@@ -1,9 +1,9 @@
-# For several hosts, each with a Consul agent, and with mTLS between the sidecars. A node is reached through its sidecar alone and
-# listens on loopback.
+# For several hosts, each with a Consul agent, and with mTLS between the sidecars. Nodes listen on loopback and are reachable only through
+# their sidecars.
 #
 # src/docs/dapr.md has the commands for sentry, the nodes and the portal, under "Several hosts with mTLS".
 #
-# Where a collector runs, sidecars send it their part of each trace too, with this under spec:
+# To export the sidecars' traces to an OpenTelemetry collector, add this under spec:
 #   tracing: { samplingRate: "1", otel: { endpointAddress: "localhost:4317", isSecure: false, protocol: grpc } }
 apiVersion: dapr.io/v1alpha1
 kind: Configuration
@@ -17,24 +17,24 @@ spec:
         address: 127.0.0.1:8500
       selfRegister: true
       selfDeregister: true
-      # Without it every single call asks the Consul agent first.
+      # Without the cache, every call queries the Consul agent first.
       useCache: true
       daprPortMetaKey: DAPR_PORT
-      # Marks storage nodes: Dynamo__Discovery=Consul asks every service that has it.
+      # Identifies storage nodes: with Dynamo__Discovery=Consul, a node contacts every service that has this tag.
       tags:
         - daprdynamo
-      # The agent that makes the checks is on this host, and so are sidecar and node: both listen on loopback.
+      # The Consul agent runs these checks on the same host, so the sidecar and the node can listen on loopback.
       checks:
-        # An entry goes when its sidecar has been away for a minute. Not when its node has: a sidecar registers once, and beside a living
-        # one a node that comes back later could never be found again.
+        # Consul deregisters the service when its sidecar has been down for a minute, but not when only the node is down. A sidecar
+        # registers only once, so a node that restarted later could never be found again.
         - name: Dapr sidecar
           checkID: "sidecar:${APP_ID}"
           interval: 5s
           timeout: 5s
           http: http://127.0.0.1:${DAPR_HTTP_PORT}/v1.0/healthz/outbound
           deregisterCriticalServiceAfter: 1m
-        # Whether the node listens, not whether it is ready: a node becomes ready by the calls of others. Its sidecar's port speaks HTTP/2
-        # alone, which Consul's HTTP checks do not.
+        # Checks only that the node is listening, because a node needs calls from its peers to become ready. It is a TCP check because
+        # this port accepts only HTTP/2, which Consul's HTTP checks do not use.
         - name: Node
           checkID: "node:${APP_ID}"
           interval: 5s
@@ -43,19 +43,19 @@ spec:
   metric:
     http:
       increasedCardinality: false
-  # Sidecars show each other certificates that Dapr's sentry signs: one on each host, all with the same credentials.
+  # Sidecars authenticate each other with certificates signed by Dapr Sentry. Run Sentry on each host, with the same credentials.
   mtls:
     enabled: true
-  # Only nodes and the portal may call everything; an application that uses the store gets the key API and the list of nodes. Only a
-  # certificate tells who calls: without mTLS Dapr applies defaultAction to every call, and nothing passes; config.consul.yaml is for
-  # that. With mTLS or without, Dynamo__ClusterToken keeps strangers from the links between nodes and the admin endpoints.
+  # Nodes and the portal may call every route. Applications may call only the key API and the list of nodes. Dapr identifies callers by
+  # their certificates, so without mTLS it applies defaultAction and denies every call; use config.consul.yaml in that case. With or
+  # without mTLS, Dynamo__ClusterToken protects the connections between nodes and the admin endpoints.
   #
-  # Links are the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. An operation of that name would have no effect here: for an application
-  # that takes HTTP, sidecars keep the names of operations in small letters and look gRPC methods up as they are written. So
-  # defaultAction alone decides who may open links.
+  # Nodes connect to each other with the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. Only an app's defaultAction controls access to
+  # it. Listing it under operations has no effect: for an HTTP app, sidecars convert operation names to lower case, but match gRPC methods
+  # case-sensitively.
   #
-  # Dapr has no pattern for app ids: a node that joins under another name needs a line of its own here. The trust domain is the one
-  # that a sidecar's certificate gets; sentry's own --trust-domain is another, and stays what it is by default.
+  # Dapr does not support wildcards in app ids, so add a line for each node that has another id. trustDomain is the trust domain in the
+  # sidecars' certificates. It is separate from Sentry's --trust-domain option, which keeps its default.
   accessControl:
     defaultAction: deny
     trustDomain: public
@@ -78,7 +78,7 @@ spec:
           - name: /v1/**
             httpVerb: ["GET", "HEAD", "POST", "PUT", "DELETE"]
             action: allow
-          # The client discovers the other nodes here. Without it, it cannot fail over to them.
+          # The client discovers the other nodes through this route, and cannot fail over to them without it.
           - name: /nodes
             httpVerb: ["GET"]
             action: allow

@@ -1,9 +1,9 @@
-# The same as dapr.yaml with Consul, whose agent must run on this machine: dapr run -f dapr/dapr.consul.yaml
+# Like dapr.yaml, but with Consul name resolution. Start a Consul agent on this machine, then: dapr run -f dapr/dapr.consul.yaml
 version: 1
 common:
   resourcesPaths:
     - ../components
-  # Sidecars carry out whatever they are told, and only this machine is to tell them.
+  # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
   # No app here uses actors or jobs. One space disables a service; the CLI replaces an empty scheduler address with its default, and
   # sidecars then log an error for every attempt to connect.
@@ -91,7 +91,7 @@ apps:
     command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-5"]
   - appID: portal
     appDirPath: ..
-    # Unlike the paths under common, an app's own are relative to its appDirPath.
+    # Unlike the paths under common, this path is relative to the app's appDirPath.
     configFilePath: dapr/config.portal.yaml
     appPort: 6080
     daprHTTPPort: 3500

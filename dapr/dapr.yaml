@@ -1,20 +1,20 @@
 # Five nodes and the portal on one machine, each with its sidecar: dapr run -f dapr/dapr.yaml
-# Each builds into a folder of its own: five builds at once would be in each other's way. Ports are fixed, because Consul knows a
-# sidecar by its port.
+# Each app builds into its own directory, because concurrent builds would conflict. Ports are fixed, because Consul identifies a sidecar
+# by its port.
 #
-# A node has two ports. On its appPort, with HTTP/2 alone, it takes from its sidecar what other nodes and applications ask; its id is its
-# app id. Dapr tells it both. Clients without Dapr call it at ASPNETCORE_URLS. The portal has two as well: what comes to its appPort may be
-# anybody's, and gets the key API alone; people use the other one.
+# A node has two ports. On appPort (HTTP/2 only), it receives calls from other nodes and applications through its sidecar. Clients without
+# Dapr use ASPNETCORE_URLS. Dapr passes the node its appPort and its app id, which is also the node id. The portal also has two ports: its
+# appPort serves only the key API, because any app can call it, and the other port serves the web pages.
 #
-# When it is stopped, "dapr run" kills the sidecars first and gives the nodes five seconds. None can leave the cluster then, whatever
-# Dynamo__LeaveOnShutdown says: have it leave before, on the portal's page Cluster.
+# On shutdown, "dapr run" kills the sidecars first and gives the nodes five seconds to exit, so Dynamo__LeaveOnShutdown has no effect. To
+# retire a node, first make it leave on the portal's Cluster page.
 #
-# For tokens from a secret store add secrets to resourcesPaths; the file in that folder says how.
+# To read tokens from a secret store, add the secrets directory to resourcesPaths. See secrets/secrets.yaml.
 version: 1
 common:
   resourcesPaths:
     - ../components
-  # Sidecars carry out whatever they are told, and only this machine is to tell them.
+  # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
   # No app here uses actors or jobs. One space disables a service; the CLI replaces an empty scheduler address with its default, and
   # sidecars then log an error for every attempt to connect.

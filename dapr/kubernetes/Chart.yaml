@@ -5,5 +5,5 @@ type: application
 version: 0.3.0
 # The version of the images.
 appVersion: 0.3.0
-# Pods that wait before they stop (preStop: sleep).
+# Required for the preStop sleep action.
 kubeVersion: ">=1.30.0-0"

@@ -1,22 +1,22 @@
 # For a parent chart that lists this one as a dependency with "condition: daprdynamo.enabled".
 enabled: true
 
-# What the names of all resources begin with. Empty: the release's name, followed by "daprdynamo" if that is not in it.
+# Prefix of all resource names. If empty, the release name is used, followed by "-daprdynamo" unless it already contains that.
 fullnameOverride: ""
 
 image:
-  # The prefix of nodes.image.repository and portal.image.repository, such as registry.example/team. Empty: no prefix.
+  # Optional prefix of nodes.image.repository and portal.image.repository, such as registry.example/team.
   registry: ""
-  # Empty: the chart's appVersion.
+  # If empty, the chart's appVersion is used.
   tag: ""
   pullPolicy: IfNotPresent
-  # Names of existing secrets: [{name: my-registry}]
+  # Existing image pull secrets, such as [{name: my-registry}].
   pullSecrets: []
 
-# The service account of all pods. Nodes and portal do not call the Kubernetes API, so it needs no roles.
+# The service account of all pods. The nodes and the portal do not call the Kubernetes API, so it needs no roles.
 serviceAccount:
   create: false
-  # Empty: the installation's name if it is created, otherwise the namespace's default account.
+  # If empty, a created account is named after the installation; otherwise the namespace's default account is used.
   name: ""
   # Annotations of the created account, such as a cloud workload identity for a Dapr secret store.
   annotations: {}
@@ -27,26 +27,26 @@ nodes:
   count: 3
   image:
     repository: daprdynamo-node
-  # The one revision of the release that may start a rollout although it would stop a ready node while another is not ready. 0: none.
-  # Not a switch, because Helm carries values over to later upgrades.
+  # An upgrade fails if it would stop a ready node while another node is not ready. To skip this check once, set the number of the new
+  # release revision; 0 never skips it. This is not a boolean, because Helm can carry values over to later upgrades.
   skipUpgradeCheckForRevision: 0
-  # How nodes reach each other: Direct, or Dapr for through their sidecars alone. Fixed when the chart is installed.
+  # How nodes communicate: Direct, or Dapr (only through their sidecars). Cannot be changed after installation.
   transport: Direct
-  # Settings of all nodes, as src/docs/node-settings.md lists them below "Dynamo:", such as {SloppyQuorum: false}.
+  # Settings for all nodes, without the "Dynamo:" prefix, such as {SloppyQuorum: false}. See src/docs/node-settings.md.
   settings: {}
-  # More environment variables: Serilog, OpenTelemetry, Kestrel.
+  # Additional environment variables, such as those for Serilog, OpenTelemetry or Kestrel.
   env: []
-  # The failure domain of all nodes. Empty: the zone of the machine that each runs on, from Kubernetes 1.35.
+  # The failure domain of all nodes. If empty, each node uses its machine's zone (requires Kubernetes 1.35 or later).
   zone: ""
   storage:
     size: 8Gi
-    # Empty: the cluster's default.
+    # If empty, the cluster's default storage class is used.
     className: ""
   resources:
     requests: {cpu: 250m, memory: 1Gi}
-    # Half of it is for objects. Without a limit for the CPU a node uses what is idle.
+    # The managed heap can use half of the memory limit. There is no CPU limit, so a node can use idle CPU.
     limits: {memory: 1Gi}
-  # Restricted pods may have no more. On OpenShift, which chooses users itself, set fsGroup to null.
+  # Meets the restricted Pod Security Standard. On OpenShift, which assigns user and group ids itself, set fsGroup to null.
   podSecurityContext:
     runAsNonRoot: true
     # The image's user.
@@ -61,29 +61,29 @@ nodes:
   tolerations: []
   affinity: {}
   priorityClassName: ""
-  # More volumes, and where the node finds them, such as certificates.
+  # Additional volumes and their mounts, such as for certificates.
   volumes: []
   volumeMounts: []
 
-# Where clients reach any node.
+# The service that balances client requests across all nodes.
 service:
   type: ClusterIP
   annotations: {}
 
 tokens:
-  # An existing secret with the keys cluster-token, api-token and portal-token. Empty: one is generated, and kept over upgrades.
+  # An existing secret with the keys cluster-token, api-token and portal-token. If empty, a secret is generated and kept across upgrades.
   existingSecret: ""
-  # Whether clients read and write keys without api-token.
+  # Whether clients may read and write keys without api-token.
   anonymousClients: false
 
 portal:
   enabled: true
   image:
     repository: daprdynamo-portal
-  # Settings of the portal, as src/docs/portal-settings.md lists them below "Portal:", such as {ReadOnly: true}.
+  # Settings for the portal, without the "Portal:" prefix, such as {ReadOnly: true}. See src/docs/portal-settings.md.
   settings: {}
   env: []
-  # An existing volume claim for the audit log and for who is signed in. Empty: both are lost when the portal restarts.
+  # An existing persistent volume claim for the audit log and sign-in sessions. If empty, both are lost when the portal restarts.
   existingClaim: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}
@@ -99,19 +99,19 @@ portal:
   priorityClassName: ""
 
 dapr:
-  # Whether applications reach the nodes through Dapr too. Always so with transport Dapr.
+  # Whether applications can also call the nodes through Dapr. Always enabled when nodes.transport is Dapr.
   enabled: false
-  # Name of a Dapr Configuration for the sidecars. Empty: Dapr's default.
+  # Name of a Dapr Configuration for the sidecars. If empty, Dapr's default is used.
   config: ""
-  # More annotations for the sidecars, such as {dapr.io/log-level: warn}.
+  # Additional annotations for the sidecars, such as {dapr.io/log-level: warn}.
   annotations: {}
 
 metrics:
-  # Whether pods have annotations that tell Prometheus where their metrics are.
+  # Whether to add Prometheus scrape annotations to the pods.
   annotations: true
 
 networkPolicy:
-  # Whether only nodes reach the port for nodes.
+  # Whether to create a NetworkPolicy that allows only the nodes and the portal to connect to the peer port.
   enabled: false
-  # Who may read and write keys, as in "from" of a NetworkPolicy. Empty: everybody.
+  # Which clients may read and write keys, in the format of a NetworkPolicy's "from". If empty, all clients may.
   clients: []

@@ -1,5 +1,5 @@
-# Alert rules for Prometheus. A node and the portal serve their metrics at /metrics, behind Dynamo:ClusterToken and Portal:Token when
-# those are set: scrape with them as a bearer token (authorization: {credentials: ...}).
+# Alert rules for Prometheus. The nodes and the portal serve their metrics at /metrics. If Dynamo:ClusterToken or Portal:Token is set,
+# configure Prometheus to send it as a bearer token (authorization: {credentials: ...}).
 groups:
   - name: daprdynamo
     rules:
@@ -10,13 +10,13 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: More than 1 % of the requests for keys fail.
+          summary: More than 1% of key requests are failing.
       - alert: DynamoMemberDown
         expr: max(dynamo_members_suspect) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A member has not answered for five minutes. Start it again, or remove it.
+          summary: A member has not responded for five minutes. Start, replace or remove it.
       - alert: DynamoDiskFaulty
         expr: dynamo_disk_faulty > 0
         for: 1m
@@ -28,15 +28,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Records kept for absent members pile up.
+          summary: Hints for unreachable members are accumulating. Start or replace those members.
       - alert: DynamoSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(dynamo_request_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: One request in a hundred takes longer than half a second.
+          summary: The p99 request latency is above 0.5 seconds.
       - alert: DynamoRecordsLost
         expr: sum(increase(dynamo_records_lost_total[10m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: A damaged record could not be restored from any replica. The node's log names its key.
+          summary: A corrupt record could not be restored from any replica. The node's log names its key.

@@ -1,13 +1,14 @@
-# Where nodes and the portal may find their tokens: Dynamo__SecretStore=daprdynamo-secrets and Portal__SecretStore=daprdynamo-secrets.
-# Sidecars read this file when they are told of its folder too (resourcesPaths in dapr.yaml, or --resources-path dapr/secrets).
+# A secret store for the tokens of the nodes and the portal. To use it, set Dynamo__SecretStore=daprdynamo-secrets and
+# Portal__SecretStore=daprdynamo-secrets, and add this directory to the sidecars' resources (resourcesPaths in dapr.yaml, or
+# --resources-path dapr/secrets).
 #
-# This store is a file, for a laptop, with a path relative to the folder that Dapr is started in. It holds, for instance, what follows; the
-# portal shows the nodes' tokens to the nodes, and so needs them too:
+# This store is a JSON file, intended for local development. Its path is relative to the directory in which Dapr is started. The portal
+# calls the nodes, so it needs their tokens too. For example:
 #
 #   { "Dynamo": { "ClusterToken": "one", "ApiToken": "two" }, "Portal": { "Token": "three", "ClusterToken": "one", "ApiToken": "two" } }
 #
-# Any secret store of Dapr's can take its place under the same name. Where names may hold no colon, write Dynamo__ClusterToken, or for Azure
-# Key Vault Dynamo--ClusterToken.
+# You can use any other Dapr secret store under the same name. If its secret names cannot contain a colon, use Dynamo__ClusterToken, or
+# Dynamo--ClusterToken for Azure Key Vault.
 apiVersion: dapr.io/v1alpha1
 kind: Component
 metadata:

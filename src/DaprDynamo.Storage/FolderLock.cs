@@ -41,7 +41,7 @@ internal sealed class FolderLock : IDisposable
         catch (IOException error) when (File.Exists(Path.Combine(folder, FileName)))
         {
             throw new StoreLockedException(
-                $"The data directory '{folder}' is in use by another process. Stop that process, or use another folder.", error);
+                $"The data directory '{folder}' is in use by another process. Stop that process, or use a different directory.", error);
         }
         catch (IOException error)
         {

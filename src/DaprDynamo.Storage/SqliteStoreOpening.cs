@@ -125,7 +125,7 @@ internal static class SqliteStoreOpening
             }
             else
             {
-                logger.LogInformation("Skipped the full check of {File}, because it is large", file.Faults.File);
+                logger.LogInformation("Skipped the full integrity check of {File}, because the file is large", file.Faults.File);
             }
 
             if (SqliteSchema.IsOld(connection))
@@ -152,7 +152,7 @@ internal static class SqliteStoreOpening
         }
         catch (SqliteException error) when (!StoreFaults.SaysDamaged(error))
         {
-            logger.LogWarning("{File} keeps its size though much of it is unused: {Reason}", file.Faults.File, error.Message);
+            logger.LogWarning("Failed to reclaim the unused space in {File}: {Reason}", file.Faults.File, error.Message);
         }
     }
 

@@ -3,7 +3,7 @@
 Read such values as (.Values.serviceAccount).name, and repeat their default here.
 */}}
 
-{{/* What all names begin with. Node ids, app ids and names of pods come of it, and have at most 63 characters. */}}
+{{/* The prefix of all names. Node ids, app ids and pod names are derived from it, and are limited to 63 characters. */}}
 {{- define "daprdynamo.fullname" -}}
 {{- $name := .Values.fullnameOverride | default (contains .Chart.Name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name)) -}}
 {{- $name | lower | replace "." "-" | trunc 40 | trimSuffix "-" -}}
@@ -22,7 +22,7 @@ app.kubernetes.io/managed-by: {{ .root.Release.Service }}
 helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }}
 {{- end }}
 
-{{/* A pod's labels: its selector, which the user's labels may not change, and the user's. */}}
+{{/* A pod's labels: the selector labels plus the user's labels, which must not override them. */}}
 {{- define "daprdynamo.podLabels" -}}
 {{- range $name, $_ := .users }}
 {{- if hasKey $.selector $name }}
@@ -55,16 +55,16 @@ serviceAccountName: {{ . | quote }}
 {{ .Values.tokens.existingSecret | default (printf "%s-tokens" (include "daprdynamo.fullname" .)) }}
 {{- end }}
 
-{{/* Settings as environment variables: those of the chart, and those of the user, who may not change where nodes and tokens are. */}}
+{{/* The chart's and the user's settings as environment variables. The user may not override addresses, identity or tokens. */}}
 {{- define "daprdynamo.settings" -}}
 {{- $section := .section }}
 {{- range $name, $_ := .users }}
 {{- if regexMatch "(?i)^(NodeId|AdvertisedAddress|PeerPort|Transport|Zone|DataDirectory|ClusterToken|ApiToken|Token|(Seeds|Nodes):.*)$" $name }}
-{{- fail (printf "%s is no setting for this chart: it sets %s:%s itself." $name $section $name) }}
+{{- fail (printf "%s cannot be set in settings, because the chart sets %s:%s itself." $name $section $name) }}
 {{- end }}
 {{- end }}
 {{- range $name, $value := merge (dict) .users .charts }}
-{{- /* Helm reads numbers as fractions, and would write large ones with an exponent. */}}
+{{- /* Helm parses numbers as floats, and would render large ones in scientific notation. */}}
 {{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}
 {{- $value = int64 $value }}
 {{- end }}
@@ -93,7 +93,7 @@ prometheus.io/path: /metrics
 {{- end }}
 {{- end }}
 
-{{/* A sidecar that stays until its application has stopped. It checks liveness: a node becomes ready through calls from its peers. */}}
+{{/* The sidecar runs until its application stops. It checks only liveness, because a node needs its peers to become ready. */}}
 {{- define "daprdynamo.sidecarDefaults" -}}
 dapr.io/enabled: "true"
 dapr.io/app-id: {{ .appId | quote }}

@@ -1,7 +1,7 @@
 {{- $throughDapr := eq .Values.nodes.transport "Dapr" }}
 {{- if or $throughDapr .Values.dapr.enabled }}
 {{- $name := include "daprdynamo.fullname" . }}
-# Nodes and clients try again themselves: a sidecar that did so too could deliver a write twice.
+# Disables sidecar retries, which could deliver a write twice. Nodes and clients retry themselves.
 apiVersion: dapr.io/v1alpha1
 kind: Resiliency
 metadata:
@@ -21,7 +21,7 @@ spec:
       {{- end }}
 {{- if $throughDapr }}
 ---
-# Any node, for applications: Dapr itself knows only single ones.
+# Lets applications call any node under one app id. A regular app id addresses only a single node.
 apiVersion: dapr.io/v1alpha1
 kind: HTTPEndpoint
 metadata:

@@ -4,7 +4,7 @@ metadata:
   name: {{ include "daprdynamo.fullname" . }}
   labels: {{- include "daprdynamo.labels" (dict "root" . "component" "node") | nindent 4 }}
 spec:
-  # Every key keeps a majority of its replicas.
+  # Keeps a majority of every key's replicas available.
   maxUnavailable: 1
   selector:
     matchLabels: {{- include "daprdynamo.selector" (dict "root" . "component" "node") | nindent 6 }}

@@ -18,7 +18,7 @@ spec:
     - ports:
         - port: 5081
         {{- if or $throughDapr .Values.dapr.enabled }}
-        # Sidecars.
+        # The port on which sidecars call each other.
         - port: 50002
         {{- end }}
       {{- with .Values.networkPolicy.clients }}

@@ -1,4 +1,4 @@
-{{- /* All pods of a StatefulSet share an app id, and through Dapr each node needs its own: then every node has a StatefulSet of its own. */}}
+{{- /* With the Dapr transport, each node needs its own app id, and therefore its own StatefulSet. */}}
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $throughDapr := eq .Values.nodes.transport "Dapr" }}
 {{- $labels := dict "root" . "component" "node" }}
@@ -27,7 +27,7 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     {{- if $throughDapr }}
-    # Sets know nothing of each other, and would all restart their nodes at once.
+    # The StatefulSets are independent, so rolling updates would restart all nodes at the same time.
     type: OnDelete
     {{- else }}
     type: RollingUpdate
@@ -71,7 +71,7 @@ spec:
               {{- else }}
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            # A pod has another IP address after each restart.
+            # Uses the DNS name, because a pod's IP address changes when it is recreated.
             - name: Dynamo__AdvertisedAddress
               value: http://$(Dynamo__NodeId).{{ $name }}-nodes.{{ $.Release.Namespace }}.svc:5081
               {{- end }}
@@ -82,7 +82,7 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            # A machine may have no zone, and an empty setting is refused.
+            # The prefix keeps the setting valid (not empty) on a machine without a zone.
             - name: Dynamo__Zone
               value: zone-$(ZONE)
             {{- end }}
@@ -99,7 +99,7 @@ spec:
             {{- $_ := set $settings (printf "Seeds:%d" $seed) (printf "%s-%d" $name $seed) }}
             {{- end }}
             {{- else }}
-            {{- /* The first node creates the cluster, and no other: one that has lost its volume waits until it finds the others. */}}
+            {{- /* Only the first node may create the cluster. Any other node with an empty volume waits for its peers. */}}
             {{- $_ := set $settings "Seeds:0" (printf "%s-0=http://%s-0.%s-nodes.%s.svc:5081" $name $name $name $.Release.Namespace) }}
             {{- $_ := set $settings "Seeds:1" (printf "http://%s-nodes.%s.svc:5081" $name $.Release.Namespace) }}
             {{- end }}
@@ -112,7 +112,7 @@ spec:
             {{- if not $throughDapr }}
             - {name: peer, containerPort: 6081}
             {{- end }}
-          # Opening a large store after a crash takes a while. Startup and liveness never wait for readiness: copying data may take hours.
+          # Opening a large store after a crash is slow. These two probes do not check readiness, because copying data can take hours.
           startupProbe:
             httpGet: {path: /healthz/live, port: http}
             periodSeconds: 2
@@ -124,7 +124,7 @@ spec:
             failureThreshold: 6
           readinessProbe:
             {{- if $throughDapr }}
-            # Dapr finds only pods that are ready, and a node becomes ready by the calls of others.
+            # Checks only liveness: Dapr resolves only ready pods, and a node needs calls from its peers to become ready.
             httpGet: {path: /healthz/live, port: http}
             {{- else }}
             httpGet: {path: /healthz/ready, port: http}
@@ -134,8 +134,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
           lifecycle:
-            # The node keeps serving while the service drops it, and while its peers reconnect to the node that restarted before it:
-            # DNS may return that pod's old address for 30 seconds. At least 25 seconds remain for the node to stop.
+            # The node keeps serving while it is removed from the service, and while its peers reconnect to the previously restarted node,
+            # whose old address can stay in DNS for 30 seconds. At least 25 seconds remain for the node to stop.
             preStop:
               sleep: {seconds: {{ min 20 (sub $.Values.nodes.terminationGracePeriodSeconds 25) }}}
           securityContext: {{- include "daprdynamo.containerSecurity" $ | nindent 12 }}

@@ -13,7 +13,7 @@ metadata:
   name: {{ $name }}-portal
   labels: {{- include "daprdynamo.labels" $labels | nindent 4 }}
 spec:
-  # A page belongs to the portal that it was opened in.
+  # Only one replica, because an open page depends on state in the portal instance that served it.
   replicas: 1
   strategy:
     type: {{ .Values.portal.existingClaim | empty | ternary "RollingUpdate" "Recreate" }}
@@ -62,7 +62,7 @@ spec:
             {{- end }}
           ports:
             - {name: http, containerPort: 5080}
-          # Ready without nodes too: then it is needed most.
+          # Checks only liveness, so that the portal stays reachable when the nodes are down.
           readinessProbe:
             httpGet: {path: /healthz/live, port: http}
             periodSeconds: 5

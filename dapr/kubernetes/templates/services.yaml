@@ -1,6 +1,6 @@
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $labels := dict "root" . "component" "node" }}
-# Any node, for clients.
+# Balances client requests across all nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ spec:
   ports:
     - {name: http, port: 5081, targetPort: http}
 ---
-# Each node, for the others.
+# A headless service through which nodes address each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -23,7 +23,7 @@ metadata:
   labels: {{- include "daprdynamo.labels" $labels | nindent 4 }}
 spec:
   clusterIP: None
-  # Nodes become ready by finding each other.
+  # Nodes must find each other before they can become ready.
   publishNotReadyAddresses: true
   selector: {{- include "daprdynamo.selector" $labels | nindent 4 }}
   ports:

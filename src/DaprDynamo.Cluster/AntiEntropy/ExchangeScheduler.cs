@@ -83,7 +83,8 @@ internal sealed class ExchangeScheduler(NodeContext node, LocalReplica local, Re
             if (report.Repaired > 0)
             {
                 node.Logger.LogInformation(
-                    "Exchange with {Peer}: {Different} of {Compared} partitions differed, {Repaired} records repaired in {TookMs:0} ms",
+                    "Anti-entropy exchange with {Peer}: {Different} of {Compared} partitions differed, "
+                    + "{Repaired} records repaired in {TookMs:0} ms",
                     peerId, report.Different, report.Compared, report.Repaired, report.Took.TotalMilliseconds);
             }
 
@@ -91,7 +92,7 @@ internal sealed class ExchangeScheduler(NodeContext node, LocalReplica local, Re
         }
         catch (StoreException failure)
         {
-            node.Alerts.Warn($"exchange with {peerId}", $"Exchange with {peerId} failed; retrying. {failure.Message}");
+            node.Alerts.Warn($"exchange with {peerId}", $"Anti-entropy exchange with {peerId} failed; retrying. {failure.Message}");
             return false;
         }
     }

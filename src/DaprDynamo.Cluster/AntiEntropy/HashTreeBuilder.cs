@@ -61,7 +61,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
         }
         catch (StoreException failure)
         {
-            node.Alerts.Warn("building", $"Failed to build hash trees; retrying. {failure.Message}");
+            node.Alerts.Warn("building", $"Failed to build the Merkle trees for anti-entropy; retrying. {failure.Message}");
         }
         finally
         {

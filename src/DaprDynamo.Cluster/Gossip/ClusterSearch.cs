@@ -162,7 +162,7 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
     private static string DescribeRefusal((Seed Seed, PeerAnswer Answer) pair) => pair.Answer switch
     {
         PeerFailure failure => failure.Detail.StartsWith(pair.Seed.Name, StringComparison.Ordinal) ? failure.Detail : $"{pair.Seed.Name}: {failure.Detail}",
-        MembersSynced => $"{pair.Seed.Name} has just found a cluster.",
+        MembersSynced => $"{pair.Seed.Name} has just joined a cluster.",
         _ => $"{pair.Seed.Name} sent an invalid response.",
     };
 
@@ -182,12 +182,13 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
         var earlier = view.Members.GetValueOrDefault(node.SelfId);
         if (earlier is { IsPresent: true } && earlier.Address != node.Members.Address && statuses[node.SelfId] is null && await AnswersAsync(earlier))
         {
-            return Warn($"Another node named {node.SelfId} is already running at {earlier.Address}. Stop it, or set another Dynamo:NodeId.");
+            return Warn(
+                $"Another node named {node.SelfId} is already running at {earlier.Address}. Stop it, or set a different Dynamo:NodeId.");
         }
 
         if (view.Present.Length >= MemberGossip.MaxMembers && earlier is null)
         {
-            return Warn($"The cluster is full: it has {MemberGossip.MaxMembers} members.");
+            return Warn($"The cluster already has the maximum of {MemberGossip.MaxMembers} members.");
         }
 
         if (earlier is not null)
@@ -230,7 +231,9 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
 
     /// <summary>One reason is enough to begin with: the most telling one, or the first.</summary>
     private static string ShortOf(List<string> refusals, string? mostTelling) =>
-        refusals.Count < 2 ? string.Concat(refusals) : $"{mostTelling ?? refusals[0]} Other seeds that could not help: {refusals.Count - 1}.";
+        refusals.Count < 2
+            ? string.Concat(refusals)
+            : $"{mostTelling ?? refusals[0]} Number of other seeds without a cluster or a response: {refusals.Count - 1}.";
 
     private string Wait(string sentence, bool isTold = false)
     {

@@ -19,7 +19,7 @@ internal sealed class EpochGate(IMembership membership, RestoredBackupCheck fold
         var sender = view.Members.GetValueOrDefault(request.SenderId);
         if (request.SenderId.Length > 0 && !request.IsForStrangers && sender is not { IsPresent: true } && !MayEndWhatItBegan(sender, request, view))
         {
-            return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not know {request.SenderId} as a member.");
+            return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {request.SenderId} as a member.");
         }
 
         if (!folder.IsOver && request.AsksForRecords)
@@ -35,7 +35,7 @@ internal sealed class EpochGate(IMembership membership, RestoredBackupCheck fold
 
         var isTooOld = request.Epoch + request.MaxMissedSteps < view.Epoch
             || (request is ConfirmTombstones && (request.Epoch != view.Epoch || view.Ring.IsChanging));
-        return isTooOld ? new PeerFailure(PeerFailureKind.StaleView, "The request is based on an old ring.") : null;
+        return isTooOld ? new PeerFailure(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.") : null;
     }
 
     /// <summary>

@@ -83,7 +83,7 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
             {
                 return IsSelf(request.Self)
                     ? new ClusterNotFound(Self, Others, Reason: null)
-                    : new PeerFailure(PeerFailureKind.Refused, $"This node is named {table.SelfId} too. Node ids must be unique.");
+                    : new PeerFailure(PeerFailureKind.Refused, $"Both nodes have the id {table.SelfId}. Node ids must be unique.");
             }
 
             Meet(request.Self, request.Others, hasAnswered: false);
@@ -145,7 +145,7 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
         lock (_lock)
         {
             return Others.FirstOrDefault(node => !asked.Any(known => known.NodeId == node.NodeId)) is { } newcomer
-                ? $"{newcomer.NodeId} has just appeared."
+                ? $"{newcomer.NodeId} was just discovered and has not been contacted yet."
                 : ReasonAgainstSelf();
         }
     }
@@ -160,14 +160,14 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
     }
 
     private string? ReasonAgainstSelf() => ReasonAgainst(Self) ?? (!_isFirst && (_missesSeeds || Others.Any(node => node.MissesSeeds))
-        ? "No running node is first in its own list of seeds, so all seeds must answer before one of them creates the cluster."
+        ? "No running node is first in its own seed list, so all seeds must respond before one of them creates the cluster."
         : null);
 
     private string? ReasonAgainst(UnjoinedNode candidate) =>
         _votedFor is { } vote && vote.NodeId != candidate.NodeId && time.GetElapsedTime(vote.At) < VoteLifetime
             ? $"{table.SelfId} has voted for {vote.NodeId} to create the cluster."
         : _isCandidate && candidate.NodeId != table.SelfId ? $"{table.SelfId} is about to create the cluster itself."
-        : _rounds < RoundsBeforeForming ? $"{table.SelfId} has just started to look for a cluster."
+        : _rounds < RoundsBeforeForming ? $"{table.SelfId} has only just started searching for an existing cluster."
         : Chosen is var chosen && chosen.NodeId != candidate.NodeId ? $"{chosen.NodeId} will create the cluster."
         : null;
 

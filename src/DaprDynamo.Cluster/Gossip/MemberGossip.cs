@@ -181,9 +181,10 @@ internal sealed class MemberGossip(
         {
             IsSynced = false;
             NotServingReason = node.Members.MayReturn && own is not null && WhoStillNeeds(own) is { } needing
-                    ? $"{node.SelfId} can join again once {needing} has learned what happened to it before. If {needing} is down, start or remove it."
+                    ? $"{node.SelfId} can rejoin once {needing} has learned that it left or was removed. "
+                        + $"If {needing} is down, start or remove it."
                 : own is { IsRemoved: true } && !node.Members.MayReturn
-                    ? $"{node.SelfId} was removed from the cluster. Start it with an empty data folder to join again."
+                    ? $"{node.SelfId} was removed from the cluster. To rejoin, start it with an empty data directory."
                 : $"{node.SelfId} has left the cluster.";
             return;
         }
@@ -203,6 +204,6 @@ internal sealed class MemberGossip(
             IsSynced = true;
         }
 
-        NotServingReason = IsSynced ? null : "The node is waiting for updates from the other members.";
+        NotServingReason = IsSynced ? null : "The node is waiting for the current member list from the other members.";
     }
 }

@@ -29,14 +29,18 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
         if (request.Formation != formation)
         {
-            node.Alerts.Warn($"cluster of {request.SenderId}", $"{request.SenderId} belongs to another cluster with the same name (created as {request.Formation}, this one as {formation}). To join this one, it must start with an empty data folder.");
-            return new PeerFailure(PeerFailureKind.Refused, $"This is another cluster with the same name, created as {formation}, not {request.Formation}.");
+            node.Alerts.Warn(
+                $"cluster of {request.SenderId}",
+                $"{request.SenderId} belongs to a different cluster with the same name (its cluster id is {request.Formation}, "
+                + $"not {formation}). To join this cluster, start it with an empty data directory.");
+            return new PeerFailure(PeerFailureKind.Refused,
+                $"This is a different cluster with the same name: its cluster id is {formation}, not {request.Formation}.");
         }
 
         node.Alerts.Resolve($"cluster of {request.SenderId}");
         if (Overcrowds(request.Records))
         {
-            return new PeerFailure(PeerFailureKind.Refused, $"The cluster is full: it has {MemberGossip.MaxMembers} members.");
+            return new PeerFailure(PeerFailureKind.Refused, $"The cluster already has the maximum of {MemberGossip.MaxMembers} members.");
         }
 
         await MergeAsync(request.Records);
@@ -123,7 +127,9 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         {
             // First of all: as soon as the node knows what it is said to keep, it is asked for it.
             await ledger.BeginRefillAnewAsync();
-            node.Logger.LogWarning("{NodeId} was offline while the data of a removed member moved: it copies all its data again", node.SelfId);
+            node.Logger.LogWarning(
+                "{NodeId} was offline while a removed member's data was redistributed; copying all its data again from the other replicas",
+                node.SelfId);
         }
 
         if (IsForestalledBy(node.Members.Current, records))
@@ -138,7 +144,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
         if (records.FirstOrDefault(record => record.NodeId == node.SelfId) is { IsRemoved: true, State: MemberState.Left })
         {
-            node.Alerts.Warn("removal", $"{node.SelfId} was removed from the cluster. Start it with an empty data folder to join again.");
+            node.Alerts.Warn("removal", $"{node.SelfId} was removed from the cluster. To rejoin, start it with an empty data directory.");
         }
     }
 

@@ -137,7 +137,10 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
                 }
                 else if (!isKnown)
                 {
-                    node.Logger.LogInformation("Too few members answer {NodeId} to tell whether its data folder is an old copy: it starts a new storage generation", node.SelfId);
+                    node.Logger.LogInformation(
+                        "{NodeId} cannot check whether its data directory was restored from a backup, because too few members respond; "
+                        + "starting a new storage generation as a precaution",
+                        node.SelfId);
                     await RenewGenerationAsync();
                 }
 
@@ -146,7 +149,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
             }
             catch (StoreException failure)
             {
-                node.Alerts.Warn("older copy", $"{node.SelfId} failed to save the state of its data folder. {failure.Message}");
+                node.Alerts.Warn("older copy", $"{node.SelfId} failed to save the state of its data directory. {failure.Message}");
                 await Task.Delay(RestAfterFailure, node.Time, stopping);
             }
         }
@@ -166,7 +169,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
         }
         catch (StoreException failure)
         {
-            node.Logger.LogWarning(failure, "{NodeId} failed to save its new storage generation, but uses it", node.SelfId);
+            node.Logger.LogWarning(failure, "{NodeId} failed to save its new storage generation, and is using it anyway", node.SelfId);
         }
     }
 
@@ -268,6 +271,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
     }
 
     private void Warn() => node.Logger.LogWarning(
-        "The data folder of {NodeId} is an old copy: other members know of a later one. The node starts a new storage generation and copies its data from the other replicas",
+        "The data directory of {NodeId} is an old copy, such as a restored backup: other members have seen a newer one. "
+        + "The node is starting a new storage generation and copying its data from the other replicas",
         node.SelfId);
 }

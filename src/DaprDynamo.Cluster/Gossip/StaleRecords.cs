@@ -68,7 +68,10 @@ internal sealed class StaleRecords(NodeContext node, LocalReplica local, Replica
 
         if (isHeld.Count(held => held == false) is > 0 and var kept)
         {
-            node.Logger.LogWarning("No other replica has a complete copy of {Partitions} partitions: their old records are kept, and deleted values may reappear", kept);
+            node.Logger.LogWarning(
+                "{Partitions} partitions have no complete copy on another replica, so their restored records are kept. "
+                + "Deleted values may reappear",
+                kept);
         }
 
         async Task<bool> IsHeldAsync(int partition) => isHeld[partition] ??= await IsHeldByAnotherAsync(view, partition, patience, stopping);

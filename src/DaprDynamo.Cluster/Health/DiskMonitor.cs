@@ -82,7 +82,9 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
     private void UpdateAlerts()
     {
         var problem = node.Disk.Problem;
-        Report(node.SelfId, problem is null ? null : $"{node.SelfId} is not ready, and other replicas coordinate its keys. {problem}");
+        Report(
+            node.SelfId,
+            problem is null ? null : $"{node.SelfId} is not ready, so other replicas coordinate requests for its keys. {problem}");
 
         // The faulty node may be unable to write its own log.
         foreach (var nodeId in node.Members.Current.Present.Where(nodeId => nodeId != node.SelfId))

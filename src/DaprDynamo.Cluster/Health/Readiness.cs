@@ -39,7 +39,7 @@ internal sealed class Readiness(
         var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), view.Present.Length);
         return view.Present.Length - suspects.Count >= needed ? null
             : $"The node cannot reach {string.Join(", ", suspects)}: requests need {needed} members. "
-                + "Start them, or check the network, and with Dapr the sidecars and their name resolution.";
+                + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution.";
     }
 
     private string? MembershipReason()
@@ -48,7 +48,7 @@ internal sealed class Readiness(
         return NotServingReason ?? CutOffReason(view, detector.IsSuspect) ?? view.Members.GetValueOrDefault(node.SelfId) switch
         {
             { State: MemberState.Leaving } => "The node is leaving the cluster. Send requests to other nodes.",
-            null or { State: MemberState.New } => "The node is waiting to join the ring. /admin/members says what it is waiting for.",
+            null or { State: MemberState.New } => "The node is waiting to join the ring. See /admin/members for the reason.",
 
             // A joining node is already Ready in its last step, but its join is the only change that begins without tokens.
             { State: MemberState.Pending } or { Phase: not ChangePhase.None, Tokens.IsEmpty: true } =>

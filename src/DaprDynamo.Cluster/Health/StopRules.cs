@@ -22,12 +22,14 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     /// <summary>Judges a peer by its response to a heartbeat that was sent for this check; null if it did not respond.</summary>
     internal static PeerSafety Judge(ClusterView view, string nodeId, Pong? response) => response switch
     {
-        null => new(Safety.Unsafe, $"{nodeId} does not respond."),
-        { Health: null } => new(Safety.Unknown, $"{nodeId} runs a release before 0.3.0, which does not report whether it holds its data."),
+        null => new(Safety.Unsafe, $"{nodeId} is not responding."),
+        { Health: null } => new(
+            Safety.Unknown, $"{nodeId} runs a release older than 0.3.0, which cannot report whether its data is complete."),
         { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
         { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
-        { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it."),
-        { Status.IncompletePartitions: > 0 } => new(Safety.Unsafe, $"{nodeId} has incomplete copies: see /admin/members."),
+        { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it from the other replicas."),
+        { Status.IncompletePartitions: > 0 } => new(
+            Safety.Unsafe, $"{nodeId} has incomplete copies of some partitions. See /admin/members."),
         { Health.IsReady: false } => new(Safety.Unsafe, $"{nodeId} is not ready."),
         _ when response.Status.ViewDigest != view.Digest => new(Safety.Unknown, $"{nodeId} has a different member list."),
         _ => new(Safety.Safe),
@@ -58,7 +60,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
 
         return view.Changing is [var changing, ..]
             ? new(Safety.Unsafe, [.. view.Ring.Moves.Partitions.Order()],
-                [$"The ring is changing because of {changing.NodeId}. Wait until that is complete."])
+                [$"A ring change for {changing.NodeId} is in progress. Wait until it completes."])
             : null;
     }
 

@@ -117,7 +117,7 @@ internal sealed class ChangeFollower(NodeContext node, ReplicaClient replicas, C
                 }
                 catch (InvalidDataException malformed)
                 {
-                    node.Logger.LogError(malformed, "Failed to read what has changed at {NodeId}", nodeId);
+                    node.Logger.LogError(malformed, "Failed to read the change feed of {NodeId}", nodeId);
                     (at, isEarly) = (new(read.Feed, read.UpTo), true);
                 }
 

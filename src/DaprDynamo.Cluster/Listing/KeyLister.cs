@@ -30,7 +30,7 @@ internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, Par
 
         if (request.Partitions.Any(ledger.Lacks))
         {
-            return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its disk and is copying some of the partitions again.");
+            return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying some of the partitions.");
         }
 
         try

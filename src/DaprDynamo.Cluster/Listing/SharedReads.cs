@@ -61,7 +61,7 @@ internal sealed class SharedReads<TKey, T>(Func<TKey, Task<T?>> readAsync, Backg
             catch (Exception failure)
             {
                 // Whoever waits tries again, and others may wait for the next.
-                logger.LogWarning("Failed to read a key that has changed: {Reason}", failure.Message);
+                logger.LogWarning("Failed to read a changed key for a watch: {Reason}", failure.Message);
             }
 
             read = End(key, read, result);

@@ -68,7 +68,8 @@ internal sealed class MemberTable : IMembership
         if (saved is not null && saved.SelfId != options.NodeId)
         {
             throw new StoreMismatchException(
-                $"The data folder belongs to {saved.SelfId}, but this node is {options.NodeId}. Start it as {saved.SelfId}, or use another folder.");
+                $"The data directory belongs to {saved.SelfId}, but this node's id is {options.NodeId}. "
+                + $"Set Dynamo:NodeId to {saved.SelfId}, or use a different directory.");
         }
 
         var isGiven = saved is null && options.InitialMembers is not null;
@@ -176,7 +177,8 @@ internal sealed class MemberTable : IMembership
                 return false;
             }
 
-            var named = formation ?? Formation ?? throw new InvalidOperationException("A node that belongs to no cluster knows no members.");
+            var named = formation ?? Formation ?? throw new InvalidOperationException(
+                "The member list cannot be changed before the node has joined a cluster.");
             try
             {
                 await SavedMembership.WriteAsync(_store, SelfId, named, view.Members.Values, MayReturn);

@@ -28,12 +28,12 @@ internal sealed class Confirmations(NodeContext node, ReplicaClient replicas, Ep
     {
         if (views.SettledEpoch < epoch)
         {
-            return $"{node.SelfId} is still serving requests from before the change.";
+            return $"{node.SelfId} is still serving requests that started before the ring change.";
         }
 
         var given = Voters(view).Where(nodeId => nodeId == node.SelfId || (HasSettled(nodeId, epoch) && !IsDown(nodeId))).ToHashSet(StringComparer.Ordinal);
         return Voters(view).FirstOrDefault(nodeId => !given.Contains(nodeId) && !IsDown(nodeId)) is { } missing
-            ? $"{missing} has not confirmed the change yet."
+            ? $"{missing} has not confirmed the ring change yet."
             : AreMost(view, given.Contains) || IsForced(view) ? null : MostAreDown;
     }
 
@@ -78,7 +78,8 @@ internal sealed class Confirmations(NodeContext node, ReplicaClient replicas, Ep
     /// <summary>Who keeps a partition that others are to copy, and is down, in a sentence; null when of each partition somebody can be asked.</summary>
     internal string? KeepersOutOfReach(ClusterView view) =>
         view.Ring.Moves.Partitions.Select(partition => view.Ring.From.PreferenceListOf(partition).Primaries).FirstOrDefault(keepers => !keepers.IsEmpty && keepers.All(IsDown)) is { IsDefault: false } silent
-            ? $"All replicas of some partitions are down ({string.Join(", ", silent)}). Start one of them, or force their removal if they are lost."
+            ? $"All replicas of some partitions are down ({string.Join(", ", silent)}). "
+                + "Start one of them, or force their removal if they are permanently lost."
             : null;
 
     /// <summary>
@@ -91,7 +92,8 @@ internal sealed class Confirmations(NodeContext node, ReplicaClient replicas, Ep
         .Where(partition => view.Ring.From.PreferenceListOf(partition).Primaries.Contains(leaverId))
         .Select(partition => view.Ring.To.PreferenceListOf(partition).Primaries)
         .FirstOrDefault(keepers => keepers.Count(nodeId => !replicas.Detector.IsSuspect(nodeId)) * 2 <= keepers.Length) is { IsDefaultOrEmpty: false } few
-            ? $"Too few replicas of some partitions would be left: {string.Join(", ", few.Where(replicas.Detector.IsSuspect))} must return, or be removed first."
+            ? "Too few replicas of some partitions would remain available. "
+                + $"Start or remove {string.Join(", ", few.Where(replicas.Detector.IsSuspect))} first."
             : null;
 
     /// <summary>Whether all remaining owners of some partition that loses a replica are down.</summary>

@@ -56,7 +56,10 @@ internal sealed class Heartbeats(NodeContext node, ReplicaClient replicas, Rando
         var lead = node.ClusterTime.OwnLead;
         if (lead.Duration() > MaxClockLead)
         {
-            node.Alerts.Warn("clock", $"The clock of {node.SelfId} is {lead.Duration():d'.'hh':'mm':'ss} {(lead > TimeSpan.Zero ? "ahead of" : "behind")} most others in the cluster. Values end by the others. Set it right.");
+            node.Alerts.Warn(
+                "clock",
+                $"The clock of {node.SelfId} is {lead.Duration():d'.'hh':'mm':'ss} {(lead > TimeSpan.Zero ? "ahead of" : "behind")} "
+                + "the cluster time (the median of the members' clocks). Expiry uses the cluster time. Correct this machine's clock.");
         }
         else
         {
@@ -73,7 +76,7 @@ internal sealed class Heartbeats(NodeContext node, ReplicaClient replicas, Rando
         timer.Cancel();
         if (!answering.IsCompleted)
         {
-            replicas.Detector.Observe(nodeId, new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} does not answer."), askedAt);
+            replicas.Detector.Observe(nodeId, new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} is not responding."), askedAt);
         }
 
         // The next one may go out, whether or not this one is still answered.

@@ -59,14 +59,15 @@ internal sealed class LocalReplica(
         || !view.Ring.To.PreferenceListOf(partition).Primaries.Contains(node.SelfId)
         || ledger.HasCopied(view, partition)
             ? null
-            : new PeerFailure(PeerFailureKind.NotCopied, "The node was away during a ring change and has not copied this partition yet.");
+            : new PeerFailure(PeerFailureKind.NotCopied,
+                "The node was offline during a ring change and has not copied this partition yet.");
 
     /// <summary>Reads the node's replica of a key; of a key it keeps no replica of, what it keeps for those that do.</summary>
     internal async Task<PeerAnswer> ReadAsync(ClusterView view, Key key, CancellationToken cancellationToken)
     {
         if (ledger.Lacks(view.Settings.Space.PartitionOf(key)))
         {
-            return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its disk and is copying this partition again.");
+            return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying this partition.");
         }
 
         try
@@ -111,7 +112,7 @@ internal sealed class LocalReplica(
     internal async Task<PeerAnswer> StoreHintAsync(string ownerId, Key key, DottedVersionVectorSet versions, ClockEcho echo) =>
         await hints.HasRoomAsync()
             ? await KeepAsync(ownerId, key, versions, echo)
-            : new PeerFailure(PeerFailureKind.Overloaded, "The node has reached its limit for hints.");
+            : new PeerFailure(PeerFailureKind.Overloaded, "The node has reached its hint limit (Dynamo:MaxHints).");
 
     internal static PeerFailure FailureOf(StoreException failure) => new(
         failure switch

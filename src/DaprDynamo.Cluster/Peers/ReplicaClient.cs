@@ -121,7 +121,7 @@ internal sealed class ReplicaClient(NodeContext node, LocalReplica local, IRepli
             await Task.WhenAny(asking, Task.Delay(FailureDetector.LookInterval, node.Time, CancellationToken.None));
             if (!asking.IsCompleted && Detector.IsSuspect(nodeId) && node.Time.GetElapsedTime(askedAt) >= atLeast)
             {
-                return new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} does not answer.");
+                return new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} is not responding.");
             }
         }
 
@@ -208,7 +208,7 @@ internal sealed class ReplicaClient(NodeContext node, LocalReplica local, IRepli
 
         if (Statuses.EchoAt(nodeId, knownSince, _maxClockAge) is not { } echo)
         {
-            return new PeerFailure(PeerFailureKind.Unreachable, $"The clock of {nodeId} is unknown.");
+            return new PeerFailure(PeerFailureKind.Unreachable, $"No recent clock reading from {nodeId} is available.");
         }
 
         var sentAt = node.Time.GetTimestamp();

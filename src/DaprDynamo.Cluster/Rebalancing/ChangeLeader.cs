@@ -17,7 +17,7 @@ internal sealed class ChangeLeader(
 {
     /// <summary>Those who stay must know without this node that it has left, and one at least after a crash too: it is not there to be asked again.</summary>
     internal string? LeftWaitReason(ClusterView view) => confirmations.WaitReason(view, view.Epoch)
-        ?? (confirmations.IsKeptByOthers(view) ? null : "No other member has saved yet that it left.");
+        ?? (confirmations.IsKeptByOthers(view) ? null : "No other member has recorded this node's departure yet.");
 
     /// <summary>A member leads what its own record says; what a removed member's says, the first of those that answer.</summary>
     internal bool IsToLead(MemberRecord record) => record.IsRemoved
@@ -54,10 +54,12 @@ internal sealed class ChangeLeader(
             node.Logger.LogInformation(
                 "{Member}: {Step}",
                 led.NodeId,
-                isHopeless ? "change aborted, because members that it needs are down"
-                : next.Phase == ChangePhase.Switched && !down.IsEmpty ? $"reads go to the new owners; if {string.Join(", ", down)} return, they must copy their data again"
-                : next.Phase == ChangePhase.Switched ? "reads go to the new owners"
-                : $"done; the member is {next.State}");
+                isHopeless ? "ring change aborted, because members that it depends on are down"
+                : next.Phase == ChangePhase.Switched && !down.IsEmpty
+                    ? $"reads switched to the new owners; the members that are down ({string.Join(", ", down)}) "
+                        + "must copy their data again when they return"
+                : next.Phase == ChangePhase.Switched ? "reads switched to the new owners"
+                : $"ring change completed; the member is {next.State}");
         }
 
         return null;
@@ -77,13 +79,16 @@ internal sealed class ChangeLeader(
     {
         var isSelfCopying = transfer.CopiedEpoch != view.Epoch;
         var copying = view.Ring.Moves.Gainers.Except(down).FirstOrDefault(nodeId => nodeId == node.SelfId ? isSelfCopying : !confirmations.HasCopied(nodeId, view.Epoch));
-        return !led.IsForced && !confirmations.IsKeptByHalf(view) ? "More than half of the members failed to save the change. Their disks may be full."
+        return !led.IsForced && !confirmations.IsKeptByHalf(view)
+            ? "More than half of the members failed to save the ring change. Their disks may be full."
             : !led.IsForced && confirmations.KeepersOutOfReach(view) is { } silent ? silent
             : copying is not null ? $"{copying} is still copying its partitions."
-            : led.NodeId == node.SelfId && isSelfCopying ? "Still sending records that other replicas lack."
+            : led.NodeId == node.SelfId && isSelfCopying ? "The node is still sending records that other replicas lack."
             : null;
     }
 
     private async Task<string?> SwitchingWaitReasonAsync(MemberRecord led) =>
-        led.NodeId == node.SelfId && led.State == MemberState.Leaving && (await hints.CountAsync()).Count > 0 ? "Still delivering hints to other members." : null;
+        led.NodeId == node.SelfId && led.State == MemberState.Leaving && (await hints.CountAsync()).Count > 0
+            ? "The node is still delivering hints to other members."
+            : null;
 }

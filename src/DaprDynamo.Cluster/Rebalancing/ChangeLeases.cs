@@ -39,39 +39,39 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
         var proposed = request.Proposed;
         if (view.Changing.FirstOrDefault(record => record.NodeId != proposed.NodeId) is { } other)
         {
-            return $"{other.NodeId} is already changing the ring.";
+            return $"A ring change for {other.NodeId} is already in progress.";
         }
 
         if (request.Epoch != view.Epoch)
         {
-            return $"{table.SelfId} has a different ring.";
+            return $"{table.SelfId} has a different version of the ring.";
         }
 
         if (proposed.State == MemberState.Pending && FirstInLine(view) is { } first && first != proposed.NodeId)
         {
-            return $"{first} joins first.";
+            return $"{first} must join first.";
         }
 
         if (proposed.State == MemberState.Pending && view.Present.Remove(proposed.NodeId) is { IsEmpty: false } others
             && others.All(nodeId => view.Members[nodeId].Knows > proposed.Knows))
         {
             // What they keep it could neither take over nor read.
-            return $"{proposed.NodeId} runs an older release than all members. Upgrade it first.";
+            return $"{proposed.NodeId} runs an older release than every member of the cluster. Upgrade it before it joins.";
         }
 
         if (proposed.IsRemoved && !request.IsForced && proposed.NodeId != table.SelfId && !detector.IsSuspect(proposed.NodeId))
         {
-            return $"{proposed.NodeId} is alive (seen by {table.SelfId}). Let it leave, or force its removal.";
+            return $"{proposed.NodeId} is still responding to {table.SelfId}. Make it leave the cluster instead, or force its removal.";
         }
 
         // The record says for ever whose place a member took; only while it joins is that still to come.
         if (proposed is { State: MemberState.Pending, Replaces: { } dead } && (dead == table.SelfId || !detector.IsSuspect(dead)))
         {
-            return $"{dead} cannot be replaced: it is alive (seen by {table.SelfId}).";
+            return $"{dead} cannot be replaced, because it is still running (as seen by {table.SelfId}).";
         }
 
         var predicted = view.With([proposed]).Ring.To.Digest;
-        return predicted == request.PredictedDigest ? null : $"{table.SelfId} calculates a different ring.";
+        return predicted == request.PredictedDigest ? null : $"{table.SelfId} computed a different ring for this change.";
     }
 
     /// <summary>The newcomer that goes first: the lowest id of those that answer and may join.</summary>
@@ -93,7 +93,7 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
             var epoch = table.Current.Epoch;
             if (_promisedTo is not null && _promisedTo != leaderId && _promisedAtEpoch == epoch && time.GetElapsedTime(_promisedAt) < Duration)
             {
-                return $"{table.SelfId} has promised to wait for {_promisedTo}.";
+                return $"{table.SelfId} has already agreed to a ring change by {_promisedTo}.";
             }
 
             (_promisedTo, _promisedAt, _promisedAtEpoch) = (leaderId, time.GetTimestamp(), epoch);

@@ -34,7 +34,7 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
         if (!proposed.IsRemoved && planned.Ring.Moves.Gainers.FirstOrDefault(confirmations.IsDown) is { } downId)
         {
             // It would be given up at once, and begun again, and no other change would ever get its turn.
-            return $"{downId} would take over data, but is down. Start it, or remove it first.";
+            return $"{downId} would receive data in this change, but is down. Start or remove it first.";
         }
 
         if (!isForced && confirmations.KeepersOutOfReach(planned) is { } silent)
@@ -64,10 +64,11 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
         if (begun)
         {
             node.Logger.LogInformation(
-                "{Member}: {Change} started; {Moves} partition replicas move", proposed.NodeId, Describe(proposed), node.Members.Current.Ring.Moves.MovedReplicas);
+                "{Member}: {Change} started; moving {Moves} partition replicas",
+                proposed.NodeId, Describe(proposed), node.Members.Current.Ring.Moves.MovedReplicas);
         }
 
-        return begun ? null : "The ring has changed in the meantime.";
+        return begun ? null : "The ring changed while this change was being prepared.";
     }
 
     /// <summary>
@@ -90,7 +91,7 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
 
             if (answer is not ChangePrepared && !isForced)
             {
-                return $"{nodeId} does not answer, but has not been down long enough to go on without it.";
+                return $"{nodeId} is not responding, but is not yet considered down (Dynamo:DownAfterSeconds).";
             }
         }
 

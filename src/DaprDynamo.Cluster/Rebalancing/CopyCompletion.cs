@@ -36,7 +36,8 @@ internal sealed class CopyCompletion(NodeContext node, TransferLedger ledger, Re
             var awaited = ledger.AwaitedIn(view, node.SelfId) is { IsEmpty: false } owners ? string.Join(" or ", owners) : "all members";
             node.Alerts.Warn(
                 Alert,
-                $"{node.SelfId} may lack older writes in {left} partitions: members were down when it took them over. It waits for {awaited}. Remove members that are lost.");
+                $"{node.SelfId} may be missing older writes in {left} partitions, because some replicas were down when it copied them. "
+                + $"It is waiting for {awaited}. Remove any member that is permanently lost.");
         }
         else
         {

@@ -97,7 +97,9 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
 
         if (pulls.Count == 0 && Confirmations.IsForced(view))
         {
-            node.Logger.LogError("Data of partition {Partition} is lost: all its replicas ({Keepers}) are gone, and the removal was forced", partition, string.Join(", ", keepers));
+            node.Logger.LogError(
+                "The data of partition {Partition} is lost: all its replicas ({Keepers}) are unavailable, and the removal was forced",
+                partition, string.Join(", ", keepers));
             return true;
         }
 

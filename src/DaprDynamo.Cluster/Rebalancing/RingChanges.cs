@@ -98,7 +98,7 @@ internal sealed class RingChanges(
 
         if (nodeId == node.SelfId)
         {
-            return $"{nodeId} is running. Let it leave instead.";
+            return $"{nodeId} cannot remove itself. Make it leave the cluster instead.";
         }
 
         if (dead is { IsRemoved: true, Phase: not ChangePhase.None })
@@ -111,7 +111,7 @@ internal sealed class RingChanges(
 
         if (!isForced && !replicas.Detector.IsSuspect(nodeId))
         {
-            return $"{nodeId} is alive. Let it leave, or force its removal.";
+            return $"{nodeId} is still responding. Make it leave the cluster instead, or force its removal.";
         }
 
         var settings = view.Settings;
@@ -133,7 +133,7 @@ internal sealed class RingChanges(
         var view = node.Members.Current;
         if (view.Changing is [var changing, ..])
         {
-            return (null, $"{changing.NodeId} is already changing the ring.");
+            return (null, $"A ring change for {changing.NodeId} is already in progress.");
         }
 
         if (Rebalanced(view) is not { } taker)
@@ -148,7 +148,7 @@ internal sealed class RingChanges(
         {
             ChangePrepared { Reason: null } => (taker.NodeId, null),
             ChangePrepared refused => (null, refused.Reason),
-            PeerFailure failure => (null, $"{taker.NodeId} did not start: {failure.Detail}"),
+            PeerFailure failure => (null, $"{taker.NodeId} did not start rebalancing: {failure.Detail}"),
             _ => (null, $"{taker.NodeId} sent an invalid response."),
         };
     }
@@ -159,7 +159,7 @@ internal sealed class RingChanges(
         var view = node.Members.Current;
         if (view.Ring.IsChanging || Rebalanced(view) is not { } own || own.NodeId != node.SelfId)
         {
-            return new ChangePrepared($"{node.SelfId} has a different ring.");
+            return new ChangePrepared($"{node.SelfId} has a different version of the ring.");
         }
 
         return new ChangePrepared(await proposals.BeginAsync(view, own, isForced: false));
@@ -208,18 +208,18 @@ internal sealed class RingChanges(
             // Nobody ends the change of a dead member, so the one that this node replaces is removed first.
             return changing.NodeId == node.Members.Options.Replaces && !changing.IsRemoved
                 ? await RemoveAsync(changing.NodeId, isForced: false)
-                : $"{changing.NodeId} is already changing the ring.";
+                : $"A ring change for {changing.NodeId} is already in progress.";
         }
 
         if (leases.FirstInLine(view) is { } first && first != node.SelfId)
         {
-            return $"{first} joins first.";
+            return $"{first} must join first.";
         }
 
         MemberRecord? dead = null;
         if (node.Members.Options.Replaces is { } deadId && !view.Members.TryGetValue(deadId, out dead))
         {
-            return $"{node.SelfId} cannot replace {deadId}: the cluster never had a member of that name.";
+            return $"{node.SelfId} cannot replace {deadId}: the cluster has never had a member with that id. Check Dynamo:Replaces.";
         }
 
         try

@@ -134,7 +134,9 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
                 if (register is null)
                 {
                     records.Damaged.Add(key);
-                    hasDamaged = request.SkipsDamaged ? true : throw new StoreDamagedException("What the node has promised for a key is damaged on its disk.") { Key = key };
+                    hasDamaged = request.SkipsDamaged ? true : throw new StoreDamagedException(
+                        "A key's Paxos state is corrupt on this node's disk.")
+                    { Key = key };
                     continue;
                 }
 

@@ -142,7 +142,7 @@ internal sealed class Registers
     /// <exception cref="StoreDamagedException">They make no sense.</exception>
     internal Register Of(Key key, StoredRegister? stored) => stored is null
         ? Register.AfterDrop(DroppedUpTo)
-        : TryDecode(stored) ?? throw new StoreDamagedException("What the node has promised for a key is damaged on its disk.") { Key = key };
+        : TryDecode(stored) ?? throw new StoreDamagedException("A key's Paxos state is corrupt on this node's disk.") { Key = key };
 
     private void TakeNote(Key key, Register register)
     {

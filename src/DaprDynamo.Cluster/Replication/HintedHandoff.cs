@@ -97,7 +97,9 @@ internal sealed class HintedHandoff(NodeContext node, EpochTracker views, HintSt
         var page = await hints.ReadSoundPageAsync(ownerId, last, limit, _ => dropped++, stopping);
         if (dropped > 0)
         {
-            node.Logger.LogWarning("Dropped {Hints} damaged hints for {Owner}; the other replicas bring it up to date", dropped, ownerId);
+            node.Logger.LogWarning(
+                "Dropped {Hints} corrupt hints for {Owner}; anti-entropy will bring that member up to date",
+                dropped, ownerId);
         }
 
         return page;

@@ -206,7 +206,7 @@ internal sealed class QuorumRead
                 var givenUp = _pending[silent];
                 _pending.RemoveAt(silent);
                 _givenUp.Add(givenUp);
-                return (givenUp.NodeId, new PeerFailure(PeerFailureKind.NoAnswer, $"{givenUp.NodeId} does not answer."));
+                return (givenUp.NodeId, new PeerFailure(PeerFailureKind.NoAnswer, $"{givenUp.NodeId} is not responding."));
             }
 
             if (until.HasPassed(_node.Time))

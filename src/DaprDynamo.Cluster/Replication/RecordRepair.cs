@@ -153,7 +153,8 @@ internal sealed class RecordRepair(NodeContext node, LocalRecords records, Regis
         // Written as in a URL: a key may hold any character.
         node.Logger.LogError(
             damage,
-            "The value of key {Key} is lost: it was damaged on the disk of {NodeId}, and no other replica has it. The key can be written again",
+            "The value of key {Key} is lost: it was corrupt on the disk of {NodeId}, and no other replica has it. "
+            + "The key can be written again",
             Uri.EscapeDataString(key.ToString()),
             node.SelfId);
     }
@@ -166,7 +167,8 @@ internal sealed class RecordRepair(NodeContext node, LocalRecords records, Regis
         {
             _toldAt = node.Time.GetTimestamp();
             node.Logger.LogWarning(
-                "Found damaged records on the disk of {NodeId}: {Repaired} restored from other replicas, {Left} left until all their replicas answer",
+                "Found corrupt records on the disk of {NodeId}: "
+                + "{Repaired} restored from other replicas, {Left} pending until all their replicas respond",
                 node.SelfId, Interlocked.Exchange(ref _repaired, 0), left);
         }
     }

@@ -48,7 +48,9 @@ internal sealed class RegisterRepair(NodeContext node, LocalRecords records, Reg
 
         // Changes nothing on disk, and has a proposal looked after that came with it.
         await registers.JoinAsync(key, restored);
-        node.Logger.LogWarning("What {NodeId} had promised for key {KeyHash} was damaged on its disk, and is restored from the other replicas", node.SelfId, key.HashText);
+        node.Logger.LogWarning(
+            "{NodeId} found corrupt Paxos state for key {KeyHash} on its disk, and restored it from the other replicas",
+            node.SelfId, key.HashText);
         return true;
     }
 

@@ -82,7 +82,7 @@ internal sealed class WriteCoordinator(
         using var call = operation.Trace?.BeginCall(node.SelfId, isReplica ? CallKind.Write : CallKind.Hint, isReplica ? null : servedId);
         if (!isReplica && !await hints.HasRoomAsync())
         {
-            throw new StoreBusyException("The node has reached its limit for hints.");
+            throw new StoreBusyException("The node has reached its hint limit (Dynamo:MaxHints).");
         }
 
         await epochs.EnsureAvailableAsync();

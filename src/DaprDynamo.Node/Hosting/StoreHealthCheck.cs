@@ -8,5 +8,5 @@ internal sealed class StoreHealthCheck(RunningNode running) : IHealthCheck
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(running.IsRunning && running.Node.DiskProblem is { } problem
             ? HealthCheckResult.Unhealthy(problem)
-            : HealthCheckResult.Healthy("The store is healthy."));
+            : HealthCheckResult.Healthy("Storage is healthy."));
 }

@@ -227,7 +227,7 @@ internal sealed class GroupCommitWriter<TSession>(string name, TSession session,
         if (_isFailing)
         {
             _isFailing = false;
-            logger.LogInformation("Writes to {File} work again", name);
+            logger.LogInformation("Writes to {File} are succeeding again", name);
         }
 
         if (took.TotalMilliseconds > SlowCommitMs)

@@ -61,7 +61,8 @@ internal sealed class SqliteFile
             if (mode != "wal")
             {
                 throw new StoreMismatchException(
-                    $"The disk of '{_path}' does not support a write-ahead log (SQLite stays in the mode '{mode}'). Use a local disk.");
+                    $"The file system of '{_path}' does not support a write-ahead log (SQLite's journal mode remains '{mode}'). "
+                    + "Use a local disk.");
             }
 
             // The two about fullfsync matter on macOS only, where a plain fsync leaves the data in the drive's cache.

@@ -92,7 +92,7 @@ internal static class SqliteSchema
     {
         if (SqliteFile.Scalar(connection, "PRAGMA application_id") is not ApplicationId)
         {
-            throw new StoreMismatchException($"'{faults.File}' is not a DaprDynamo database. Use another folder.");
+            throw new StoreMismatchException($"'{faults.File}' is not a DaprDynamo database. Use a different data directory.");
         }
 
         var version = ReadVersion(connection);
@@ -110,7 +110,8 @@ internal static class SqliteSchema
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
                 $"The database '{faults.File}' has {partitions} partitions, but this node is configured for {space.Count}. " +
-                $"The number is fixed when a cluster is created: set it back to {partitions}, or use an empty folder."));
+                $"This number cannot change after the cluster is created. "
+                + $"Set Dynamo:Partitions to {partitions}, or use an empty data directory."));
         }
     }
 

@@ -12,25 +12,31 @@ internal sealed class StoreFaults(string folder, string file)
     // Less than this left on the disk, and a failed write is put down to the want of space.
     private const long NoRoomSizeBytes = 1024 * 1024;
 
+    // A node with peers detects a restored directory itself, so only a single node needs RenewGeneration.
     private const string WayOut =
-        "Restore the folder from a backup and start once with Dynamo:RenewGeneration=true, or delete the folder: " +
-        "the node then copies its data from the other replicas.";
+        "In a cluster with other replicas, delete the data directory or restore it from a backup: "
+        + "the node then copies its data from the other replicas. "
+        + "In a single-node cluster, restore the directory from a backup and start once with Dynamo:RenewGeneration=true.";
 
     /// <summary>The database file.</summary>
     public string File => file;
 
     /// <summary>What is on disk is wrong: <paramref name="what"/> says it in a clause, and <paramref name="key"/> whose record it is when it is only one.</summary>
     public StoreDamagedException Damaged(string what, Exception? cause = null, Key? key = null) =>
-        new($"The database '{file}' is damaged: {what.TrimEnd('.')}. {WayOut}", cause) { Key = key };
+        new($"The database '{file}' is corrupt: {what.TrimEnd('.')}. {WayOut}", cause) { Key = key };
 
     /// <summary>A sync of a log failed, after which nobody can say what of it is on disk.</summary>
     public static StoreDamagedException SyncFailed(string log, IOException error) =>
-        new($"The disk failed to write the log '{log}' ({error.Message}). Check the disk, then restart the node; until then it takes no changes.", error);
+        new(
+            $"Failed to flush the write-ahead log '{log}' ({error.Message}). Check the disk, then restart the node. "
+            + "Until then, it rejects writes.",
+            error);
 
     /// <summary>What the last process wrote cannot be made sure of.</summary>
     public StoreException OpeningSyncFailed(IOException error) => DiskErrors.SaysFull(error)
         ? Full(error)
-        : new StoreDamagedException($"The disk failed to write what '{folder}' holds ({error.Message}). Check the disk, then start the node again.", error);
+        : new StoreDamagedException(
+            $"Failed to flush the files in '{folder}' to disk ({error.Message}). Check the disk, then start the node again.", error);
 
     /// <summary>The port's exception for one of SQLite's.</summary>
     public StoreException Of(SqliteException error) => error.SqliteErrorCode switch
@@ -41,8 +47,8 @@ internal sealed class StoreFaults(string folder, string file)
         raw.SQLITE_BUSY or raw.SQLITE_LOCKED or raw.SQLITE_PROTOCOL =>
             new StoreBusyException($"The database '{file}' is locked by another program, such as a backup or a database tool ({Said(error)}).", error),
         raw.SQLITE_CANTOPEN or raw.SQLITE_PERM or raw.SQLITE_READONLY or raw.SQLITE_AUTH => new StoreDamagedException(
-            $"Cannot open the database '{file}' for writing ({Said(error)}). Check that the folder and its files belong to the user " +
-            "the node runs as, and that the disk is not mounted read-only.",
+            $"Cannot open the database '{file}' for writing ({Said(error)}). Check that the node's user owns the data directory " +
+            "and its files, and that the disk is not mounted read-only.",
             error),
         _ => Damaged(Said(error), error),
     };
@@ -61,5 +67,8 @@ internal sealed class StoreFaults(string folder, string file)
         or raw.SQLITE_IOERR_SHMOPEN or raw.SQLITE_IOERR_SHMSIZE or raw.SQLITE_IOERR_SHMMAP;
 
     private StoreFullException Full(Exception error) =>
-        new($"Cannot write to '{file}': the disk is full, or the database has reached its size limit. Free some space; reads still work.", error);
+        new(
+            $"Cannot write to '{file}': the disk is full, or the database has reached its size limit. Free disk space. "
+            + "Reads still work.",
+            error);
 }

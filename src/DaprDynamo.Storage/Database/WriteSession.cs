@@ -225,7 +225,7 @@ internal sealed class WriteSession : IWriteSession
         catch (SqliteException error)
         {
             // Nothing is lost: the next opening goes on from the log.
-            _logger.LogWarning(error, "Failed to truncate the write-ahead log of {File}; the next start does it", _file.Faults.File);
+            _logger.LogWarning(error, "Failed to truncate the write-ahead log of {File}; retrying at the next start", _file.Faults.File);
         }
 
         _records.Dispose();

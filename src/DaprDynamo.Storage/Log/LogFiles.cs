@@ -115,7 +115,7 @@ internal sealed class LogFiles(string folder, int maxSizeBytes, ulong firstNumbe
         var batches = new List<LogBatch>();
         if (_paths.FirstOrDefault(path => !File.Exists(path)) is { } missing)
         {
-            throw faults.Damaged($"the log '{missing}' is missing");
+            throw faults.Damaged($"the write-ahead log '{missing}' is missing");
         }
 
         bool isFirstEmpty;
@@ -134,12 +134,12 @@ internal sealed class LogFiles(string folder, int maxSizeBytes, ulong firstNumbe
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw faults.Damaged($"its logs cannot be read ({error.Message})", error);
+            throw faults.Damaged($"its write-ahead logs cannot be read ({error.Message})", error);
         }
 
         if (isFirstEmpty && batches.Count > 0)
         {
-            throw faults.Damaged($"the log '{PathOf(first)}' has lost what was in it");
+            throw faults.Damaged($"the write-ahead log '{PathOf(first)}' has lost its contents");
         }
 
         Begin(first + 2);
@@ -187,7 +187,7 @@ internal sealed class LogFiles(string folder, int maxSizeBytes, ulong firstNumbe
 
             if (batches is [.., var previous] && previous.Checksum != batch.PreviousChecksum)
             {
-                throw faults.Damaged($"a part of the log '{PathOf(number - 1)}' cannot be read");
+                throw faults.Damaged($"part of the write-ahead log '{PathOf(number - 1)}' cannot be read");
             }
 
             batches.Add(batch);
@@ -196,7 +196,7 @@ internal sealed class LogFiles(string folder, int maxSizeBytes, ulong firstNumbe
         // The last batch may be cut off: nobody was told that it is on disk. But then nothing was written after it.
         if (HasBatch(bytes, number))
         {
-            throw faults.Damaged($"a part of the log '{PathOf(number)}' cannot be read");
+            throw faults.Damaged($"part of the write-ahead log '{PathOf(number)}' cannot be read");
         }
     }
 

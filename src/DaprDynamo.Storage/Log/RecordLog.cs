@@ -124,7 +124,9 @@ internal sealed class RecordLog
         }
         catch (Exception error) when (error is StoreException or IOException or UnauthorizedAccessException)
         {
-            _logger.LogWarning("Failed to move the logs into the database: {Reason} The next start does it", error.Message);
+            _logger.LogWarning(
+                "Failed to checkpoint the write-ahead logs into the database; retrying at the next start: {Reason}",
+                error.Message);
         }
         finally
         {
@@ -269,7 +271,7 @@ internal sealed class RecordLog
         catch (StoreException failure)
         {
             // All that is stored is there. The next flush tries again.
-            _logger.LogWarning("Failed to make the database shorter: {Reason}", failure.Message);
+            _logger.LogWarning("Failed to shrink the database file: {Reason}", failure.Message);
         }
     }
 

@@ -17,12 +17,15 @@ internal static class StreamFailure
         {
             // The application takes HTTP/2, and has no such service.
             StatusCode.Unimplemented => new(
-                new PeerFailure(PeerFailureKind.Unreachable, $"Something other than a node answered in place of {peerId} ({said}).") { IsFromNoNode = true },
+                new PeerFailure(PeerFailureKind.Unreachable,
+                    $"Expected {peerId}, but the service that responded is not a DaprDynamo node ({said}).")
+                { IsFromNoNode = true },
                 isStranger: true,
                 inner: ended),
             // A sidecar's own word: access control, or a token between a sidecar and its application.
             StatusCode.PermissionDenied or StatusCode.Unauthenticated => new(
-                new PeerFailure(PeerFailureKind.Unreachable, $"A sidecar denies this node access to {peerId} ({said})."), isStranger: true, inner: ended),
+                new PeerFailure(PeerFailureKind.Unreachable,
+                    $"A Dapr sidecar denied this node access to {peerId} ({said})."), isStranger: true, inner: ended),
             _ => new(new PeerFailure(PeerFailureKind.Unreachable, $"{peerId} is unreachable ({said})."), inner: ended),
         };
     }

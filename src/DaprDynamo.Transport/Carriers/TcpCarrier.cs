@@ -128,9 +128,13 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
         }
 
         // Only a plain sentence is fit for the log.
-        var reason = Read<Refusal>(said)?.Detail is { Length: > 0 and <= MaxReasonLength } detail && !detail.Any(char.IsControl) ? $" It says: {detail}" : "";
+        var reason = Read<Refusal>(said)?.Detail is { Length: > 0 and <= MaxReasonLength } detail && !detail.Any(char.IsControl)
+            ? $" Details: {detail}"
+            : "";
         throw new LinkRefusedException(
-            new PeerFailure(PeerFailureKind.Unreachable, $"Something other than a node answered {(int)response.StatusCode} in place of {peerId} at {address}.{reason}")
+            new PeerFailure(PeerFailureKind.Unreachable,
+                $"Expected {peerId} at {address}, but the response (HTTP {(int)response.StatusCode}) "
+                + $"does not identify a DaprDynamo node.{reason}")
             {
                 // Any other status may come from what stands before a node; these say that there is none.
                 IsFromNoNode = response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed,

@@ -124,15 +124,15 @@ public sealed class ConsulAgent : IDisposable
 
             if (!response.IsSuccessStatusCode)
             {
-                throw new ConsulException($"Consul at {Address} answered {(int)response.StatusCode} to {path}.");
+                throw new ConsulException($"Consul at {Address} returned status {(int)response.StatusCode} for {path}.");
             }
 
             var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
             var answer = body.Length == 0 ? default : JsonSerializer.Deserialize<T>(body);
             return answer is null or ICollection { Count: 0 } && IsFiltered(response)
                 ? throw new ConsulException(
-                    $"Consul at {Address} has an answer to {path} that this node's token may not read. "
-                    + "It needs read access to the services and nodes of the cluster.")
+                    $"Consul at {Address} withheld the results of {path}, because this node's Consul token may not read them. "
+                    + "The token needs read access to the cluster's services and nodes.")
                 : answer;
         }
         catch (HttpRequestException failure)
@@ -141,7 +141,7 @@ public sealed class ConsulAgent : IDisposable
         }
         catch (OperationCanceledException failure) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new ConsulException($"Consul at {Address} did not answer {path} in time.", failure);
+            throw new ConsulException($"The request for {path} to Consul at {Address} timed out.", failure);
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {

@@ -55,7 +55,7 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
     {
         if (someAreSilent)
         {
-            return "Some nodes registered in Consul do not answer, but may know the cluster.";
+            return "Some nodes registered in Consul are not responding, and may belong to an existing cluster.";
         }
 
         try
@@ -82,7 +82,7 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
         }
         catch (JsonException)
         {
-            return $"Consul's key {FounderKey} is invalid. Delete it if the cluster was never created or is gone for good.";
+            return $"The Consul key {FounderKey} is invalid. Delete it if the cluster was never created or no longer exists.";
         }
     }
 
@@ -93,16 +93,18 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
         {
             // Earlier versions did not write down which data folder it was: it is taken for this one.
             return founder is { IsDurable: true, Generation: not null }
-                ? $"According to Consul, {node.NodeId} created the cluster before, with another data folder. Waiting for other nodes that still have their data. "
-                    + $"If that cluster is gone for good or was never created, delete Consul's key {FounderKey}."
+                ? $"According to Consul, {node.NodeId} already created the cluster, using a different data directory. "
+                    + "Waiting for other nodes that still have their data. "
+                    + $"If that cluster no longer exists or was never created, delete the Consul key {FounderKey}."
                 : null;
         }
 
         var isRegistered = founder?.NodeId is { } founderId
             && (await agent.InstancesOfAsync(founderId, cancellationToken).ConfigureAwait(false)).Count > 0;
-        return isRegistered ? $"{founder!.NodeId} created the cluster and is registered in Consul. Waiting for it to answer."
+        return isRegistered ? $"{founder!.NodeId} created the cluster and is registered in Consul. Waiting for it to respond."
             : founder is { NodeId: not null, IsDurable: false } ? null
-            : $"According to Consul, {founder?.NodeId} created the cluster. If it is gone for good, delete Consul's key {FounderKey}.";
+            : $"According to Consul, {founder?.NodeId} created the cluster. "
+                + $"If that cluster no longer exists, delete the Consul key {FounderKey}.";
     }
 
     private async Task<string?> ReasonAgainstWritingAsync(Founder self, ulong modifyIndex, CancellationToken cancellationToken) =>

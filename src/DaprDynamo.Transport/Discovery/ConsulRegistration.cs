@@ -38,7 +38,9 @@ public sealed class ConsulRegistration(ConsulAgent agent, ConsulNode node, Uri a
         }
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
         {
-            logger.LogInformation("Failed to deregister {NodeId} from Consul; its failing health check will remove it: {Reason}", node.NodeId, failure.Message);
+            logger.LogInformation(
+                "Failed to deregister {NodeId} from Consul, which will remove the node once its health check fails: {Reason}",
+                node.NodeId, failure.Message);
         }
     }
 

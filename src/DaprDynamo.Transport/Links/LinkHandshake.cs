@@ -57,10 +57,11 @@ internal static class LinkHandshake
         var said = await ReadAsync(pipe.Input, FrameKind.Hello, "", cancellationToken).ConfigureAwait(false);
         var hello = Hello.Parser.ParseFrom(said);
         var version = Math.Min(hello.MaxVersion, MaxVersion);
-        var refusal = isStopping ? Refuse(Refusal.Types.Reason.Stopping, $"{self.NodeId} stops.")
+        var refusal = isStopping ? Refuse(Refusal.Types.Reason.Stopping, $"{self.NodeId} is shutting down.")
             : version < MinVersion || version < hello.MinVersion ? Refuse(
                 Refusal.Types.Reason.Version,
-                $"{self.NodeId} supports versions {MinVersion} to {MaxVersion} of the peer protocol, {hello.Sender} supports {hello.MinVersion} to {hello.MaxVersion}. Upgrade the older node.")
+                $"{self.NodeId} supports versions {MinVersion} to {MaxVersion} of the peer protocol, "
+                + $"but {hello.Sender} supports {hello.MinVersion} to {hello.MaxVersion}. Upgrade the older node.")
             : null;
         if (refusal is null)
         {
@@ -83,7 +84,8 @@ internal static class LinkHandshake
     private static Refusal? Judge(Hello hello, LinkIdentity self, bool knowsToken) =>
         !knowsToken ? Refuse(Refusal.Types.Reason.Token, "The cluster token is missing or wrong. All nodes need the same Dynamo:ClusterToken.")
         : hello.Recipient.Length > 0 && hello.Recipient != self.NodeId ? Refuse(Refusal.Types.Reason.Recipient, $"This is {self.NodeId}, not {hello.Recipient}.")
-        : hello.Cluster != self.Cluster ? Refuse(Refusal.Types.Reason.Cluster, $"This node belongs to the cluster {self.Cluster}, the sender to {hello.Cluster}.")
+        : hello.Cluster != self.Cluster ? Refuse(Refusal.Types.Reason.Cluster,
+            $"This node belongs to the cluster {self.Cluster}, but the sender belongs to {hello.Cluster}.")
         : null;
 
     private static Refusal Refuse(Refusal.Types.Reason reason, string detail) => new() { Reason = reason, Detail = detail };
@@ -91,7 +93,7 @@ internal static class LinkHandshake
     private static LinkRefusedException RefusedBy(string peerId, Refusal refusal) => new(
         new PeerFailure(
             refusal.Reason is Refusal.Types.Reason.Recipient or Refusal.Types.Reason.Stopping ? PeerFailureKind.Unreachable : PeerFailureKind.Refused,
-            $"{peerId} refuses: {refusal.Detail}"),
+            $"{peerId} rejected the connection: {refusal.Detail}"),
         refusal.Detail);
 
     private static ByteString NewNonce() => UnsafeByteOperations.UnsafeWrap(RandomNumberGenerator.GetBytes(LinkProof.NonceSizeBytes));

@@ -100,7 +100,8 @@ public sealed class LinkServer(IPeerRequestHandler handler, LinkIdentity self, T
             case Refusal.Types.Reason.Cluster:
                 _alerts.Warn(
                     hello.Sender,
-                    $"Rejected {hello.Sender}: it belongs to the cluster {hello.Cluster}, this node to {self.Cluster}. Name, partitions and replicas must be the same on all nodes.");
+                    $"Rejected {hello.Sender}: it belongs to the cluster {hello.Cluster}, but this node belongs to {self.Cluster}. "
+                    + "ClusterName, Partitions and Replicas must be the same on all nodes.");
                 break;
             case Refusal.Types.Reason.Version:
                 _alerts.Warn(hello.Sender, $"Rejected {hello.Sender}: {refusal.Detail}");

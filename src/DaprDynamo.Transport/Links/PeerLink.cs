@@ -198,12 +198,14 @@ internal sealed class PeerLink(string peerId, TransportOptions options, TimeProv
             _connection = _connection == connection ? null : _connection;
             lost = _requests.TakeOf(connection);
             _retry.Ended(hasWorked: connection.HasHeard);
-            _lastFailure = new PeerFailure(PeerFailureKind.Unreachable, $"The link to {peerId} broke. {reason}");
+            _lastFailure = new PeerFailure(PeerFailureKind.Unreachable, $"The connection to {peerId} was lost. {reason}");
         }
 
         lost.ForEach(request => request.Complete(request.TryWithdraw()
-            ? new PeerFailure(PeerFailureKind.Unreachable, $"The link to {peerId} broke before the request was sent. {reason}") { WasNeverSent = true }
-            : new PeerFailure(PeerFailureKind.NoAnswer, $"The link to {peerId} broke before it answered. {reason}")));
+            ? new PeerFailure(PeerFailureKind.Unreachable,
+                $"The connection to {peerId} was lost before the request was sent. {reason}")
+            { WasNeverSent = true }
+            : new PeerFailure(PeerFailureKind.NoAnswer, $"The connection to {peerId} was lost before the response arrived. {reason}")));
     }
 
     private void EndOverdue()
@@ -218,7 +220,7 @@ internal sealed class PeerLink(string peerId, TransportOptions options, TimeProv
         foreach (var request in overdue)
         {
             TellCancelled(request);
-            request.Complete(new PeerFailure(PeerFailureKind.NoAnswer, $"{peerId} did not answer in time."));
+            request.Complete(new PeerFailure(PeerFailureKind.NoAnswer, $"The request to {peerId} timed out."));
             if (request.Connection is { IsSilent: true } connection)
             {
                 // A cut line looks like this for many minutes, and stays so when it is mended; a busy peer does for a while. So what is new

@@ -38,7 +38,7 @@ public sealed class MembershipTests
         await WriteAllAsync(cluster);
 
         var (early, why) = await PostAsync(cluster, "/admin/members/node-2/remove");
-        Assert.True(early == HttpStatusCode.Conflict && why.Contains("is alive", StringComparison.Ordinal), why);
+        Assert.True(early == HttpStatusCode.Conflict && why.Contains("is still responding", StringComparison.Ordinal), why);
         await cluster.StopAsync("node-2");
         await Poll.UntilAsync(
             async () => ((_, why) = await PostAsync(cluster, "/admin/members/node-2/remove")) is (HttpStatusCode.Accepted, _),

@@ -60,7 +60,7 @@ public sealed class StrangerTests
         });
 
         await Poll.UntilAsync(
-            () => cluster[1].Output(200).Contains("another cluster with the same name", StringComparison.Ordinal),
+            () => cluster[1].Output(200).Contains("different cluster with the same name", StringComparison.Ordinal),
             () => cluster.Output(60));
         Assert.Single((await MembersAsync(apart)).Members);
         Assert.Equal(3, (await MembersAsync(cluster[1])).Members.Count);

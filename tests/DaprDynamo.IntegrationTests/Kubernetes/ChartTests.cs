@@ -71,7 +71,7 @@ public sealed class ChartTests
 
         var (exitCode, output) = await RenderedChart.HelmAsync("template", RenderedChart.Release, RenderedChart.Folder, "--set", "nodes.settings.NodeId=mine");
         Assert.NotEqual(0, exitCode);
-        Assert.Contains("NodeId is no setting for this chart", output, StringComparison.Ordinal);
+        Assert.Contains("NodeId cannot be set in settings", output, StringComparison.Ordinal);
     }
 
     [Theory]

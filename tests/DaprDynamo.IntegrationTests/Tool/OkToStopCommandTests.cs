@@ -22,7 +22,7 @@ public sealed class OkToStopCommandTests
         Assert.Equal("Unsafe", notSafe.GetProperty("loseDisk").GetProperty("verdict").GetString());
         Assert.Equal(256, notSafe.GetProperty("stop").GetProperty("partitionsAtRisk").GetArrayLength());
         var timedOut = (await tool.RunAsync("ok-to-stop", "--wait", "--timeout", "1")).ShouldEndWith(ExitCodes.Unsafe);
-        Assert.Contains("node-3 does not respond.", timedOut.Output, StringComparison.Ordinal);
+        Assert.Contains("node-3 is not responding.", timedOut.Output, StringComparison.Ordinal);
         (await tool.RunAsync("ok-to-stop", "node-3")).ShouldEndWith(ExitCodes.Unavailable);
 
         var waiting = tool.RunAsync("ok-to-stop", "node-3", "--wait");

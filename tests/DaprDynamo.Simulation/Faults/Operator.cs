@@ -183,7 +183,7 @@ internal sealed class Operator(Simulator simulator, SimulatedCluster cluster, Ru
 
     /// <summary>Whether a node was taken out, and came back among those who had not heard of it or while it was being done.</summary>
     private static bool AsksForAnEmptyFolder(SimulatedNode node) =>
-        node.Engine?.NotServingReason?.Contains("with an empty data folder", StringComparison.Ordinal) == true;
+        node.Engine?.NotServingReason?.Contains("with an empty data directory", StringComparison.Ordinal) == true;
 
     private static bool IsReady(SimulatedNode node) => node.IsUp && RecordOf(node) is { State: MemberState.Ready, Phase: ChangePhase.None };
 

@@ -58,6 +58,8 @@ public class NodeIdentityTests
             () => NodeHost.Build([], new Dictionary<string, string?>(settings) { ["Dynamo:NodeId"] = "node-9" }), NodeStartupFailure.Recognize, error);
 
         Assert.Equal(StartupFailure.ExitCodeFailed, exitCode);
-        Assert.Contains("belongs to node-1, but this node is node-9", Assert.Single(error.ToString().TrimEnd().Split('\n')), StringComparison.Ordinal);
+        Assert.Contains(
+            "belongs to node-1, but this node's id is node-9",
+            Assert.Single(error.ToString().TrimEnd().Split('\n')), StringComparison.Ordinal);
     }
 }

@@ -49,7 +49,7 @@ public class MembershipTests
         ManyKeys.WriteAll(scenario, Keys);
         var (at, removed) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[3]);
 
-        Assert.Contains("is alive", scenario.Remove(at, removed.NodeId), StringComparison.Ordinal);
+        Assert.Contains("is still responding", scenario.Remove(at, removed.NodeId), StringComparison.Ordinal);
         Assert.Null(scenario.Remove(at, removed.NodeId, isForced: true));
         scenario.RunUntil(
             () => scenario.Cluster.Nodes.All(node => node.Engine!.Membership.Current is { Ring.IsChanging: false } view

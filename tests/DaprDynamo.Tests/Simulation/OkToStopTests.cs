@@ -47,7 +47,7 @@ public class OkToStopTests
         {
             Assert.Equal(Safety.Unsafe, verdict.Safety);
             Assert.Equal(shared, verdict.PartitionsAtRisk);
-            Assert.Equal($"{dead.NodeId} does not respond.", Assert.Single(verdict.Reasons));
+            Assert.Equal($"{dead.NodeId} is not responding.", Assert.Single(verdict.Reasons));
         });
     }
 
@@ -61,7 +61,7 @@ public class OkToStopTests
         emptied.Start();
         scenario.RunUntil(() => emptied.Engine is { NotServingReason: null }, "the emptied node serves");
 
-        Assert.Equal($"{emptied.NodeId} lost its data and is still copying it.", Assert.Single(Check(scenario, asked).LoseDisk.Reasons));
+        Assert.Equal($"{emptied.NodeId} lost its data and is still copying it from the other replicas.", Assert.Single(Check(scenario, asked).LoseDisk.Reasons));
 
         WaitUntilDiskIsSafe(scenario, asked);
         Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(emptied)));

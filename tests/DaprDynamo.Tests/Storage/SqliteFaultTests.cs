@@ -280,7 +280,11 @@ public sealed class SqliteFaultTests : IDisposable
     private void AssertNamesTheWayOut(StoreDamagedException error)
     {
         Assert.Contains(_folder.DatabasePath, error.Message, StringComparison.Ordinal);
-        Assert.Contains("Restore the folder from a backup", error.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "In a single-node cluster, restore the directory from a backup and start once with Dynamo:RenewGeneration=true.",
+            error.Message,
+            StringComparison.Ordinal);
+        Assert.DoesNotContain("RenewGeneration", error.Message.Split("In a single-node cluster")[0], StringComparison.Ordinal);
         Assert.Contains("copies its data from the other replicas", error.Message, StringComparison.Ordinal);
     }
 

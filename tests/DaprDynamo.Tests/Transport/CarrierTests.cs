@@ -111,8 +111,8 @@ public class CarrierTests
 
         var failure = Assert.IsType<PeerFailure>(await Send(client, host, Ping.Instance));
 
-        Assert.Contains("answered 403", failure.Detail, StringComparison.Ordinal);
-        Assert.EndsWith("It says: Unknown host name.", failure.Detail, StringComparison.Ordinal);
+        Assert.Contains("HTTP 403", failure.Detail, StringComparison.Ordinal);
+        Assert.EndsWith("Details: Unknown host name.", failure.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

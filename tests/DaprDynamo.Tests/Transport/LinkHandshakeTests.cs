@@ -57,7 +57,9 @@ public class LinkHandshakeTests
         var failure = Assert.IsType<PeerFailure>(await client.AskAsync(Ping.Instance));
 
         Assert.Equal(PeerFailureKind.Refused, failure.Kind);
-        Assert.Contains("This node belongs to the cluster test/Q16/N3, the sender to test/Q32/N3.", failure.Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "This node belongs to the cluster test/Q16/N3, but the sender belongs to test/Q32/N3.",
+            failure.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,7 +50,7 @@ internal ref struct FieldWalk(FieldWriter to, FieldReader from, bool isReading)
         return m;
     }
 
-    internal static InvalidDataException Missing(string what) => new($"A {what} is missing in a peer's message.");
+    internal static InvalidDataException Missing(string what) => new($"A {what} is missing from a peer's message.");
 
     internal ulong Number(int number, ulong? value) => Number(number, WireType.Varint, value.GetValueOrDefault());
 

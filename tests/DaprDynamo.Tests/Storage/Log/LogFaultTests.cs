@@ -107,7 +107,7 @@ public sealed class LogFaultTests : IDisposable
 
         var error = Assert.Throws<StoreDamagedException>(() => Open(killed));
 
-        Assert.Contains("its logs cannot be read (Input/output error)", error.Message, StringComparison.Ordinal);
+        Assert.Contains("its write-ahead logs cannot be read (Input/output error)", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

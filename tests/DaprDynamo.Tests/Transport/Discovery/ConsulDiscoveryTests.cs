@@ -80,7 +80,9 @@ public class ConsulDiscoveryTests
 
         // It may crash between saying so and doing so; then it is the one again.
         Assert.Null(await (objections[0] is null ? first : second).ReasonAgainstFormingAsync(false, CancellationToken.None));
-        Assert.Contains("delete Consul's key", await (objections[0] is null ? second : first).ReasonAgainstFormingAsync(false, CancellationToken.None), StringComparison.Ordinal);
+        Assert.Contains(
+            "delete the Consul key",
+            await (objections[0] is null ? second : first).ReasonAgainstFormingAsync(false, CancellationToken.None), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -110,7 +112,7 @@ public class ConsulDiscoveryTests
         Assert.Equal(mayForm, reason is null);
         if (!mayForm)
         {
-            Assert.Contains("delete Consul's key daprdynamo/shop/founder", reason, StringComparison.Ordinal);
+            Assert.Contains("delete the Consul key daprdynamo/shop/founder", reason, StringComparison.Ordinal);
             Assert.Null(await Discovery(consul, isDurable: isDurable, generation: 7).ReasonAgainstFormingAsync(false, CancellationToken.None));
         }
     }
@@ -121,7 +123,9 @@ public class ConsulDiscoveryTests
         using var consul = new FakeStore();
         consul.Write("""{"NodeId":"node-1","IsDurable":true}""");
 
-        Assert.Contains("delete Consul's key", await Discovery(consul, nodeId: "node-2").ReasonAgainstFormingAsync(false, CancellationToken.None), StringComparison.Ordinal);
+        Assert.Contains(
+            "delete the Consul key",
+            await Discovery(consul, nodeId: "node-2").ReasonAgainstFormingAsync(false, CancellationToken.None), StringComparison.Ordinal);
         Assert.Null(await Discovery(consul, generation: 7).ReasonAgainstFormingAsync(false, CancellationToken.None));
         Assert.NotNull(await Discovery(consul, generation: 8).ReasonAgainstFormingAsync(false, CancellationToken.None));
     }
