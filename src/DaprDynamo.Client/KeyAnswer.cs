@@ -38,6 +38,12 @@ internal sealed class KeyAnswer(
     /// <summary>When to try again; null when the store did not say.</summary>
     internal TimeSpan? RetryAfter => response.Headers.RetryAfter?.Delta;
 
+    /// <summary>The time until the key's last value expires; null if the response does not say.</summary>
+    internal TimeSpan? ExpiresIn =>
+        response.Headers.TryGetValues(KeyApi.ExpiresInHeader, out var values) && int.TryParse(values.First(), out var seconds)
+            ? TimeSpan.FromSeconds(seconds)
+            : null;
+
     /// <summary>Whether a batch's answer had no room for the values, which can be asked for again.</summary>
     internal bool IsLeftOut => IsProblem(HttpStatusCode.RequestEntityTooLarge, ProblemTypes.AnswerFull);
 

@@ -1,0 +1,64 @@
+using DaprDynamo.Client.Locks;
+
+namespace DaprDynamo.Client;
+
+/// <content>Distributed locks.</content>
+public sealed partial class DaprDynamoClient
+{
+    /// <summary>
+    /// Acquires a distributed lock, and waits while another client holds it or the store is unavailable. The lease renews itself until it
+    /// is disposed.
+    /// </summary>
+    /// <remarks>
+    /// The lock is not reentrant, and waiters are not served in order. It needs a majority of the key's replicas. <see cref="LockLease"/>
+    /// describes the assumptions behind mutual exclusion.
+    /// </remarks>
+    /// <example>
+    /// <code>
+    /// await using var lease = await client.AcquireLockAsync("locks/report", TimeSpan.FromSeconds(30), stopping);
+    /// await WriteReportAsync(lease.CancellationToken);
+    /// </code>
+    /// </example>
+    /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Do not write to it in any other way.</param>
+    /// <param name="ttl">
+    /// How long the lock outlives a holder that has crashed: five seconds to one day, rounded up to whole seconds. A longer TTL lets the
+    /// lease survive longer outages.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the wait, but not a lease that has been returned. Undoing an acquisition in progress can take up to three more seconds.
+    /// </param>
+    /// <returns>The lease. Dispose it to release the lock.</returns>
+    /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// The key holds a value that is not a lock, a node runs a release before 0.2.0, or the store rejects the request, for example because
+    /// of a wrong token. Outages are logged and retried instead.
+    /// </exception>
+    public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        CreateAcquisition(name, ttl).AcquireAsync(cancellationToken);
+
+    /// <summary>Acquires a distributed lock if it is free, without waiting. See <see cref="AcquireLockAsync"/>.</summary>
+    /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Do not write to it in any other way.</param>
+    /// <param name="ttl">
+    /// How long the lock outlives a holder that has crashed: five seconds to one day, rounded up to whole seconds.
+    /// </param>
+    /// <param name="cancellationToken">
+    /// Cancels the call, but not a lease that has been returned. Undoing an acquisition in progress can take up to three more seconds.
+    /// </param>
+    /// <returns>The lease, which releases the lock when it is disposed; null if the lock is already held.</returns>
+    /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// The store is unavailable or rejects the request, the key holds a value that is not a lock, or a node runs a release before 0.2.0.
+    /// The caller does not hold the lock, and can safely try again.
+    /// </exception>
+    public Task<LockLease?> TryAcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default) =>
+        CreateAcquisition(name, ttl).TryAcquireAsync(cancellationToken);
+
+    private LockAcquisition CreateAcquisition(string name, TimeSpan ttl)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        KeyAddress.RequireKey(name);
+        return new LockAcquisition(new LockKey(_store, name, LeaseTerm.RoundTtl(ttl), _time), _time);
+    }
+}

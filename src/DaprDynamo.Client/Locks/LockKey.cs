@@ -1,0 +1,160 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client.Locks;
+
+/// <summary>The requests of the lock protocol for one key. The application's serializer options do not affect them.</summary>
+/// <param name="store">The store.</param>
+/// <param name="name">The key.</param>
+/// <param name="ttl">The TTL of creates and renewals, in whole seconds.</param>
+/// <param name="time">The clock of the lease terms.</param>
+internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, TimeProvider time)
+{
+    private readonly long _origin = time.GetTimestamp();
+
+    internal string Name => name;
+
+    internal ClientLog Log => store.Log;
+
+    /// <summary>The monotonic clock that this key's lease terms use.</summary>
+    internal TimeSpan Now => time.GetElapsedTime(_origin);
+
+    /// <summary>Returns the term of a create or renewal that is about to be sent.</summary>
+    internal LeaseTerm StartTerm() => new(Now, ttl);
+
+    /// <summary>Reads the lock linearizably. This fails while any node runs release 0.1.0, where a create is not exclusive.</summary>
+    /// <returns>Null if the lock is free.</returns>
+    internal async Task<LockValue?> ReadAsync(CancellationToken cancellationToken)
+    {
+        var read = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null).RejectedByOldNodes();
+        using var answer = await SendAsync(read, cancellationToken).ConfigureAwait(false);
+        return answer.IsAbsence ? null : Parse(answer);
+    }
+
+    /// <summary>Writes the owner if the key has no value.</summary>
+    /// <returns>
+    /// Whether this request wrote it, and the key's value. The value is null if a node of release 0.2.0 repeated an earlier rejection
+    /// although the lock has been released since.
+    /// </returns>
+    internal async Task<(bool IsCreated, LockValue? Value)> CreateAsync(string owner, CancellationToken cancellationToken)
+    {
+        var create = new KeyRequest(HttpMethod.Post, name, Quorum: null)
+        {
+            Body = Encoding.UTF8.GetBytes($$"""{"value":"{{JsonEncodedText.Encode(owner)}}"}"""),
+            IsFirst = true,
+            TimeToLive = TimeToLive.Of(ttl),
+        };
+        using var answer = await SendAsync(create, cancellationToken).ConfigureAwait(false);
+        if (answer.Status != HttpStatusCode.Created)
+        {
+            return (false, Parse(answer));
+        }
+
+        if (TagOf(answer) is { } tag)
+        {
+            return (true, new LockValue(owner, tag, ttl));
+        }
+
+        // An old node ignored the TTL, so the value would block the lock forever. Its clock covers no other client's value.
+        var undo = new KeyRequest(HttpMethod.Delete, name, Quorum: null) { Clock = answer.Wrote(owner).Clock };
+        using var undone = await store.SendOnceAsync(undo, cancellationToken).ConfigureAwait(false);
+        undone.HasDeleted();
+        throw NotSupported(cause: null);
+    }
+
+    /// <summary>Extends the expiry if the key still has this ETag.</summary>
+    /// <returns>The new term; null if the lock is lost.</returns>
+    internal async Task<LeaseTerm?> RenewAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
+    {
+        // On nodes of release 0.2.0, If-Match alone does not make a renewal linearizable.
+        var renew = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null) with { IfMatch = tag, TimeToLive = TimeToLive.Of(ttl) };
+        var term = StartTerm();
+        using var answer = await SendAsync(renew, cancellationToken).ConfigureAwait(false);
+        if (answer.IsAbsence || answer.Status == HttpStatusCode.PreconditionFailed)
+        {
+            return null;
+        }
+
+        // A proxy's sign-in page also has status 200.
+        return tag.Equals(TagOf(answer)) ? term : throw answer.Failure();
+    }
+
+    /// <summary>Deletes the key if it still has this ETag.</summary>
+    internal async Task ReleaseAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
+    {
+        var release = new KeyRequest(HttpMethod.Delete, name, Quorum: null) { IfMatch = tag };
+        using var answer = await SendAsync(release, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Long-polls until the key no longer has this ETag, or the seconds have passed. The response is only a hint.</summary>
+    internal async Task WaitAsync(EntityTagHeaderValue tag, int seconds, CancellationToken cancellationToken)
+    {
+        var wait = KeyRequest.Read(name, ReadConsistency.Eventual, quorum: null) with { IfNoneMatch = tag, WaitSeconds = seconds };
+        using var answer = await store.SendOnceAsync(wait, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the store's ETag. A compressing proxy marks it as weak, and a weak ETag never satisfies If-Match.</summary>
+    private static EntityTagHeaderValue? TagOf(KeyAnswer answer) => answer.Tag is { } tag ? new(tag.Tag) : null;
+
+    private static DaprDynamoException NotSupported(DaprDynamoException? cause) =>
+        new("Locks need release 0.2.0 or later on every node. Upgrade all nodes.", cause?.Status, cause)
+        {
+            ProblemType = ProblemTypes.NotSupportedYet,
+            TraceId = cause?.TraceId,
+            Outcome = cause?.Outcome ?? OperationOutcome.NotApplied,
+        };
+
+    /// <returns>Null if the response shows no value.</returns>
+    /// <exception cref="DaprDynamoException">The key holds something other than a lock.</exception>
+    private LockValue? Parse(KeyAnswer answer)
+    {
+        if (answer.Body is not { ValueKind: JsonValueKind.Object } body
+            || !body.TryGetProperty("value", out var values)
+            || values.ValueKind != JsonValueKind.Array)
+        {
+            throw answer.Failure();
+        }
+
+        if (values.GetArrayLength() == 0)
+        {
+            return null;
+        }
+
+        var tag = TagOf(answer) ?? throw NotSupported(cause: null);
+        if (values.GetArrayLength() > 1 || values[0].ValueKind != JsonValueKind.String)
+        {
+            throw NotALock("is not a single string");
+        }
+
+        return Problems.Text(body, "expiresAt") is null
+            ? throw NotALock("never expires")
+            : new LockValue(values[0].GetString()!, tag, answer.ExpiresIn);
+    }
+
+    private DaprDynamoException NotALock(string reason) =>
+        new($"The key '{name}' is not a lock: its value {reason}. Use another name for the lock, or delete the key.")
+        {
+            ProblemType = ProblemTypes.AlreadyExists,
+            Outcome = OperationOutcome.NotApplied,
+        };
+
+    /// <summary>Sends a request, and throws unless the response is the operation's result.</summary>
+    private async Task<KeyAnswer> SendAsync(KeyRequest request, CancellationToken cancellationToken)
+    {
+        var answer = await store.SendUntilKnownAsync(request with { HandledProblems = [ProblemTypes.NotSupportedYet] }, cancellationToken)
+            .ConfigureAwait(false);
+        if (answer.Verdict.Kind == VerdictKind.Result)
+        {
+            return answer;
+        }
+
+        using (answer)
+        {
+            var failure = answer.Failure();
+            throw failure.ProblemType is ProblemTypes.NotSupportedYet or ProblemTypes.UnknownPrecondition ? NotSupported(failure) : failure;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using DaprDynamo.Client;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>Locks against a real node. The folder Locks has the tests of timing and failures.</summary>
+public sealed class LockTests(RunningStore store) : IClassFixture<RunningStore>
+{
+    private static readonly TimeSpan Ttl = TimeSpan.FromHours(1);
+
+    [Fact]
+    public async Task Example_holds_the_lock_during_its_work()
+    {
+        var client = store.Client();
+        var stopping = CancellationToken.None;
+
+        await using var lease = await client.AcquireLockAsync("locks/report", TimeSpan.FromSeconds(30), stopping);
+        await WriteReportAsync(lease.CancellationToken);
+
+        async Task WriteReportAsync(CancellationToken token) => Assert.Null(await client.TryAcquireLockAsync("locks/report", Ttl, token));
+    }
+
+    [Fact]
+    public async Task Waiter_acquires_the_lock_after_its_release()
+    {
+        var polling = new TaskCompletionSource();
+        var waiter = store.Client(new Intercepting((request, forward) =>
+        {
+            if (request.RequestUri!.Query.Contains("wait=", StringComparison.Ordinal))
+            {
+                polling.TrySetResult();
+            }
+
+            return forward();
+        }));
+        var first = await store.Client().AcquireLockAsync("locks/handover", Ttl);
+        var acquiring = waiter.AcquireLockAsync("locks/handover", Ttl);
+        await polling.Task.WithinPatienceAsync(() => "The waiter sent no long poll.");
+        Assert.False(acquiring.IsCompleted);
+
+        await first.DisposeAsync();
+
+        await using var second = await acquiring.WithinPatienceAsync(() => "The waiter did not acquire the lock.");
+        Assert.True(second.IsHeld);
+    }
+
+    [Fact]
+    public async Task Renewal_extends_the_expiry_and_detects_a_takeover()
+    {
+        const string name = "locks/renewed";
+        var time = new FakeTimeProvider();
+        using var http = new HttpClient();
+
+        // Like a trimmed application, these options cannot serialize any type.
+        var json = new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine() };
+        var holder = new DaprDynamoClient(http, new() { BaseAddress = store.Address, Json = json }, time);
+        var other = store.Client();
+        var lease = await holder.AcquireLockAsync(name, Ttl);
+        var before = await other.GetAsync<string>(name);
+
+        time.Advance(Ttl / 3);
+        await Poll.UntilAsync(async () => (await other.GetAsync<string>(name)).ExpiresAt > before.ExpiresAt, () => "No renewal arrived.");
+        Assert.True((await other.TryReplaceAsync(name, "rival", before.ETag!)).Replaced);
+        time.Advance(Ttl / 3);
+        await Poll.UntilAsync(() => lease.CancellationToken.IsCancellationRequested, () => "The takeover was not detected.");
+        await lease.DisposeAsync();
+
+        Assert.Equal("rival", (await other.GetAsync<string>(name)).Value);
+    }
+
+    [Fact]
+    public async Task Value_without_an_expiry_is_not_a_lock()
+    {
+        await store.Client().TryCreateAsync("names/ann", "taken");
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(() => store.Client().AcquireLockAsync("names/ann", Ttl));
+
+        Assert.Contains("never expires", failure.Message, StringComparison.Ordinal);
+    }
+}

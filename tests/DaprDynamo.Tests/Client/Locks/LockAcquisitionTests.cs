@@ -1,0 +1,292 @@
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client.Locks;
+
+public sealed class LockAcquisitionTests : LockTest
+{
+    [Fact]
+    public async Task Try_returns_null_while_the_lock_is_held_even_by_the_same_client()
+    {
+        await using var first = await Client.TryAcquireLockAsync(Name, Ttl);
+
+        Assert.Equal(Name, first?.Name);
+        Assert.Null(await Client.TryAcquireLockAsync(Name, Ttl));
+    }
+
+    [Fact]
+    public async Task Try_returns_null_if_a_rival_wins_between_the_read_and_the_create()
+    {
+        Store.Faults[LockRequest.Create] = (execute, _) =>
+        {
+            Store.Set(Rival, ttlSeconds: 60);
+            return Task.FromResult(execute());
+        };
+
+        Assert.Null(await Client.TryAcquireLockAsync(Name, Ttl));
+        Assert.Equal(Rival, Store.Value);
+    }
+
+    [Fact]
+    public async Task Waiter_long_polls_and_acquires_as_soon_as_the_lock_is_released()
+    {
+        Store.Set(Rival, ttlSeconds: 3600);
+        var acquiring = Client.AcquireLockAsync(Name, Ttl);
+        await AdvanceAsync(2);
+        Assert.False(acquiring.IsCompleted);
+
+        Store.Set(null);
+        await using var lease = await Completed(acquiring);
+
+        Assert.True(lease.IsHeld);
+        Assert.Equal((1, 2, 1), (Store.Count(LockRequest.Wait), Store.Count(LockRequest.Read), Store.Count(LockRequest.Create)));
+    }
+
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(3600, 11)]
+    public async Task Waiter_retries_at_the_expiry_or_an_interval_if_the_long_poll_hangs(int rivalTtl, int seconds)
+    {
+        Store.Set(Rival, rivalTtl);
+        Store.Faults[LockRequest.Wait] = FakeLockStore.Hang;
+        var acquiring = Client.AcquireLockAsync(Name, Ttl);
+        Store.Set(null);
+
+        await AdvanceAsync(seconds);
+
+        await using var lease = await Completed(acquiring);
+        Assert.True(lease.IsHeld);
+    }
+
+    [Theory]
+    [InlineData(503, ProblemTypes.NotSupportedYet)]
+    [InlineData(410, ProblemTypes.ChangesForgotten)]
+    [InlineData(404, ProblemTypes.NotFound)]
+    public async Task Waiter_polls_with_backoff_if_long_polls_fail_or_are_stale(int status, string type)
+    {
+        Store.Set(Rival, ttlSeconds: 20);
+        Store.Faults[LockRequest.Wait] = FakeLockStore.Respond(status, type);
+        var acquiring = Client.AcquireLockAsync(Name, Ttl);
+
+        await AdvanceAsync(21.1);
+
+        await using var lease = await Completed(acquiring);
+        Assert.InRange(Store.Count(LockRequest.Read), 20, 100);
+    }
+
+    [Fact]
+    public async Task Acquire_waits_through_an_outage_and_Try_throws()
+    {
+        Store.Faults[LockRequest.Read] = FakeLockStore.Respond(503, ProblemTypes.NoMajority);
+        await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => Client.TryAcquireLockAsync(Name, Ttl));
+        var acquiring = Client.AcquireLockAsync(Name, Ttl);
+        await AdvanceAsync(60);
+
+        Store.Faults.Clear();
+        await AdvanceAsync(1.1);
+
+        await using var lease = await Completed(acquiring);
+        Assert.Contains("Acquiring the lock 'lock' failed", Assert.Single(Warnings.Messages), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Acquire_takes_over_its_own_value_after_an_unknown_outcome()
+    {
+        Store.Faults[LockRequest.Create] = ExecuteAndTimeOut;
+        var acquiring = Client.AcquireLockAsync(Name, Ttl);
+        var written = Store.Value;
+
+        await AdvanceAsync(20);
+
+        await using var lease = await Completed(acquiring);
+        Assert.True(lease.IsHeld);
+        Assert.NotNull(written);
+        Assert.Equal(written, Store.Value);
+    }
+
+    [Fact]
+    public async Task Try_deletes_its_own_value_after_an_unknown_outcome()
+    {
+        Store.Faults[LockRequest.Create] = ExecuteAndTimeOut;
+        var acquiring = Client.TryAcquireLockAsync(Name, Ttl);
+        Assert.NotNull(Store.Value);
+
+        await AdvanceAsync(20);
+
+        await Assert.ThrowsAsync<QuorumNotReachedException>(() => Completed(acquiring));
+        Assert.Null(Store.Value);
+    }
+
+    [Fact]
+    public async Task Cancelled_acquire_deletes_a_value_that_was_still_in_flight()
+    {
+        using var caller = new CancellationTokenSource();
+        var arrival = new TaskCompletionSource();
+        Store.Faults[LockRequest.Create] = async (execute, _) =>
+        {
+            await arrival.Task.ConfigureAwait(false);
+            return execute();
+        };
+        var acquiring = Client.AcquireLockAsync(Name, Ttl, caller.Token);
+
+        await caller.CancelAsync();
+        arrival.SetResult();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Completed(acquiring));
+        Assert.Equal(1, Store.Count(LockRequest.Release));
+        Assert.Null(Store.Value);
+    }
+
+    [Fact]
+    public async Task Cancelled_acquire_returns_although_the_store_hangs()
+    {
+        using var caller = new CancellationTokenSource();
+        Store.Faults[LockRequest.Create] = FakeLockStore.Hang;
+        var acquiring = Client.AcquireLockAsync(Name, Ttl, caller.Token);
+        Store.Faults[LockRequest.Read] = FakeLockStore.Hang;
+
+        await caller.CancelAsync();
+        await AdvanceUntilAsync(acquiring);
+
+        Assert.Equal(caller.Token, (await Assert.ThrowsAnyAsync<OperationCanceledException>(() => acquiring)).CancellationToken);
+        await WarnedAsync("could not be released");
+    }
+
+    [Fact]
+    public async Task Cancelled_waiter_leaves_the_holder_alone()
+    {
+        using var caller = new CancellationTokenSource();
+        Store.Faults[LockRequest.Create] = (execute, _) =>
+        {
+            Store.Set(Rival, ttlSeconds: 60);
+            return Task.FromResult(execute());
+        };
+        var acquiring = Client.AcquireLockAsync(Name, Ttl, caller.Token);
+
+        await caller.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Completed(acquiring));
+        Assert.Equal(Rival, Store.Value);
+    }
+
+    [Fact]
+    public async Task Token_of_the_call_does_not_cancel_the_lease()
+    {
+        using var caller = new CancellationTokenSource();
+        await using var lease = await Client.AcquireLockAsync(Name, Ttl, caller.Token);
+
+        await caller.CancelAsync();
+        await AdvanceAsync(60);
+
+        Assert.True(lease.IsHeld);
+    }
+
+    [Fact]
+    public async Task Create_that_succeeds_after_its_deadline_is_renewed_first()
+    {
+        Store.Faults[LockRequest.Create] = RespondAfter(26);
+        var acquiring = Client.TryAcquireLockAsync(Name, Ttl);
+
+        await AdvanceAsync(26);
+
+        await using var lease = await Completed(acquiring);
+        Assert.True(lease?.IsHeld);
+        Assert.Equal(1, Store.Count(LockRequest.Renew));
+    }
+
+    [Fact]
+    public async Task Create_that_succeeds_after_a_rival_has_taken_over_yields_no_lease()
+    {
+        Store.Faults[LockRequest.Create] = RespondAfter(31);
+        var acquiring = Client.TryAcquireLockAsync(Name, Ttl);
+        await AdvanceAsync(30);
+
+        Store.Set(Rival, ttlSeconds: 60);
+        await AdvanceAsync(1);
+
+        await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => Completed(acquiring));
+        Assert.Equal(Rival, Store.Value);
+    }
+
+    [Theory]
+    [InlineData(Rival, null, "never expires")]
+    [InlineData("""{"cart":1}""", 60, "is not a single string")]
+    [InlineData("\"a\",\"b\"", 60, "is not a single string")]
+    public async Task Key_that_is_not_a_lock_is_reported_and_unchanged(string value, int? ttl, string reason)
+    {
+        Store.Set(value, ttl);
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(AcquireAsync);
+
+        Assert.Contains($"'lock' is not a lock: its value {reason}", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(value, Store.Value);
+    }
+
+    [Theory]
+    [InlineData(400, ProblemTypes.UnknownPrecondition)]
+    [InlineData(503, ProblemTypes.NotSupportedYet)]
+    public async Task Cluster_with_an_old_node_is_reported_before_anything_is_written(int status, string type)
+    {
+        Store.Faults[LockRequest.Read] = FakeLockStore.Respond(status, type);
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(AcquireAsync);
+
+        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
+        Assert.Equal(0, Store.Count(LockRequest.Create));
+    }
+
+    [Fact]
+    public async Task Create_at_a_node_that_ignores_conditions_is_undone_and_reported()
+    {
+        Store.Faults[LockRequest.Create] = (execute, _) =>
+        {
+            execute().Dispose();
+            Store.Faults[LockRequest.Read] = FakeLockStore.Respond(400, ProblemTypes.UnknownPrecondition);
+            return Task.FromResult(ScriptedNodes.Answer(HttpStatusCode.Created, """{"clock":"c"}"""));
+        };
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(AcquireAsync);
+
+        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
+        Assert.Null(Store.Value);
+    }
+
+    [Fact]
+    public async Task Wrong_token_or_disposed_HttpClient_is_not_retried()
+    {
+        Store.Faults[LockRequest.Read] = FakeLockStore.Respond(401, ProblemTypes.Unauthorized);
+        await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(AcquireAsync);
+
+        Http.Dispose();
+        await Assert.ThrowsAsync<ObjectDisposedException>(AcquireAsync);
+    }
+
+    [Fact]
+    public async Task Invalid_arguments_are_rejected_before_any_request()
+    {
+        await Assert.ThrowsAsync<ArgumentNullException>("name", () => Client.AcquireLockAsync(null!, Ttl));
+        await Assert.ThrowsAsync<ArgumentException>("name", () => Client.TryAcquireLockAsync("", Ttl));
+        await Assert.ThrowsAsync<ArgumentException>(() => Client.AcquireLockAsync(new string('k', 1025), Ttl));
+        foreach (var ttl in new[] { TimeSpan.FromSeconds(4.9), TimeSpan.FromHours(25), Timeout.InfiniteTimeSpan, TimeSpan.MaxValue })
+        {
+            await Assert.ThrowsAsync<ArgumentOutOfRangeException>("ttl", () => Client.AcquireLockAsync(Name, ttl));
+        }
+
+        Assert.Equal(0, Store.Count(LockRequest.Read));
+    }
+
+    private static Task<HttpResponseMessage> ExecuteAndTimeOut(Func<HttpResponseMessage> execute, CancellationToken cancellationToken)
+    {
+        execute().Dispose();
+        return Task.FromResult(ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached));
+    }
+
+    private Fault RespondAfter(int seconds) => async (execute, cancellationToken) =>
+    {
+        var response = execute();
+        await Task.Delay(TimeSpan.FromSeconds(seconds), Time, cancellationToken).ConfigureAwait(false);
+        return response;
+    };
+}

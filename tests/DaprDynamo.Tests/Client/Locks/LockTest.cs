@@ -1,0 +1,71 @@
+using DaprDynamo.Client;
+using Microsoft.Extensions.Time.Testing;
+
+namespace DaprDynamo.Tests.Client.Locks;
+
+/// <summary>A client and a fake store on a fake clock. With <see cref="Ttl"/>, a term lasts 25 seconds and is renewed after 8.3.</summary>
+public abstract class LockTest : IDisposable
+{
+    private protected const string Name = "lock";
+    private protected const string Rival = "\"rival\"";
+    private protected static readonly TimeSpan Ttl = TimeSpan.FromSeconds(30);
+
+    private const int StepMs = 100;
+
+    protected LockTest()
+    {
+        Store = new(Time);
+        Http = new(Store) { Timeout = Timeout.InfiniteTimeSpan };
+        Client = new(Http, new() { BaseAddress = new("http://store"), TimeoutMs = 600_000 }, Time, Warnings);
+    }
+
+    private protected StallingTime Time { get; } = new();
+
+    private protected Warnings Warnings { get; } = new();
+
+    private protected FakeLockStore Store { get; }
+
+    private protected HttpClient Http { get; }
+
+    private protected DaprDynamoClient Client { get; }
+
+    public void Dispose()
+    {
+        Http.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    private protected static Task<T> Completed<T>(Task<T> task) => task.WithinPatienceAsync(() => "The call did not complete.");
+
+    private protected Task<LockLease> AcquireAsync() => Completed(Client.AcquireLockAsync(Name, Ttl));
+
+    /// <summary>Advances the clock outside xunit's synchronization context, so that timers' continuations run before it returns.</summary>
+    private protected Task AdvanceAsync(double seconds) => Task.Run(() =>
+    {
+        for (var step = 0; step < Math.Round(seconds * 1000 / StepMs); step++)
+        {
+            Time.Advance(TimeSpan.FromMilliseconds(StepMs));
+        }
+    });
+
+    /// <summary>Advances the clock until a task completes. For tasks that continue on the thread pool, as after a cancellation.</summary>
+    private protected Task AdvanceUntilAsync(Task task) => Poll.UntilAsync(
+        async () =>
+        {
+            await AdvanceAsync(0.5);
+            return task.IsCompleted;
+        },
+        () => "The call did not complete.");
+
+    private protected Task WarnedAsync(string text) => Poll.UntilAsync(
+        () => Warnings.Messages.Any(message => message.Contains(text, StringComparison.Ordinal)),
+        () => $"No warning contains '{text}': {string.Join('\n', Warnings.Messages)}");
+
+    /// <summary>A fake clock whose timestamps can run ahead of its timers, as they do after a pause of the process.</summary>
+    private protected sealed class StallingTime : FakeTimeProvider
+    {
+        internal TimeSpan TimerLag { get; set; }
+
+        public override long GetTimestamp() => base.GetTimestamp() + TimerLag.Ticks;
+    }
+}
