@@ -25,7 +25,8 @@ public sealed partial class DaprDynamoClient
     /// lease survive longer outages.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the wait, but not a lease that has been returned. Undoing an acquisition in progress can take up to three more seconds.
+    /// Cancels the wait. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has
+    /// returned a lease, the token has no effect.
     /// </param>
     /// <returns>The lease. Dispose it to release the lock.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
@@ -43,7 +44,8 @@ public sealed partial class DaprDynamoClient
     /// How long the lock outlives a holder that has crashed: five seconds to one day, rounded up to whole seconds.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the call, but not a lease that has been returned. Undoing an acquisition in progress can take up to three more seconds.
+    /// Cancels the call. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has
+    /// returned a lease, the token has no effect.
     /// </param>
     /// <returns>The lease, which releases the lock when it is disposed; null if the lock is already held.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>

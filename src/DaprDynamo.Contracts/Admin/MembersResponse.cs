@@ -25,8 +25,8 @@ public sealed record MembersResponse
     public string? NotReadyReason { get; init; }
 
     /// <summary>
-    /// A message that says what the responding node's current or planned ring change (including a rebalance) is waiting for; null if it is
-    /// not waiting.
+    /// Why the responding node's ring change is waiting; null if it is not waiting. This covers current and planned changes, including
+    /// a rebalance.
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 }
@@ -80,7 +80,8 @@ public sealed record MemberResponse
     public TransferResponse? Transfer { get; init; }
 
     /// <summary>
-    /// The partitions that the member acquired while most of their replicas were down, so that it may lack data; null if there are none.
+    /// The partitions in which the member may lack data; null if there are none. The member acquired them while most of their replicas
+    /// were down.
     /// </summary>
     public IncompleteCopiesResponse? IncompleteCopies { get; init; }
 }

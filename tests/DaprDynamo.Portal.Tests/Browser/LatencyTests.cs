@@ -112,7 +112,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
     [Trait("Check", "Release")]
     [InlineData("/keys", "Find keys", "a b.c", "search=a%20b.c123")]
     [InlineData("/traces", "Key contains", "a b.c", "key=a%20b.c123")]
-    [InlineData("/traces", "Min. duration (ms)", "0.050", "minMs=0.050123")]
+    [InlineData("/traces", "Min. ms", "0.050", "minMs=0.050123")]
     [InlineData("/cluster?tab=audit", "Filter", " a b.", "q=%20a%20b.123")]
     public async Task Filter_keeps_what_was_typed_and_can_be_cleared(string page, string label, string text, string query)
     {
