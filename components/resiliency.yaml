@@ -1,8 +1,8 @@
 # Resiliency policy for calls to nodes: requests from applications and the portal, and the gRPC streams between nodes. For those streams
 # (marked with the dapr-stream metadata), the policy applies only to opening the stream.
 #
-# Sidecar retries are disabled, because nodes retry themselves. A retrying sidecar delays requests and new connections by seconds when a
-# node is down, and can deliver a write twice. There is deliberately no timeout: each request has its own deadline, and the Dapr 1.17
+# Sidecar retries are disabled, because nodes have their own retry logic. A retrying sidecar delays requests and new connections by seconds
+# when a node is down, and can deliver a write twice. There is deliberately no timeout: each request has its own deadline, and the Dapr 1.17
 # sidecar crashes if a client disconnects during a call that has a timeout policy.
 #
 # Policies are applied by the calling sidecar, so the sidecar of every application that calls nodes also needs this file.

@@ -1,7 +1,7 @@
 {{- $throughDapr := eq .Values.nodes.transport "Dapr" }}
 {{- if or $throughDapr .Values.dapr.enabled }}
 {{- $name := include "daprdynamo.fullname" . }}
-# Disables sidecar retries, which could deliver a write twice. Nodes and clients retry themselves.
+# Disables sidecar retries, which could deliver a write twice. Nodes and clients have their own retry logic.
 apiVersion: dapr.io/v1alpha1
 kind: Resiliency
 metadata:

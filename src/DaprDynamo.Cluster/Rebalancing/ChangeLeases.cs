@@ -93,7 +93,7 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
             var epoch = table.Current.Epoch;
             if (_promisedTo is not null && _promisedTo != leaderId && _promisedAtEpoch == epoch && time.GetElapsedTime(_promisedAt) < Duration)
             {
-                return $"{table.SelfId} has already agreed to a ring change by {_promisedTo}.";
+                return $"{_promisedTo} is already starting a ring change (as seen by {table.SelfId}).";
             }
 
             (_promisedTo, _promisedAt, _promisedAtEpoch) = (leaderId, time.GetTimestamp(), epoch);

@@ -7,7 +7,7 @@ namespace DaprDynamo.Contracts.Admin;
 [JsonConverter(typeof(TolerantEnumConverter<MemberDisk>))]
 public enum MemberDisk
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>Reads and writes succeed.</summary>
@@ -16,9 +16,9 @@ public enum MemberDisk
     /// <summary>A recent write failed because the disk had no free space. Reads succeed.</summary>
     Full,
 
-    /// <summary>Reads or writes have not completed for several seconds. Other replicas coordinate the member's keys.</summary>
+    /// <summary>Reads or writes have not completed for several seconds. Other replicas handle requests for the member's keys.</summary>
     Stalled,
 
-    /// <summary>Reads or writes return errors. Other replicas coordinate the member's keys.</summary>
+    /// <summary>Reads or writes return errors. Other replicas handle requests for the member's keys.</summary>
     Failing,
 }

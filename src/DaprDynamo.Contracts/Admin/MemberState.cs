@@ -7,7 +7,7 @@ namespace DaprDynamo.Contracts.Admin;
 [JsonConverter(typeof(TolerantEnumConverter<MemberState>))]
 public enum MemberState
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>The cluster knows the member, but it stores no partitions yet.</summary>
@@ -30,7 +30,7 @@ public enum MemberState
 [JsonConverter(typeof(TolerantEnumConverter<ChangePhase>))]
 public enum ChangePhase
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>The member has no ring change in progress.</summary>
@@ -47,7 +47,7 @@ public enum ChangePhase
 [JsonConverter(typeof(TolerantEnumConverter<MemberHealth>))]
 public enum MemberHealth
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>The member responds.</summary>

@@ -22,7 +22,7 @@ public sealed record RequestCall(
 [JsonConverter(typeof(TolerantEnumConverter<RequestCallKind>))]
 public enum RequestCallKind
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>Reads the member's copy of the key.</summary>
@@ -45,7 +45,7 @@ public enum RequestCallKind
 [JsonConverter(typeof(TolerantEnumConverter<RequestCallOutcome>))]
 public enum RequestCallOutcome
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>The call succeeded.</summary>

@@ -7,7 +7,7 @@ namespace DaprDynamo.Contracts.Telemetry;
 [JsonConverter(typeof(TolerantEnumConverter<RequestStatus>))]
 public enum RequestStatus
 {
-    /// <summary>A value that was added in a later release.</summary>
+    /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
     /// <summary>A read found values.</summary>

@@ -11,6 +11,9 @@ public static class RequestVerbs
     /// <summary>All verbs, in display order.</summary>
     public static IReadOnlyList<string> All { get; } = [.. ByMethod.Select(static known => known.Verb)];
 
-    /// <summary>Returns the verb for an HTTP method. A method that has no verb is returned unchanged.</summary>
+    /// <summary>
+    /// Converts an HTTP method to the name of its key operation, such as <c>POST</c> to <c>create</c>. An unrecognized method is returned
+    /// unchanged.
+    /// </summary>
     public static string OfMethod(string method) => Array.Find(ByMethod, known => known.Method.Equals(method, StringComparison.OrdinalIgnoreCase)).Verb ?? method;
 }
