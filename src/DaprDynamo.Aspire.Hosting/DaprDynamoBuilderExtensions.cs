@@ -10,7 +10,7 @@ public static class DaprDynamoBuilderExtensions
     private const int MaxNodes = 32;
 
     /// <summary>
-    /// Adds a cluster with three nodes and a portal. Pass the resource to a project's <c>WithReference</c>, and call
+    /// Adds a cluster with three nodes and a portal (the cluster's web UI). Pass the resource to a project's <c>WithReference</c>, and call
     /// <c>AddDaprDynamoClient</c> from the package DaprDynamo.Client in that project.
     /// </summary>
     /// <remarks>
@@ -60,12 +60,12 @@ public static class DaprDynamoBuilderExtensions
     }
 
     /// <summary>
-    /// Keeps the data between runs, in the folder <c>DaprDynamo/{name}</c> of the user's application data. That is <c>~/.local/share</c> on
-    /// Linux, <c>~/Library/Application Support</c> on macOS, and <c>%LocalAppData%</c> on Windows. To start with an empty cluster, delete
-    /// the folder.
+    /// Keeps the data between runs, in the subfolder <c>DaprDynamo/{name}</c> of the user's application data folder. The application data
+    /// folder is <c>~/.local/share</c> on Linux, <c>~/Library/Application Support</c> on macOS, and <c>%LocalAppData%</c> on Windows. To
+    /// start with an empty cluster, delete the subfolder.
     /// </summary>
     /// <param name="store">The cluster.</param>
-    /// <param name="name">The name of the volume; null to generate a name that is unique to this app host and resource.</param>
+    /// <param name="name">The name of the subfolder; null to generate a name that is unique to this app host and resource.</param>
     public static IResourceBuilder<DaprDynamoResource> WithDataVolume(this IResourceBuilder<DaprDynamoResource> store, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(store);
@@ -88,7 +88,7 @@ public static class DaprDynamoBuilderExtensions
         return store;
     }
 
-    /// <summary>Sets the token that clients must send. It is included in the connection string.</summary>
+    /// <summary>Sets the token that clients must send. The token is included in the connection string.</summary>
     /// <param name="store">The cluster.</param>
     /// <param name="token">The parameter that holds the token.</param>
     public static IResourceBuilder<DaprDynamoResource> WithApiToken(this IResourceBuilder<DaprDynamoResource> store, IResourceBuilder<ParameterResource> token)

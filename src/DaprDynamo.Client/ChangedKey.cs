@@ -18,19 +18,20 @@ public enum KeyChangeKind
 
 /// <summary>An event of a watch, which reports that a key changed.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Kind">The type of change. It can be wrong, so read the key if you need its state.</param>
+/// <param name="Kind">The type of change. It is only an indication and can be wrong, so read the key if you need its current state.</param>
 /// <param name="ETag">The key's current <see cref="Versioned{T}.ETag"/>; null if the key has no value.</param>
 public sealed record ChangedKey(string Key, KeyChangeKind Kind, string? ETag)
 {
     /// <summary>
-    /// The position from which <see cref="DaprDynamoClient.WatchAsync"/> can resume, even in another process. It is valid for up to ten
-    /// minutes. A resumed watch may repeat recent events.
+    /// This event's position in the stream of changes. Pass it to <see cref="DaprDynamoClient.WatchAsync"/> to resume the watch, even in
+    /// another process. The position is valid for up to ten minutes. A resumed watch may repeat recent events.
     /// </summary>
     public string? Position { get; init; }
 }
 
 /// <summary>
-/// A watch cannot resume, because the nodes no longer retain all changes since its position. Either the position is too old (ten minutes at
-/// most), or too many nodes have restarted or are unreachable. List the keys again, and watch from a new position.
+/// A watch cannot resume, because the nodes no longer retain all changes since its position. Either the position is too old (nodes retain
+/// changes for at most ten minutes), or too many nodes have restarted or are unreachable. List the keys again, and watch from a new
+/// position.
 /// </summary>
 public sealed class ChangesForgottenException(string message) : DaprDynamoException(message, System.Net.HttpStatusCode.Gone);

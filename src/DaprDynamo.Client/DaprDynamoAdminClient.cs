@@ -44,7 +44,8 @@ public sealed class DaprDynamoAdminClient : IDisposable
     }
 
     /// <summary>
-    /// Gets a node's view of the ring. If <paramref name="key"/> is not null, the response includes that key's placement.
+    /// Gets a node's view of the ring, which assigns the partitions of the key space to nodes. If <paramref name="key"/> is not null, the
+    /// response also lists the nodes that store that key.
     /// </summary>
     public Task<RingResponse> ReadRingAsync(NodeAddress node, string? key = null, CancellationToken cancellationToken = default) =>
         GetAsync<RingResponse>(node, key is null ? "/admin/ring" : $"/admin/ring?key={Uri.EscapeDataString(key)}", cancellationToken);
@@ -79,7 +80,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<KeysResponse> ReadKeysAsync(NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken = default) => GetAsync<KeysResponse>(
         node, string.Create(CultureInfo.InvariantCulture, $"/admin/keys?prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}&limit={limit}"), cancellationToken);
 
-    /// <summary>Previews a ring change without applying it.</summary>
+    /// <summary>Previews a ring change, such as a join or a leave, without applying it.</summary>
     /// <param name="node">The node that receives the request.</param>
     /// <param name="change">
     /// The change as a query string, such as <c>join=node-6&amp;zone=c</c>, <c>leave=node-2</c>, <c>remove=node-2</c>,
@@ -105,7 +106,9 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<ChangeResponse> RebalanceAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         PostAsync(node, "/admin/rebalance", cancellationToken);
 
-    /// <summary>Gets a node's new events by long polling. Event types that were added in a later release are omitted.</summary>
+    /// <summary>
+    /// Gets a node's new events by long polling. An event is omitted if this version of the package does not recognize its type.
+    /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="after">The <see cref="TelemetryResponse.Next"/> of the previous response; 0 for the first request.</param>
     /// <param name="wait">The maximum time that the node waits for an event if there is none yet.</param>

@@ -20,9 +20,9 @@ public sealed partial class DaprDynamoClient
     /// <param name="batch">The operations. Each one receives its result.</param>
     /// <param name="cancellationToken">Cancels the request. Writes may still take effect.</param>
     /// <exception cref="DaprDynamoException">
-    /// A whole request failed. Each of its operations has a <see cref="BatchOperation.Failure"/>, and the remaining operations are not
-    /// sent. <see cref="DaprDynamoException.Outcome"/> applies to the failed request only. Operations of earlier requests keep their
-    /// results.
+    /// One of the batch's requests failed as a whole. Each operation in that request has a <see cref="BatchOperation.Failure"/>, and later
+    /// requests are not sent. <see cref="DaprDynamoException.Outcome"/> applies to the failed request only. Operations of earlier requests
+    /// keep their results.
     /// </exception>
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {

@@ -5,7 +5,7 @@ public sealed partial class DaprDynamoClient
 {
     /// <summary>
     /// Lists the keys that have a value, in the order of their UTF-8 bytes. Pages are fetched as you enumerate. The list is not a snapshot:
-    /// keys that are created or deleted concurrently may or may not appear. Every other key appears exactly once.
+    /// keys that are created or deleted concurrently may or may not appear. All other keys appear exactly once.
     /// </summary>
     /// <example>
     /// <code>

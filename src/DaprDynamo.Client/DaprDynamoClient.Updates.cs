@@ -10,8 +10,9 @@ public sealed partial class DaprDynamoClient
     /// wrote the key in between, the update starts again. The new value keeps the key's expiry time.
     /// </summary>
     /// <remarks>
-    /// This method needs a majority of the key's replicas, unlike <see cref="MergeAsync"/>. While any node runs release 0.1.0, it falls
-    /// back to <see cref="MergeAsync"/> and logs a warning. To change this behaviour, set <see cref="DaprDynamoClientOptions.UpdateMode"/>.
+    /// This method needs a majority of the key's replicas, unlike <see cref="MergeAsync"/>. While any node runs release 0.1.0, which has no
+    /// compare-and-swap, this method falls back to <see cref="MergeAsync"/> and logs a warning. To change this behaviour, set
+    /// <see cref="DaprDynamoClientOptions.UpdateMode"/>.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="resolve">
@@ -37,13 +38,14 @@ public sealed partial class DaprDynamoClient
         UpdateWithModeAsync(_updateMode, key, resolve, maxTries, quorum, cancellationToken);
 
     /// <summary>
-    /// Updates a key without needing a majority of its replicas: reads it, calls <paramref name="merge"/>, and writes the result with the
-    /// clock of the read. If a concurrent write leaves siblings, it merges again. Use it for sets and shopping carts, not for counters.
+    /// Updates a key without needing a majority of its replicas: reads the key, calls <paramref name="merge"/>, and replaces the values
+    /// that were read with the result. If another client wrote concurrently, the key keeps both values (siblings), and this method merges
+    /// again. Use this method for sets and shopping carts, not for counters.
     /// </summary>
     /// <remarks>
-    /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already contain its own earlier result, so it must
-    /// be idempotent, like a set union. After a network partition, readers may see siblings until the next merge. The new value keeps the
-    /// key's expiry time.
+    /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already include the result of an earlier call, so
+    /// the function must be idempotent, like a set union. After a network partition, readers may see siblings until the next merge. The new
+    /// value keeps the key's expiry time.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="merge">
@@ -56,7 +58,8 @@ public sealed partial class DaprDynamoClient
     /// </param>
     /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
     /// <returns>
-    /// The key's single value after the merge, or the value as it was written if the key cannot be read back or has been deleted.
+    /// The key's single value after the merge. If the key cannot be read back or has been deleted in the meantime, the method returns the
+    /// value that it wrote.
     /// </returns>
     /// <exception cref="DaprDynamoException">
     /// The first write failed, or siblings remain after <paramref name="maxTries"/> writes: see <see cref="DaprDynamoException.Outcome"/>.

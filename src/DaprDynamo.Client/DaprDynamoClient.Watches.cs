@@ -9,13 +9,13 @@ public sealed partial class DaprDynamoClient
     private const int WaitSeconds = 30;
 
     /// <summary>
-    /// Reports changes to the keys with a prefix, until it is cancelled. After a lost connection, the watch reconnects automatically, to
-    /// another node if necessary.
+    /// Reports changes to the keys that start with a prefix, until the watch is cancelled. After a lost connection, the watch reconnects
+    /// automatically, to another node if necessary.
     /// </summary>
     /// <remarks>
     /// Delivery is best effort. An event can be repeated, quick changes to one key can be combined into one event, and changes can be
-    /// missed, for example after a network partition. To keep a copy correct, read the key on every event, and list the keys again
-    /// periodically.
+    /// missed, for example after a network partition. To keep a local copy of the data correct, read the key on every event, and list the
+    /// keys again periodically.
     /// </remarks>
     /// <example>
     /// Get the position before you list the keys, so that the watch covers changes made during the listing:
@@ -40,8 +40,8 @@ public sealed partial class DaprDynamoClient
     /// <param name="cancellationToken">Stops the watch.</param>
     /// <exception cref="ChangesForgottenException">The watch cannot resume. List the keys again, and watch from a new position.</exception>
     /// <exception cref="DaprDynamoException">
-    /// A node or a proxy rejected the watch, for example because of a wrong token or position. Outages do not throw: they are logged and
-    /// retried.
+    /// A node or a proxy rejected the watch, for example because of a wrong token or position. An outage causes no exception: the client
+    /// logs it and retries.
     /// </exception>
     public IAsyncEnumerable<ChangedKey> WatchAsync(string prefix = "", string? from = null, CancellationToken cancellationToken = default)
     {
@@ -60,7 +60,9 @@ public sealed partial class DaprDynamoClient
     /// </exception>
     public Task<string> GetWatchPositionAsync(CancellationToken cancellationToken = default) => _watches.ReadPositionAsync(cancellationToken);
 
-    /// <summary>Waits until a key's ETag differs from <paramref name="etag"/>. Outages are logged and retried.</summary>
+    /// <summary>
+    /// Waits until a key's ETag differs from <paramref name="etag"/>. During an outage, the client logs the error and retries.
+    /// </summary>
     /// <example>
     /// <code>
     /// var settings = await client.GetAsync&lt;string&gt;("settings");

@@ -10,16 +10,18 @@ namespace DaprDynamo.Client;
 /// <para>
 /// <see cref="TryCreateAsync"/>, <see cref="TryReplaceAsync"/>, <see cref="TryDeleteAsync"/>, <see cref="OverwriteAsync"/> and
 /// <see cref="UpdateAsync"/> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
-/// key's replicas. Use them for locks, counters and unique names.
+/// key's replicas. Use them for counters and unique names. For locks, use <c>AcquireLockAsync</c>.
 /// </para>
 /// <para>
-/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and need no majority. If they run
-/// concurrently, the key keeps all their values as siblings.
+/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and need no majority. If several
+/// of these writes to one key run concurrently, the key keeps every value that they write. Such values are called siblings, and a read
+/// returns all of them.
 /// </para>
 /// <para>
-/// With <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and fails over to another node.
-/// It retries a linearizable write with an idempotency key until the outcome is known or the timeout elapses. It retries an unconditional
-/// write only if the earlier attempt was certainly not applied.
+/// If you set <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and tries another node if
+/// that replica fails. The client retries a linearizable write until the outcome is known or the timeout elapses. An idempotency key
+/// prevents the write from being applied twice. The client retries an unconditional write only if the earlier attempt was certainly not
+/// applied.
 /// </para>
 /// <para>
 /// Any request can throw a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,
@@ -36,7 +38,7 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>Creates a client.</summary>
     /// <param name="http">
-    /// The HTTP client that sends the requests. It is not modified, so it can be shared. Its timeout applies in addition to
+    /// The HTTP client that sends the requests. This class does not modify it, so it can be shared. Its timeout applies in addition to
     /// <see cref="DaprDynamoClientOptions.TimeoutMs"/>. For Dapr, create it with <c>DaprClient.CreateInvokeHttpClient</c>.
     /// </param>
     /// <param name="options">The nodes, the token and the timeout.</param>
@@ -47,7 +49,10 @@ public sealed partial class DaprDynamoClient
     {
     }
 
-    /// <summary>Creates a client that logs warnings, for example if node discovery is rejected or an update is not atomic.</summary>
+    /// <summary>
+    /// Creates a client that logs warnings, for example if the cluster rejects the request for its list of nodes, or if an update falls
+    /// back to a non-atomic merge.
+    /// </summary>
     /// <param name="http">
     /// The HTTP client that sends the requests. See <see cref="DaprDynamoClient(HttpClient, DaprDynamoClientOptions, TimeProvider)"/>.
     /// </param>
@@ -139,8 +144,8 @@ public sealed partial class DaprDynamoClient
         CreateAsync(new KeyRequest(HttpMethod.Post, key, quorum) { TimeToLive = TimeToLive.Of(ttl) }, value, cancellationToken);
 
     /// <summary>
-    /// Replaces the values that were read with <paramref name="clock"/>. Values that were written concurrently remain as siblings. The new
-    /// value never expires.
+    /// Replaces the values that an earlier read returned, which <paramref name="clock"/> identifies. Values that this read did not see
+    /// remain as siblings of the new value. The new value never expires.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
@@ -166,7 +171,9 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>Deletes a key's values. A value that is written concurrently survives the delete.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the values to delete; null to delete all current values.</param>
+    /// <param name="clock">
+    /// The <see cref="Versioned{T}.Clock"/> of the read that returned the values to delete; null to delete all current values.
+    /// </param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <param name="cancellationToken">Cancels the request. The delete may still take effect.</param>
     /// <returns>False if the key had no value.</returns>
@@ -178,7 +185,7 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>
     /// Atomically creates a key unless it already has a value. Of several concurrent callers, at most one succeeds. Use this method for
-    /// locks and unique names.
+    /// unique names. For a lock, use <c>AcquireLockAsync</c>, which also renews and releases the lock.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
@@ -243,7 +250,10 @@ public sealed partial class DaprDynamoClient
         return answer.HasDeletedIfMet();
     }
 
-    /// <summary>Replaces all of a key's values, or creates the key. The write is linearizable with the key's conditional writes.</summary>
+    /// <summary>
+    /// Replaces all of a key's values, or creates the key. The write is linearizable with respect to the key's conditional writes, such as
+    /// <c>TryReplaceAsync</c>.
+    /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="quorum">

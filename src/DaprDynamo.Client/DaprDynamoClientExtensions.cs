@@ -18,12 +18,13 @@ public static class DaprDynamoClientExtensions
     /// <summary>Registers <see cref="DaprDynamoClient"/>. The options are validated when the application starts.</summary>
     /// <remarks>
     /// <para>
-    /// Do not add a retry handler: the client retries the requests that are safe to retry. For the same reason, it ignores resilience and
-    /// Polly handlers that the application has configured for all HTTP clients.
+    /// Do not add a retry handler: the client retries the requests that are safe to retry. For the same reason, the client ignores
+    /// resilience and Polly handlers that the application has configured for all HTTP clients.
     /// </para>
     /// <para>
-    /// A second call reconfigures the client, for example in a test host. Other options and HTTP handlers are kept. If the second call sets
-    /// a different address, the earlier address and the earlier <see cref="DaprDynamoClientOptions.BearerToken"/> are discarded.
+    /// A second call reconfigures the client, for example in a test host. HTTP handlers are kept, as are the options that the second call
+    /// does not set. If the second call sets a different address, the earlier address and the earlier
+    /// <see cref="DaprDynamoClientOptions.BearerToken"/> are discarded.
     /// </para>
     /// </remarks>
     /// <returns>A builder to which you can add HTTP handlers.</returns>

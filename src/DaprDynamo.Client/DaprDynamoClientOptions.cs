@@ -12,9 +12,10 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// sends each request to a replica of the key, and fails over if a node fails.
     /// </summary>
     /// <remarks>
-    /// A URL can also point to the portal, or contain a name that the application's service discovery resolves. App ids are called through
-    /// the application's sidecar. Discovered nodes are called in the namespace of the first app id, such as <c>store</c> for
-    /// <c>node-1.store</c>.
+    /// A URL can also point to the portal (the cluster's web UI, which forwards requests to the nodes), or contain a name that the
+    /// application's service discovery resolves. If you specify app ids, the client calls the nodes through the application's Dapr sidecar,
+    /// and assumes that the nodes it discovers are in the namespace of the first app id. For example, the namespace of <c>node-1.store</c>
+    /// is <c>store</c>.
     /// </remarks>
     public IList<string> Nodes { get; set; } = [];
 

@@ -18,7 +18,7 @@ public class DaprDynamoException : Exception
     public HttpStatusCode? Status { get; }
 
     /// <summary>
-    /// The error type, one of <see cref="Contracts.PublicApi.ProblemTypes"/>; null unless the error came from a node or the portal.
+    /// The error type, one of <see cref="Contracts.PublicApi.ProblemTypes"/>; null if the error did not come from a node or the portal.
     /// </summary>
     public string? ProblemType { get; init; }
 
@@ -54,8 +54,8 @@ public class DaprDynamoException : Exception
 }
 
 /// <summary>
-/// The request was rejected as invalid, for example because of a bad clock or a value that is too large. Retrying the same request will
-/// fail again.
+/// The request was rejected as invalid, for example because of an invalid vector clock or a value that is too large. Retrying the same
+/// request will fail again.
 /// </summary>
 public sealed class DaprDynamoRequestException(string message, HttpStatusCode status) : DaprDynamoException(message, status);
 
@@ -77,8 +77,9 @@ public sealed class QuorumNotReachedException(string message, int needed, int an
 }
 
 /// <summary>
-/// The request was rejected with status 429 or 503, for example because of overload, a rate limit or a missing majority. It is safe to
-/// retry later if <see cref="DaprDynamoException.Outcome"/> is <see cref="OperationOutcome.NotApplied"/>.
+/// The request was rejected with status 429 or 503, for example because of overload or a rate limit, or because a majority of the key's
+/// replicas is unreachable. It is safe to retry later if <see cref="DaprDynamoException.Outcome"/> is
+/// <see cref="OperationOutcome.NotApplied"/>.
 /// </summary>
 public sealed class DaprDynamoOverloadedException(string message, HttpStatusCode status, TimeSpan? retryAfter) : DaprDynamoException(message, status)
 {

@@ -19,8 +19,8 @@ public static class DaprDynamoHostExtensions
     private const string HealthCheckName = "DaprDynamo.Client";
 
     /// <summary>
-    /// Registers <see cref="DaprDynamoClient"/> and a health check for the cluster in <c>ConnectionStrings:{connectionName}</c>. The
-    /// application fails to start if no address is configured.
+    /// Registers <see cref="DaprDynamoClient"/> and a health check. Both use the cluster that the connection string
+    /// <c>ConnectionStrings:{connectionName}</c> specifies. The application fails to start if no address is configured.
     /// </summary>
     /// <remarks>
     /// <para>
@@ -28,7 +28,7 @@ public static class DaprDynamoHostExtensions
     /// section <c>Aspire:DaprDynamo:Client:{connectionName}</c>, with <c>Aspire:DaprDynamo:Client</c> as the fallback.
     /// </para>
     /// <para>
-    /// A second call reconfigures the client with the address and the token of its own connection string.
+    /// A second call reconfigures the client, which then uses the address and the token from the second call's connection string.
     /// </para>
     /// </remarks>
     /// <param name="builder">The application's builder.</param>

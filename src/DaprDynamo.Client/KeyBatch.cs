@@ -39,7 +39,7 @@ public sealed class KeyBatch
         key);
 
     /// <summary>
-    /// Adds a write that replaces the values read with <paramref name="clock"/>. See
+    /// Adds a write that replaces the values of an earlier read, which <paramref name="clock"/> identifies. See
     /// <see cref="DaprDynamoClient.PutAsync{T}(string, T, string, int?, CancellationToken)"/>.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -61,7 +61,9 @@ public sealed class KeyBatch
 
     /// <summary>Adds an unconditional delete. See <see cref="DaprDynamoClient.DeleteAsync"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="clock">The <see cref="Versioned{T}.Clock"/> of the values to delete; null to delete all current values.</param>
+    /// <param name="clock">
+    /// The <see cref="Versioned{T}.Clock"/> of the read that returned the values to delete; null to delete all current values.
+    /// </param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <returns>An operation whose result is false if the key had no value.</returns>
     public BatchOperation<bool> Delete(string key, string? clock = null, int? quorum = null) =>

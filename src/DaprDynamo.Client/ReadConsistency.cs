@@ -4,7 +4,8 @@ namespace DaprDynamo.Client;
 public enum ReadConsistency
 {
     /// <summary>
-    /// A quorum read, in which fallback nodes can replace unreachable replicas. It can miss recent writes while nodes are down.
+    /// A read that waits for a quorum of nodes. If replicas of the key are unreachable, other nodes (fallbacks) can respond in their place,
+    /// so the read can miss recent writes while nodes are down.
     /// </summary>
     Eventual,
 

@@ -4,14 +4,15 @@ namespace DaprDynamo.Client;
 public enum UpdateMode
 {
     /// <summary>
-    /// Behaves like <see cref="Atomic"/>, but falls back to <see cref="Merge"/> and logs a warning while any node runs release 0.1.0, which
-    /// has no conditional writes. It never falls back for lack of a majority, or after a write whose outcome is unknown.
+    /// Normally behaves like <see cref="Atomic"/>. While any node runs release 0.1.0, which has no conditional writes, the update falls
+    /// back to <see cref="Merge"/> and logs a warning. The update never falls back because a majority is unreachable, nor after a write
+    /// whose outcome is unknown.
     /// </summary>
     PreferAtomic,
 
     /// <summary>
-    /// Always uses compare-and-swap, which counters require. It fails without a majority of the key's replicas, and while any node runs
-    /// release 0.1.0.
+    /// Always uses compare-and-swap, which counters require. The update fails if a majority of the key's replicas is unreachable, or if any
+    /// node runs release 0.1.0.
     /// </summary>
     Atomic,
 

@@ -6,12 +6,12 @@ namespace DaprDynamo.Client;
 public sealed partial class DaprDynamoClient
 {
     /// <summary>
-    /// Acquires a distributed lock, and waits while another client holds it or the store is unavailable. The lease renews itself until it
-    /// is disposed.
+    /// Acquires a distributed lock. If another client holds the lock or the store is unavailable, the method waits. The returned lease
+    /// renews the lock in the background until you dispose the lease.
     /// </summary>
     /// <remarks>
-    /// The lock is not reentrant, and waiters are not served in order. It needs a majority of the key's replicas. <see cref="LockLease"/>
-    /// describes the assumptions behind mutual exclusion.
+    /// The lock is not reentrant, and waiters are not served in order. Acquiring and renewing the lock need a majority of its key's
+    /// replicas. <see cref="LockLease"/> describes the assumptions behind mutual exclusion.
     /// </remarks>
     /// <example>
     /// <code>
@@ -21,19 +21,19 @@ public sealed partial class DaprDynamoClient
     /// </example>
     /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Do not write to it in any other way.</param>
     /// <param name="ttl">
-    /// How long the lock outlives a holder that has crashed: five seconds to one day, rounded up to whole seconds. A longer TTL lets the
-    /// lease survive longer outages.
+    /// The time to live (TTL), after which the lock expires if it is not renewed, for example because its holder has crashed: five seconds
+    /// to one day, rounded up to whole seconds. A longer TTL lets the lease survive longer outages.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the wait. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has
-    /// returned a lease, the token has no effect.
+    /// Cancels the wait. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has returned
+    /// a lease, this token has no effect.
     /// </param>
     /// <returns>The lease. Dispose it to release the lock.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
     /// <exception cref="DaprDynamoException">
     /// The key holds a value that is not a lock, a node runs a release before 0.2.0, or the store rejects the request, for example because
-    /// of a wrong token. Outages are logged and retried instead.
+    /// of a wrong token. An outage causes no exception: the client logs it and retries.
     /// </exception>
     public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default) =>
         CreateAcquisition(name, ttl).AcquireAsync(cancellationToken);
@@ -41,11 +41,12 @@ public sealed partial class DaprDynamoClient
     /// <summary>Acquires a distributed lock if it is free, without waiting. See <see cref="AcquireLockAsync"/>.</summary>
     /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Do not write to it in any other way.</param>
     /// <param name="ttl">
-    /// How long the lock outlives a holder that has crashed: five seconds to one day, rounded up to whole seconds.
+    /// The time to live (TTL), after which the lock expires if it is not renewed, for example because its holder has crashed: five seconds
+    /// to one day, rounded up to whole seconds.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the call. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has
-    /// returned a lease, the token has no effect.
+    /// Cancels the call. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has returned
+    /// a lease, this token has no effect.
     /// </param>
     /// <returns>The lease, which releases the lock when it is disposed; null if the lock is already held.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>

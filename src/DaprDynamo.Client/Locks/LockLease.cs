@@ -6,12 +6,12 @@ namespace DaprDynamo.Client;
 
 /// <summary>
 /// A distributed lock that this process has acquired. The lease renews itself in the background until it is disposed or lost, so always
-/// dispose it. Thread-safe.
+/// dispose it. This class is thread-safe.
 /// </summary>
 /// <remarks>
 /// Mutual exclusion assumes that the holder keeps running, that it stops its work when <see cref="CancellationToken"/> is cancelled, and
-/// that clock error is bounded. A process that is paused beyond the TTL can resume its work while another client holds the lock. There is
-/// no fencing token: protect data with conditional writes.
+/// that clock error is bounded. A process that is paused beyond the TTL can resume its work while another client holds the lock. The lease
+/// has no fencing token with which to reject such late work, so protect your data with conditional writes.
 /// </remarks>
 public sealed class LockLease : IAsyncDisposable
 {
@@ -52,18 +52,20 @@ public sealed class LockLease : IAsyncDisposable
     public string Name => _key.Name;
 
     /// <summary>
-    /// Cancelled when the holder must stop: if no renewal succeeds in time, if a renewal finds that the lock is lost, and before
-    /// <see cref="DisposeAsync"/> releases it. Pass it to all work that the lock protects.
+    /// A token that is cancelled when the holder must stop its work. This happens if no renewal succeeds before the lease's deadline, if a
+    /// renewal finds that the lock is lost, or just before <see cref="DisposeAsync"/> releases the lock. Pass the token to all work that
+    /// the lock protects.
     /// </summary>
     /// <remarks>
-    /// The deadline is nine tenths of the TTL minus two seconds after the last successful acquisition or renewal was first sent, on a
-    /// monotonic clock. Callbacks run on the thread pool, and their exceptions are logged.
+    /// Each successful acquisition or renewal keeps the lease valid for 90% of the TTL, minus two seconds: for example, 25 seconds for a
+    /// TTL of 30 seconds. This time is measured on a monotonic clock, from the moment the request was first sent. The token's callbacks run
+    /// on the thread pool, and their exceptions are logged.
     /// </remarks>
     public CancellationToken CancellationToken => _holder.Token;
 
     /// <summary>
-    /// Whether the lease is still valid; once false, it stays false. This reads the clock, so it is accurate even if the timer behind
-    /// <see cref="CancellationToken"/> is late, for example after a pause of the process.
+    /// Whether the lease is still valid; once false, it stays false. This property checks the current time on each call, so it is accurate
+    /// even if the timer behind <see cref="CancellationToken"/> is late, for example after a pause of the process.
     /// </summary>
     public bool IsHeld
     {
@@ -79,7 +81,7 @@ public sealed class LockLease : IAsyncDisposable
     /// <summary>
     /// Cancels <see cref="CancellationToken"/>, and then releases the lock unless another client holds it by now. Takes at most five
     /// seconds and never throws: if the release fails, a warning is logged and the lock expires after its TTL. Further calls wait for the
-    /// first.
+    /// first call to complete.
     /// </summary>
     public ValueTask DisposeAsync() => new(_release.Value);
 

@@ -10,12 +10,12 @@ public sealed record KeysResponse
     public required IReadOnlyList<ListedKeyResponse> Keys { get; init; }
 
     /// <summary>
-    /// The value of <c>after</c> for the next page; null on the last page. A page can have few keys or none and still not be the last,
-    /// because it ends early if the node has to skip many deleted keys.
+    /// The value of <c>after</c> for the next page; null on the last page. A page ends early if the node has to skip many deleted keys, so
+    /// a short or empty page is not necessarily the last.
     /// </summary>
     public string? Next { get; init; }
 
-    /// <summary>The partitions for which no replica responded, so that their keys are missing. Normally empty.</summary>
+    /// <summary>The partitions for which no replica responded. Their keys are missing from the page. Normally empty.</summary>
     public required IReadOnlyList<int> MissingPartitions { get; init; }
 }
 

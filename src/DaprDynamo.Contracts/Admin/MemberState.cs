@@ -10,10 +10,12 @@ public enum MemberState
     /// <summary>The node sent a value that this version of the package does not recognize.</summary>
     Unknown = -1,
 
-    /// <summary>The cluster knows the member, but it stores no partitions yet.</summary>
+    /// <summary>The member is known to the cluster, but stores no partitions yet.</summary>
     New,
 
-    /// <summary>The member is copying its partitions. It already receives writes, but does not serve reads yet.</summary>
+    /// <summary>
+    /// The member is copying its partitions from other members. It already receives writes, but does not serve reads yet.
+    /// </summary>
     Pending,
 
     /// <summary>The member serves its partitions.</summary>
@@ -39,7 +41,7 @@ public enum ChangePhase
     /// <summary>The new owners are copying the partitions from the old owners.</summary>
     Copying,
 
-    /// <summary>Reads go to the new owners.</summary>
+    /// <summary>Copying has finished, and reads now go to the partitions' new owners.</summary>
     Switched,
 }
 

@@ -7,7 +7,7 @@ public sealed record MembersResponse
     public required IReadOnlyList<MemberResponse> Members { get; init; }
 
     /// <summary>
-    /// The cluster's unique id, which distinguishes it even from clusters with the same name; null while the responding node belongs to no
+    /// The cluster's unique id, which differs even between clusters with the same name; null while the responding node belongs to no
     /// cluster.
     /// </summary>
     public string? Formation { get; init; }
@@ -15,18 +15,21 @@ public sealed record MembersResponse
     /// <summary>A hash of the membership information. Two nodes have the same digest exactly if they have the same information.</summary>
     public required string ViewDigest { get; init; }
 
-    /// <summary>The ring's version: the number of steps since the cluster was formed. Each membership change takes three steps.</summary>
+    /// <summary>
+    /// The ring's version: a counter that starts when the cluster is formed. Each membership change takes three steps, and each step
+    /// increments the counter.
+    /// </summary>
     public required ulong Epoch { get; init; }
 
     /// <summary>Why the responding node does not serve clients; null if it serves them.</summary>
     public string? Trouble { get; init; }
 
-    /// <summary>Why the responding node is not ready; null if it is, or if it runs a release before 0.3.0.</summary>
+    /// <summary>Why the responding node is not ready; null if it is ready, or if it runs a release before 0.3.0.</summary>
     public string? NotReadyReason { get; init; }
 
     /// <summary>
-    /// Why the responding node's ring change is waiting; null if it is not waiting. This covers current and planned changes, including
-    /// a rebalance.
+    /// What the responding node's ring change, such as a join, a leave or a rebalance, is waiting for; null if no change is waiting. The
+    /// change can be in progress or only planned.
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 }
@@ -55,18 +58,20 @@ public sealed record MemberResponse
     /// <summary>The id of the dead member that this member replaced; null if it replaced none.</summary>
     public string? Replaces { get; init; }
 
-    /// <summary>How many times the member has been removed. Earlier releases also counted each time that it rejoined.</summary>
+    /// <summary>
+    /// How many times the member has been removed. Earlier releases also incremented this number each time the member rejoined.
+    /// </summary>
     public required ulong Incarnation { get; init; }
 
     /// <summary>The version of the member's membership record. It increases with each change.</summary>
     public required ulong Version { get; init; }
 
-    /// <summary>The member's health, as seen by the responding node. Health does not affect the ring.</summary>
+    /// <summary>The member's health, as seen by the responding node. Health does not affect which partitions the member owns.</summary>
     public required MemberHealth Health { get; init; }
 
     /// <summary>
     /// Whether the member has joined, has copied its data from the live peers, and can serve requests. Null if the member does not respond,
-    /// or if either node runs a release before 0.3.0.
+    /// or if the member or the responding node runs a release before 0.3.0.
     /// </summary>
     public bool? IsReady { get; init; }
 
@@ -80,8 +85,8 @@ public sealed record MemberResponse
     public TransferResponse? Transfer { get; init; }
 
     /// <summary>
-    /// The partitions in which the member may lack data; null if there are none. The member acquired them while most of their replicas
-    /// were down.
+    /// The partitions in which the member may lack data; null if there are none. The member became a replica of these partitions while most
+    /// of their replicas were down, so it could not copy from all of them.
     /// </summary>
     public IncompleteCopiesResponse? IncompleteCopies { get; init; }
 }
@@ -89,7 +94,7 @@ public sealed record MemberResponse
 /// <summary>Partitions in which a member may lack older writes.</summary>
 /// <param name="Partitions">The number of such partitions.</param>
 /// <param name="WaitsFor">
-/// The members that may have the missing writes. The copies are completed when these members return or are removed.
+/// The members that may have the missing writes. The partitions count as incomplete until these members return or are removed.
 /// </param>
 public sealed record IncompleteCopiesResponse(int Partitions, IReadOnlyList<string> WaitsFor);
 

@@ -21,6 +21,9 @@ public static class NodeDefaults
     /// <summary>W: the number of replicas that must have a write on disk before it is acknowledged.</summary>
     public const int WriteQuorum = 2;
 
-    /// <summary>The offset from a node's first client port to its peer port, on which other nodes or its sidecar connect.</summary>
+    /// <summary>
+    /// The number that is added to a node's first client port to get its peer port. Other nodes, or the node's Dapr sidecar, connect to the
+    /// peer port.
+    /// </summary>
     public const int PeerPortDistance = 1000;
 }

@@ -9,7 +9,10 @@ public sealed record OkToStopResponse
     /// <summary>The node that responded. The verdicts apply to this node only.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>Whether every key keeps its read and write quorums, and a majority of its replicas, if the node stops.</summary>
+    /// <summary>
+    /// Whether the node can stop safely: without it, every key must still have enough reachable replicas for a read quorum, a write quorum
+    /// and a majority.
+    /// </summary>
     public required SafetyResponse Stop { get; init; }
 
     /// <summary>Whether the other replicas hold all of the node's data, so that its disk can be erased or replaced.</summary>
@@ -28,7 +31,7 @@ public sealed record SafetyResponse
     /// </summary>
     public required IReadOnlyList<int> PartitionsAtRisk { get; init; }
 
-    /// <summary>One message for each cause. Empty if the verdict is safe.</summary>
+    /// <summary>One message for each reason why the action is not known to be safe. Empty if the verdict is safe.</summary>
     public required IReadOnlyList<string> Reasons { get; init; }
 
     /// <summary>Whether the cluster is too small for the action, so that waiting cannot make it safe.</summary>

@@ -6,18 +6,23 @@ public sealed record PlanResponse
     /// <summary>A description of the change.</summary>
     public required string Change { get; init; }
 
-    /// <summary>The digest of the current ring.</summary>
+    /// <summary>The digest (hash) of the current ring.</summary>
     public required string DigestBefore { get; init; }
 
-    /// <summary>The digest of the ring after the change. A single-step change starts only when the members agree on this digest.</summary>
+    /// <summary>
+    /// The digest of the ring after the change. A single change, such as one join or one leave, starts only when the members agree on this
+    /// digest.
+    /// </summary>
     public required string DigestAfter { get; init; }
 
-    /// <summary>The total number of partition replicas that the change would copy.</summary>
+    /// <summary>
+    /// The total number of partition replicas that the change would copy. A partition that is copied to two members counts twice.
+    /// </summary>
     public required int MovedReplicas { get; init; }
 
     /// <summary>
-    /// The minimum number of partition replicas that any plan would have to copy. For a rebalance, this is the number needed to reach the
-    /// same ring in a single step.
+    /// The minimum number of partition replicas that any plan would have to copy. A rebalance can consist of several ring changes, so its
+    /// minimum is the number needed to go directly from the current ring to the final ring.
     /// </summary>
     public required double UnavoidableReplicas { get; init; }
 

@@ -14,14 +14,20 @@ public sealed record ReplicaResponse
     /// <summary>The node's record of the key; null if it has none.</summary>
     public ReplicaRecordResponse? Record { get; init; }
 
-    /// <summary>The hints for this key that the node holds for unreachable members, by the id of the target member.</summary>
+    /// <summary>
+    /// The node's hints for this key, by the id of the target member. A hint is a write that the node holds for an unreachable member until
+    /// it can be delivered.
+    /// </summary>
     public required IReadOnlyDictionary<string, ReplicaRecordResponse> Hints { get; init; }
 }
 
 /// <summary>A key's record, as one node stores it.</summary>
 /// <param name="Values">The values that are current as far as this node knows; empty if the key is deleted.</param>
 /// <param name="Dots">For each value, the dot (the unique id) of the write that created it.</param>
-/// <param name="Context">The causal context as readable text: all writes that the record has seen, including those of the values.</param>
+/// <param name="Context">
+/// The causal context as readable text: the set of all writes that the record reflects, including the writes that created the current
+/// values.
+/// </param>
 /// <param name="Digest">A hash of the record, as 16 hexadecimal digits. Equal records have equal digests.</param>
 /// <param name="ChangedAt">When the node last changed the record, according to that node's clock.</param>
 public sealed record ReplicaRecordResponse(

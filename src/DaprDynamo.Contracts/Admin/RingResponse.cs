@@ -1,6 +1,8 @@
 namespace DaprDynamo.Contracts.Admin;
 
-/// <summary>The ring, as seen by one node: the response of <c>GET /admin/ring</c>.</summary>
+/// <summary>
+/// The ring, as seen by one node: the response of <c>GET /admin/ring</c>. The ring assigns the partitions of the key space to members.
+/// </summary>
 public sealed record RingResponse
 {
     /// <summary>The cluster's name.</summary>
@@ -21,10 +23,13 @@ public sealed record RingResponse
     /// <summary>A hash of the ring. Two nodes have the same digest exactly if they see the same ring.</summary>
     public required string Digest { get; init; }
 
-    /// <summary>The ring's version: the number of steps since the cluster was formed. Each membership change takes three steps.</summary>
+    /// <summary>
+    /// The ring's version: a counter that starts when the cluster is formed. Each membership change takes three steps, and each step
+    /// increments the counter.
+    /// </summary>
     public required ulong Epoch { get; init; }
 
-    /// <summary>Whether a ring change is in progress. If so, this response describes the ring that reads use.</summary>
+    /// <summary>Whether a ring change is in progress. If so, this response describes the ring that currently serves reads.</summary>
     public required bool IsChanging { get; init; }
 
     /// <summary>The members, ordered by id.</summary>
@@ -33,7 +38,7 @@ public sealed record RingResponse
     /// <summary>For each partition, the ids of the members that store it, starting with the primary.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceLists { get; init; }
 
-    /// <summary>The preference lists after the current ring change; null if no change is in progress.</summary>
+    /// <summary>The preference lists as they will be when the current ring change has finished; null if no change is in progress.</summary>
     public IReadOnlyList<IReadOnlyList<string>>? PreferenceListsAfter { get; init; }
 
     /// <summary>How evenly the partitions are spread.</summary>
@@ -62,6 +67,6 @@ public sealed record RingBalanceResponse(double PrimariesMaxToMean, double Repli
 /// <param name="KeyHash">The first 64 bits of the key's MD5 hash, in hexadecimal. Logs show this hash instead of the key.</param>
 /// <param name="Partition">The key's partition, from 0 to Q - 1.</param>
 /// <param name="Primaries">The key's replicas, starting with the primary.</param>
-/// <param name="Fallbacks">The members that act as fallbacks for unreachable replicas, in order of preference.</param>
+/// <param name="Fallbacks">The members that handle the key's requests in place of unreachable replicas, in order of preference.</param>
 public sealed record KeyPlacementResponse(
     string KeyHash, int Partition, IReadOnlyList<string> Primaries, IReadOnlyList<string> Fallbacks);

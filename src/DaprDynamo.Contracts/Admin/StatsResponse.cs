@@ -19,8 +19,8 @@ public sealed record StatsResponse
     public required IReadOnlyDictionary<string, OperationStatsResponse> Operations { get; init; }
 
     /// <summary>
-    /// The number of reads that returned siblings (unmerged concurrent values) since the node started. Repeated reads of one key are each
-    /// counted.
+    /// The number of reads that returned siblings (unmerged concurrent values) since the node started. Every read counts, even if it reads
+    /// the same key again.
     /// </summary>
     public long ReadsWithSiblings { get; init; }
 
@@ -51,7 +51,7 @@ public sealed record StoreStatsResponse(long LiveKeys, long Tombstones, long Hin
 /// <summary>Statistics of the client operations with one verb.</summary>
 /// <param name="Count">The number of operations.</param>
 /// <param name="Failures">
-/// The number of operations that failed with a server error, such as a missed quorum, overload or a full disk.
+/// The number of operations that failed with a server error, such as a quorum that was not reached, overload or a full disk.
 /// </param>
 /// <param name="P50Ms">The median latency, in milliseconds.</param>
 /// <param name="P95Ms">The 95th percentile of the latency, in milliseconds.</param>
@@ -76,14 +76,18 @@ public sealed record LatencyBucketResponse(double UpToMs, long Count);
 /// (anti-entropy).
 /// </param>
 /// <param name="ReadRepairsSkipped">The number of read repairs that were skipped because too many were in progress.</param>
-/// <param name="Hedges">The number of hedged requests, which were sent to an additional member because another one was slow.</param>
+/// <param name="Hedges">
+/// The number of hedged requests: extra requests that were sent to another member because the first member was slow to respond.
+/// </param>
 /// <param name="Forwards">The number of writes forwarded to a replica of the key.</param>
-/// <param name="FallbackWrites">The number of records sent to a fallback instead of a replica.</param>
+/// <param name="FallbackWrites">
+/// The number of records sent to a fallback, a member that accepts writes in place of an unreachable replica.
+/// </param>
 /// <param name="FallbackCoordinations">
 /// The number of writes that this node coordinated as a fallback because none of the key's replicas was reachable.
 /// </param>
 /// <param name="StraysHandedOver">
-/// The number of records that this node sent to their current replicas because it held the only up-to-date copy.
+/// The number of records that this node handed over to the members that now store the key, because this node held the only up-to-date copy.
 /// </param>
 /// <param name="PeerBatches">
 /// The number of batches sent to other nodes. All requests that are queued for one node are sent as one batch.
@@ -109,7 +113,9 @@ public sealed record ReplicationStatsResponse(
     public long ReplicaRequests { get; init; }
 }
 
-/// <summary>Statistics of the hints that a node holds for unreachable members.</summary>
+/// <summary>
+/// Statistics of a node's hints. A hint is a write that the node holds for an unreachable member until it can be delivered.
+/// </summary>
 /// <param name="Pending">The number of undelivered hints, by the id of the target member.</param>
 /// <param name="Max">The maximum number of hints that the node stores.</param>
 /// <param name="Delivered">The number of hints delivered to their target members since the node started.</param>
@@ -141,8 +147,9 @@ public sealed record ExchangeResponse(string Peer, DateTimeOffset EndedAt, doubl
 /// <summary>Statistics of a node's tombstones. A tombstone marks a deleted key until it is reaped (removed).</summary>
 /// <param name="Waiting">
 /// The number of tombstones that cannot be reaped yet, by reason: <c>grace</c> (the grace period has not passed, or another replica is
-/// responsible), <c>memberAway</c>, <c>replicaDiffers</c>, <c>hintPending</c>, <c>memberBusy</c>, and <c>inFlight</c> (all members have
-/// confirmed, but older messages may still be in flight).
+/// responsible for reaping), <c>memberAway</c> (a member is unreachable), <c>replicaDiffers</c> (a replica has a different record),
+/// <c>hintPending</c> (a hint for the key is undelivered), <c>memberBusy</c> (a member cannot handle more tombstones right now), and
+/// <c>inFlight</c> (all members have confirmed, but older messages may still be in flight).
 /// </param>
 /// <param name="Reaped">The number of tombstones reaped since the node started.</param>
 public sealed record TombstoneStatsResponse(IReadOnlyDictionary<string, int> Waiting, long Reaped);

@@ -25,7 +25,7 @@ public interface IClusterHubClient
     Task RingChanged(RingMessage message);
 
     /// <summary>
-    /// Sent to the group <c>traces</c> with the requests traced since the previous message, at most four times per second.
+    /// Sent to the group <c>traces</c> at most four times per second. It contains the requests that were traced since the previous message.
     /// </summary>
     /// <param name="messages">The most recent requests, oldest first.</param>
     /// <param name="missed">The number of requests that were omitted because the message was full or the client was too slow.</param>

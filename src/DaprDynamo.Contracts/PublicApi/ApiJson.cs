@@ -10,7 +10,9 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// </summary>
 public static class ApiJson
 {
-    /// <summary>An encoder that escapes only the characters that JSON requires. Its output is not safe to embed in HTML.</summary>
+    /// <summary>
+    /// An encoder that escapes only the characters that must be escaped in JSON. Its output is not safe to embed in HTML.
+    /// </summary>
     // First of all: the options are made with it.
     public static JavaScriptEncoder Encoder { get; } = new PlainJsonEncoder();
 

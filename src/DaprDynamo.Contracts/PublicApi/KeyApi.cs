@@ -16,20 +16,22 @@ public static class KeyApi
     public const int MaxKeySizeBytes = 1024;
 
     /// <summary>
-    /// The maximum size of a value, in bytes of JSON without insignificant white space. For a base64 data URL with up to 1 KiB of JSON
-    /// around it, the limit applies to the decoded bytes.
+    /// The maximum size of a value, in bytes of JSON without insignificant white space. If the value is a base64 data URL, the limit
+    /// applies to the decoded bytes instead. The data URL can be wrapped in up to 1 KiB of other JSON.
     /// </summary>
     public const int MaxValueSizeBytes = 1024 * 1024;
 
     /// <summary>
-    /// The maximum size of a request body, in bytes. It allows for the largest value, some white space and a large clock.
+    /// The maximum size of a request body, in bytes. It allows for the largest value, some white space and a large vector clock.
     /// </summary>
     public const int MaxBodySizeBytes = (2 * MaxValueSizeBytes) + (32 * 1024);
 
     /// <summary>The maximum number of operations in a batch request.</summary>
     public const int MaxBatchOperations = 1000;
 
-    /// <summary>The maximum size of a batch request's body, and of all values in its response, in bytes.</summary>
+    /// <summary>
+    /// The maximum size of a batch request's body, in bytes. The same limit applies to the total size of the values in the response.
+    /// </summary>
     public const int MaxBatchSizeBytes = 4 * 1024 * 1024;
 
     /// <summary>The maximum nesting depth of the arrays and objects in a value.</summary>
@@ -47,7 +49,7 @@ public static class KeyApi
     /// <summary>The value of <see cref="EncodingParameter"/> for a key that is encoded in base64url (RFC 4648, section 5).</summary>
     public const string Base64UrlEncoding = "base64url";
 
-    /// <summary>The query parameter that carries the clock of a delete.</summary>
+    /// <summary>The query parameter with the vector clock that identifies the values to delete.</summary>
     public const string ClockParameter = "clock";
 
     /// <summary>The query parameter that sets the consistency level of a read.</summary>
@@ -56,13 +58,15 @@ public static class KeyApi
     /// <summary>The value of <see cref="ConsistencyParameter"/> for a linearizable read.</summary>
     public const string StrongConsistency = "strong";
 
-    /// <summary>The query parameter that, if <c>true</c>, makes a <c>PUT</c> replace all existing values without a clock.</summary>
+    /// <summary>
+    /// The query parameter that, if <c>true</c>, makes a <c>PUT</c> replace all existing values. The request then needs no vector clock.
+    /// </summary>
     public const string OverwriteParameter = "overwrite";
 
     /// <summary>
     /// The query parameter that sets a value's time to live (TTL): a number of seconds, or <see cref="KeepEnd"/>. On a read, it extends an
-    /// existing expiry to at least that many seconds from now. A read also accepts a JSON pointer (RFC 6901) to a number of seconds within
-    /// the value.
+    /// existing expiry to at least that many seconds from now. On a read, the parameter can also be a JSON pointer (RFC 6901), such as
+    /// <c>/seconds</c>. The node then takes the number of seconds from that location in the stored value.
     /// </summary>
     public const string TimeToLiveParameter = "ttl";
 
@@ -95,8 +99,8 @@ public static class KeyApi
     public const string FromParameter = "from";
 
     /// <summary>
-    /// The request header with the event id from which a watch resumes. Browsers send it when they reconnect, so it takes precedence over
-    /// <see cref="FromParameter"/>.
+    /// The request header with the event id from which a watch resumes. It takes precedence over <see cref="FromParameter"/>, because a
+    /// browser reconnects with the original URL and sends its latest event id in this header.
     /// </summary>
     public const string LastEventIdHeader = "Last-Event-ID";
 
@@ -128,7 +132,8 @@ public static class KeyApi
     public const int MaxPageLimit = 1000;
 
     /// <summary>
-    /// The maximum size of a page with values, in bytes. A key whose values exceed this size is returned on its own page.
+    /// The maximum size of a page of keys that includes their values, in bytes. A key whose values exceed this size is returned on its own
+    /// page.
     /// </summary>
     public const int MaxPageSizeBytes = 4 * 1024 * 1024;
 }

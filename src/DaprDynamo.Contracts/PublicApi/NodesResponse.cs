@@ -2,12 +2,12 @@ namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
 /// The cluster's nodes and the replicas of each partition: the response of <c>GET /nodes</c>. Clients use it to send each request directly
-/// to a replica of the key. A key's partition number is the leading bits of the MD5 hash of its UTF-8 bytes (eight bits for 256
-/// partitions).
+/// to a replica of the key. To find a key's partition, compute the MD5 hash of the key's UTF-8 bytes, and read the leading bits as a number
+/// (eight bits for 256 partitions).
 /// </summary>
 public sealed record NodesResponse
 {
-    /// <summary>The cluster's unique id, which distinguishes it even from clusters with the same name.</summary>
+    /// <summary>The cluster's unique id, which differs even between clusters with the same name.</summary>
     public required string Formation { get; init; }
 
     /// <summary>The members, ordered by id.</summary>

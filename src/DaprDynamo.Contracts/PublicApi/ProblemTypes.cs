@@ -11,10 +11,10 @@ public static class ProblemTypes
     /// <summary>400: the key is malformed, too long or missing.</summary>
     public const string BadKey = Prefix + "bad-key";
 
-    /// <summary>400: the clock is malformed or belongs to another key or cluster.</summary>
+    /// <summary>400: the vector clock is malformed or belongs to another key or cluster.</summary>
     public const string BadClock = Prefix + "bad-clock";
 
-    /// <summary>400: an unconditional <c>PUT</c> has no clock.</summary>
+    /// <summary>400: an unconditional <c>PUT</c> has no vector clock.</summary>
     public const string MissingClock = Prefix + "missing-clock";
 
     /// <summary>400: a precondition is malformed, or can never be met.</summary>
@@ -44,7 +44,10 @@ public static class ProblemTypes
     /// <summary>405: the path does not support the HTTP method.</summary>
     public const string MethodNotAllowed = Prefix + "method-not-allowed";
 
-    /// <summary>409, or 412 with <c>If-None-Match: *</c>: the key already exists. The response includes its values and clock.</summary>
+    /// <summary>
+    /// 409: the key already exists. The status is 412 if the request had <c>If-None-Match: *</c>. The response includes the key's values
+    /// and vector clock.
+    /// </summary>
     public const string AlreadyExists = Prefix + "already-exists";
 
     /// <summary>
@@ -61,10 +64,12 @@ public static class ProblemTypes
     /// <summary>413: the value is too large.</summary>
     public const string TooLarge = Prefix + "too-large";
 
-    /// <summary>413: the batch response reached its size limit before this key's values. Read the key in another request.</summary>
+    /// <summary>
+    /// 413: this key's values did not fit into the batch response, which has reached its size limit. Read the key in another request.
+    /// </summary>
     public const string AnswerFull = Prefix + "answer-full";
 
-    /// <summary>413: the key has too many siblings. Merge them first.</summary>
+    /// <summary>413: the key has too many siblings (unmerged concurrent values). Merge them before you write again.</summary>
     public const string TooManySiblings = Prefix + "too-many-siblings";
 
     /// <summary>415: the body's content type is not JSON.</summary>

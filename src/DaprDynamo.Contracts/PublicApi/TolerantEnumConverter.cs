@@ -5,8 +5,8 @@ using System.Text.Json.Serialization;
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
-/// Writes an enum value as its name, and reads any unrecognized value as the member <c>Unknown</c>. This lets a client read responses that
-/// contain values added in a later release.
+/// Writes an enum value as its name, and reads any unrecognized value as the member <c>Unknown</c>. This lets a client read responses from
+/// a newer node, which may send enum values that the client does not know.
 /// </summary>
 /// <typeparam name="TEnum">An enum with a member named <c>Unknown</c>.</typeparam>
 public class TolerantEnumConverter<TEnum> : JsonConverter<TEnum>

@@ -7,13 +7,14 @@ namespace DaprDynamo.Contracts.Telemetry;
 /// <param name="NodeId">The id of the member that was called.</param>
 /// <param name="Kind">The purpose of the call.</param>
 /// <param name="ServesId">The replica for which the member acted as a fallback; null if the member is itself a replica.</param>
-/// <param name="IsHedge">Whether the call was a hedge, made because another member was slow.</param>
+/// <param name="IsHedge">Whether the call was a hedge: an extra call that was made because another member was slow to respond.</param>
 /// <param name="StartMs">When the call started, in milliseconds after the start of the request.</param>
 /// <param name="DurationMs">The duration of the call, in milliseconds; null if it was still in flight when the event was recorded.</param>
 /// <param name="Outcome">The outcome of the call; null if it was still in flight.</param>
 /// <param name="Siblings">The number of values that the member returned; null unless the call is a read.</param>
 /// <param name="Versions">
-/// The member's causal context for the key as readable text, truncated if it is long; null unless the call is a read.
+/// The member's causal context for the key (the writes that it has seen), as readable text that is truncated if it is long; null unless the
+/// call is a read.
 /// </param>
 public sealed record RequestCall(
     string NodeId, RequestCallKind Kind, string? ServesId, bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null);
@@ -31,13 +32,13 @@ public enum RequestCallKind
     /// <summary>Writes the member's copy of the key.</summary>
     Write,
 
-    /// <summary>Stores a hint for an unreachable replica.</summary>
+    /// <summary>Stores a write on the member as a hint, for later delivery to an unreachable replica.</summary>
     Hint,
 
     /// <summary>Updates the member's stale copy (read repair).</summary>
     Repair,
 
-    /// <summary>Forwards the request for the member to coordinate.</summary>
+    /// <summary>Forwards the request to the member, which then coordinates it.</summary>
     Coordinate,
 }
 

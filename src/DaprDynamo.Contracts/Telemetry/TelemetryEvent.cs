@@ -49,7 +49,8 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     public required RequestStatus Status { get => _status; init => _status = value; }
 
     /// <summary>
-    /// The name of <see cref="Status"/>, for serialization. Nodes before 0.3.0 omit it, and later releases may add names.
+    /// The name of <see cref="Status"/>, for serialization. Nodes before 0.3.0 omit this property, and future releases may send new status
+    /// names.
     /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public string? DetailedStatus { get => _status.ToString(); init => _receivedDetailedStatus = value; }
@@ -89,7 +90,8 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
 
     /// <summary>
     /// Whether <see cref="Calls"/> was recorded. It is false, and the list is empty, if the request was rejected before processing or was
-    /// not sampled. Under heavy load, a node samples requests, but still reports failed and slow ones without their calls.
+    /// not sampled. Under heavy load, a node traces only a sample of the requests. It still reports a failed or slow request outside that
+    /// sample, but without its calls.
     /// </summary>
     public bool HasCallsNoted { get; init; } = true;
 

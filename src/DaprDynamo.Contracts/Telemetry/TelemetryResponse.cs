@@ -9,7 +9,7 @@ public sealed record TelemetryResponse
     /// <summary>The node's id.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>An id that changes each time the node starts. Sequence numbers restart with each session.</summary>
+    /// <summary>An id that changes each time the node starts. When it changes, the events' sequence numbers start again at 1.</summary>
     public required string Session { get; init; }
 
     /// <summary>
