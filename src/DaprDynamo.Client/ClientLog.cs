@@ -40,7 +40,7 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
     private static partial void LogDiscoveryRefused(ILogger logger, string node, int status, string reason);
 
     [LoggerMessage(2, LogLevel.Warning, "A node runs a release without conditional writes, so UpdateAsync falls back to MergeAsync, "
-        + "which is not atomic. Upgrade all nodes, or set UpdateMode to Atomic to fail instead.")]
+        + "which is not atomic. Upgrade all nodes. To make UpdateAsync fail instead, set UpdateMode to Atomic.")]
     private static partial void LogUpdateFellBack(ILogger logger);
 
     [LoggerMessage(3, LogLevel.Warning, "Waiting for changes failed and is being retried: {Reason}")]

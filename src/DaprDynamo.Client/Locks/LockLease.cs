@@ -122,7 +122,7 @@ public sealed class LockLease : IAsyncDisposable
                 var renewed = await _key.RenewAsync(_tag, _renewals.Token).ConfigureAwait(false);
                 if (renewed is not { } term)
                 {
-                    Cancel("its key has expired, or was deleted or replaced");
+                    Cancel("the key that stores the lock has expired, or was deleted or replaced");
                     return;
                 }
 

@@ -139,7 +139,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
                 {
                     node.Logger.LogInformation(
                         "{NodeId} cannot check whether its data directory was restored from a backup, because too few members respond; "
-                        + "starting a new storage generation as a precaution",
+                        + "as a precaution, it versions new writes under a new id (storage generation)",
                         node.SelfId);
                     await RenewGenerationAsync();
                 }

@@ -89,6 +89,6 @@ internal sealed class ChangeLeader(
 
     private async Task<string?> SwitchingWaitReasonAsync(MemberRecord led) =>
         led.NodeId == node.SelfId && led.State == MemberState.Leaving && (await hints.CountAsync()).Count > 0
-            ? "The node is still delivering hints to other members."
+            ? "The node is still delivering pending writes (hints) to other members."
             : null;
 }

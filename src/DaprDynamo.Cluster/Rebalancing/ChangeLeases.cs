@@ -71,7 +71,7 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
         }
 
         var predicted = view.With([proposed]).Ring.To.Digest;
-        return predicted == request.PredictedDigest ? null : $"{table.SelfId} computed a different ring for this change.";
+        return predicted == request.PredictedDigest ? null : $"{table.SelfId} expects different partition owners after this change.";
     }
 
     /// <summary>The newcomer that goes first: the lowest id of those that answer and may join.</summary>

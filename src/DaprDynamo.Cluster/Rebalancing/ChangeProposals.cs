@@ -96,7 +96,7 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
         }
 
         return !isForced && !Confirmations.AreMost(planned, nodeId => nodeId == node.SelfId || asked.Contains(nodeId)) ? Confirmations.MostAreDown
-            : node.Time.GetElapsedTime(started) > ChangeLeases.Duration / 2 ? "The members did not agree in time."
+            : node.Time.GetElapsedTime(started) > ChangeLeases.Duration / 2 ? "The members took too long to approve the ring change."
             : null;
     }
 

@@ -168,7 +168,7 @@ internal sealed class RecordRepair(NodeContext node, LocalRecords records, Regis
             _toldAt = node.Time.GetTimestamp();
             node.Logger.LogWarning(
                 "Found corrupt records on the disk of {NodeId}: "
-                + "{Repaired} restored from other replicas, {Left} pending until all their replicas respond",
+                + "{Repaired} restored from other replicas, {Left} waiting to be restored once all their replicas respond",
                 node.SelfId, Interlocked.Exchange(ref _repaired, 0), left);
         }
     }
