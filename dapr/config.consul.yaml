@@ -1,9 +1,9 @@
 # For local development with Consul (consul agent -dev). Sidecars register with Consul and find each other there, and every local app may
 # call every other app. Nodes started with Dynamo__Discovery=Consul need no seeds. For several hosts, use config.yaml.
 #
-# An agent started with -dev loses its registrations when it restarts, and sidecars register only once, so restart the sidecars and nodes
-# too. While its Consul agent is down, a sidecar fails every new call with 500, even a call to its own node. Existing connections between
-# nodes stay open, so nodes keep replicating and keep serving clients that call them directly. See src/docs/dapr.md.
+# An agent started with -dev loses its registrations when it restarts, and sidecars register only once. After you restart the agent, restart
+# the sidecars and nodes too. While its Consul agent is down, a sidecar fails every new call with 500, even a call to its own node. Existing
+# connections between nodes stay open, so nodes keep replicating and keep serving clients that call them directly. See src/docs/dapr.md.
 #
 # To export the sidecars' traces to an OpenTelemetry collector, add this under spec:
 #   tracing: { samplingRate: "1", otel: { endpointAddress: "localhost:4317", isSecure: false, protocol: grpc } }
@@ -28,15 +28,15 @@ spec:
       # The Consul agent runs these checks on the same host, so the sidecar and the node can listen on loopback.
       checks:
         # Consul deregisters the service when its sidecar has been down for a minute, but not when only the node is down. A sidecar
-        # registers only once, so a node that restarted later could never be found again.
+        # registers only once, at startup. If a node's failure removed the registration, the node could not be found after a restart.
         - name: Dapr sidecar
           checkID: "sidecar:${APP_ID}"
           interval: 5s
           timeout: 5s
           http: http://127.0.0.1:${DAPR_HTTP_PORT}/v1.0/healthz/outbound
           deregisterCriticalServiceAfter: 1m
-        # Checks only that the node is listening, because a node needs calls from its peers to become ready. It is a TCP check because
-        # this port accepts only HTTP/2, which Consul's HTTP checks do not use.
+        # Checks that the node is listening, not that it is ready: its peers must be able to call it before it can become ready. It is a TCP
+        # check because this port accepts only HTTP/2, which Consul's HTTP checks do not use.
         - name: Node
           checkID: "node:${APP_ID}"
           interval: 5s

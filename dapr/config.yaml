@@ -26,15 +26,15 @@ spec:
       # The Consul agent runs these checks on the same host, so the sidecar and the node can listen on loopback.
       checks:
         # Consul deregisters the service when its sidecar has been down for a minute, but not when only the node is down. A sidecar
-        # registers only once, so a node that restarted later could never be found again.
+        # registers only once, at startup. If a node's failure removed the registration, the node could not be found after a restart.
         - name: Dapr sidecar
           checkID: "sidecar:${APP_ID}"
           interval: 5s
           timeout: 5s
           http: http://127.0.0.1:${DAPR_HTTP_PORT}/v1.0/healthz/outbound
           deregisterCriticalServiceAfter: 1m
-        # Checks only that the node is listening, because a node needs calls from its peers to become ready. It is a TCP check because
-        # this port accepts only HTTP/2, which Consul's HTTP checks do not use.
+        # Checks that the node is listening, not that it is ready: its peers must be able to call it before it can become ready. It is a TCP
+        # check because this port accepts only HTTP/2, which Consul's HTTP checks do not use.
         - name: Node
           checkID: "node:${APP_ID}"
           interval: 5s
@@ -47,15 +47,15 @@ spec:
   mtls:
     enabled: true
   # Nodes and the portal may call every route. Applications may call only the key API and the list of nodes. Dapr identifies callers by
-  # their certificates, so without mTLS it applies defaultAction and denies every call; use config.consul.yaml in that case. With or
-  # without mTLS, Dynamo__ClusterToken protects the connections between nodes and the admin endpoints.
+  # their certificates, so without mTLS it recognizes no caller and denies every call (defaultAction). To run without mTLS, use
+  # config.consul.yaml. With or without mTLS, Dynamo__ClusterToken protects the connections between nodes and the admin endpoints.
   #
-  # Nodes connect to each other with the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. Only an app's defaultAction controls access to
-  # it. Listing it under operations has no effect: for an HTTP app, sidecars convert operation names to lower case, but match gRPC methods
-  # case-sensitively.
+  # Nodes connect to each other with the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. Only the calling app's defaultAction controls
+  # access to this method. Listing the method under operations has no effect. The sidecar of an HTTP app converts the listed names to lower
+  # case but compares gRPC methods case-sensitively, so the name never matches.
   #
-  # Dapr does not support wildcards in app ids, so add a line for each node that has another id. trustDomain is the trust domain in the
-  # sidecars' certificates. It is separate from Sentry's --trust-domain option, which keeps its default.
+  # Dapr does not support wildcards in app ids, so add a line for each node whose id is not listed below. trustDomain is the trust domain in
+  # the sidecars' certificates. It is separate from Sentry's --trust-domain option, which keeps its default.
   accessControl:
     defaultAction: deny
     trustDomain: public

@@ -3,8 +3,8 @@
 # by its port.
 #
 # A node has two ports. On appPort (HTTP/2 only), it receives calls from other nodes and applications through its sidecar. Clients without
-# Dapr use ASPNETCORE_URLS. Dapr passes the node its appPort and its app id, which is also the node id. The portal also has two ports: its
-# appPort serves only the key API, because any app can call it, and the other port serves the web pages.
+# Dapr use the port in ASPNETCORE_URLS. Dapr passes the node its appPort and its app id, which is also the node id. The portal also has two
+# ports. Any app can call its appPort, so that port serves only the key API (/v1). The other port serves the web pages.
 #
 # On shutdown, "dapr run" kills the sidecars first and gives the nodes five seconds to exit, so Dynamo__LeaveOnShutdown has no effect. To
 # retire a node, first make it leave on the portal's Cluster page.
@@ -16,8 +16,8 @@ common:
     - ../components
   # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
-  # No app here uses actors or jobs. One space disables a service; the CLI replaces an empty scheduler address with its default, and
-  # sidecars then log an error for every attempt to connect.
+  # No app here uses actors or jobs, so a single space as the address disables the placement and scheduler services. An empty scheduler
+  # address does not work: the CLI replaces it with the default, and sidecars then log an error for every attempt to connect.
   placementHostAddress: " "
   schedulerHostAddress: " "
   configFilePath: config.mdns.yaml

@@ -5,5 +5,5 @@ type: application
 version: 0.3.0
 # The version of the images.
 appVersion: 0.3.0
-# Required for the preStop sleep action.
+# Older Kubernetes versions lack the preStop sleep action, which the nodes use.
 kubeVersion: ">=1.30.0-0"

@@ -1,7 +1,7 @@
 # For a parent chart that lists this one as a dependency with "condition: daprdynamo.enabled".
 enabled: true
 
-# Prefix of all resource names. If empty, the release name is used, followed by "-daprdynamo" unless it already contains that.
+# Prefix of all resource names. If empty, it is RELEASE-daprdynamo, or just RELEASE if the release name contains "daprdynamo".
 fullnameOverride: ""
 
 image:
@@ -16,7 +16,8 @@ image:
 # The service account of all pods. The nodes and the portal do not call the Kubernetes API, so it needs no roles.
 serviceAccount:
   create: false
-  # If empty, a created account is named after the installation; otherwise the namespace's default account is used.
+  # If empty and create is true, the account is named like the other resources. If empty and create is false, pods use the namespace's
+  # default account.
   name: ""
   # Annotations of the created account, such as a cloud workload identity for a Dapr secret store.
   annotations: {}
@@ -27,8 +28,9 @@ nodes:
   count: 3
   image:
     repository: daprdynamo-node
-  # An upgrade fails if it would stop a ready node while another node is not ready. To skip this check once, set the number of the new
-  # release revision; 0 never skips it. This is not a boolean, because Helm can carry values over to later upgrades.
+  # An upgrade fails if it would stop a ready node while another node is not ready. To skip this check once, set this to the Helm revision
+  # number that the upgrade will create; 0 never skips the check. A boolean would be unsafe, because Helm can carry values over to later
+  # upgrades.
   skipUpgradeCheckForRevision: 0
   # How nodes communicate: Direct, or Dapr (only through their sidecars). Cannot be changed after installation.
   transport: Direct
@@ -73,7 +75,7 @@ service:
 tokens:
   # An existing secret with the keys cluster-token, api-token and portal-token. If empty, a secret is generated and kept across upgrades.
   existingSecret: ""
-  # Whether clients may read and write keys without api-token.
+  # Whether clients may read and write keys without sending the API token.
   anonymousClients: false
 
 portal:

@@ -7,8 +7,8 @@
 #
 #   { "Dynamo": { "ClusterToken": "one", "ApiToken": "two" }, "Portal": { "Token": "three", "ClusterToken": "one", "ApiToken": "two" } }
 #
-# You can use any other Dapr secret store under the same name. If its secret names cannot contain a colon, use Dynamo__ClusterToken, or
-# Dynamo--ClusterToken for Azure Key Vault.
+# You can use any other Dapr secret store under the same component name. If that store does not allow colons in secret names, write
+# Dynamo:ClusterToken as Dynamo__ClusterToken, or as Dynamo--ClusterToken in Azure Key Vault.
 apiVersion: dapr.io/v1alpha1
 kind: Component
 metadata:

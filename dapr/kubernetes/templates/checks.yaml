@@ -8,9 +8,10 @@
 {{- end }}
 
 {{- /*
-With Parallel, a rollout goes from the highest ordinal down and waits only for pods that it has already replaced (kubernetes#96218).
-It would stop a ready pod while a lower one is not ready, and keys on both would lose their majority. Unready pods above all ready ones
-are safe, because they are replaced first; that is what a failed rollout leaves behind.
+With podManagementPolicy Parallel, a rollout goes from the highest ordinal down and waits only for pods that it has already replaced
+(kubernetes#96218). It would therefore stop a ready pod while a lower-numbered pod is unready, and keys replicated on both pods would lose
+their majority. The check allows unready pods that are numbered above all ready pods, because the rollout replaces those first. A failed
+rollout leaves the pods in that state.
 */}}
 {{- $isSkipped := eq (int .Values.nodes.skipUpgradeCheckForRevision) (int .Release.Revision) }}
 {{- if and .Release.IsUpgrade (eq .Values.nodes.transport "Direct") (not $isSkipped) }}

@@ -22,8 +22,9 @@ metadata:
 spec:
   replicas: {{ $throughDapr | ternary 1 $.Values.nodes.count }}
   serviceName: {{ $name }}-nodes
-  # A node is ready only once it reaches its peers, so OrderedReady would block a full restart. The field is also immutable.
-  # Many Kubernetes versions ignore minReadySeconds with Parallel: readinessProbe and preStop pace a rollout instead.
+  # A node is ready only once it reaches its peers. After a full restart, OrderedReady would wait forever for the first pod. This field also
+  # cannot be changed after installation. With Parallel, many Kubernetes versions ignore minReadySeconds, so readinessProbe and preStop pace
+  # a rollout instead.
   podManagementPolicy: Parallel
   updateStrategy:
     {{- if $throughDapr }}
@@ -82,7 +83,7 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            # The prefix keeps the setting valid (not empty) on a machine without a zone.
+            # An empty zone is invalid, so the "zone-" prefix keeps the setting valid on a machine without a zone label.
             - name: Dynamo__Zone
               value: zone-$(ZONE)
             {{- end }}
@@ -112,7 +113,8 @@ spec:
             {{- if not $throughDapr }}
             - {name: peer, containerPort: 6081}
             {{- end }}
-          # Opening a large store after a crash is slow. These two probes do not check readiness, because copying data can take hours.
+          # The startup probe allows ten minutes, because opening a large store after a crash is slow. The startup and liveness probes do
+          # not check readiness, because a node can stay unready for hours while it copies data.
           startupProbe:
             httpGet: {path: /healthz/live, port: http}
             periodSeconds: 2
@@ -128,14 +130,15 @@ spec:
             httpGet: {path: /healthz/live, port: http}
             {{- else }}
             httpGet: {path: /healthz/ready, port: http}
-            # A rollout stops the next node as soon as this pod is ready, so the node must have been ready for ten seconds.
+            # A rollout stops the next node as soon as this pod is ready, so require three successes in a row (ten seconds) first.
             successThreshold: 3
             {{- end }}
             periodSeconds: 5
             timeoutSeconds: 3
           lifecycle:
-            # The node keeps serving while it is removed from the service, and while its peers reconnect to the previously restarted node,
-            # whose old address can stay in DNS for 30 seconds. At least 25 seconds remain for the node to stop.
+            # Delays the shutdown, so that the node keeps serving until Kubernetes has removed it from the service. The delay also lets
+            # peers reconnect to the node that was restarted before this one, whose old address can stay in DNS for 30 seconds. The sleep
+            # leaves at least 25 seconds of the grace period for the node to stop.
             preStop:
               sleep: {seconds: {{ min 20 (sub $.Values.nodes.terminationGracePeriodSeconds 25) }}}
           securityContext: {{- include "daprdynamo.containerSecurity" $ | nindent 12 }}
