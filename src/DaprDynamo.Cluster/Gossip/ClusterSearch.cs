@@ -233,7 +233,7 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
     private static string ShortOf(List<string> refusals, string? mostTelling) =>
         refusals.Count < 2
             ? string.Concat(refusals)
-            : $"{mostTelling ?? refusals[0]} Number of other seeds without a cluster or a response: {refusals.Count - 1}.";
+            : $"{mostTelling ?? refusals[0]} This is one of {refusals.Count} reasons why the node is waiting.";
 
     private string Wait(string sentence, bool isTold = false)
     {

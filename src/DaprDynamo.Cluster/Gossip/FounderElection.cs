@@ -160,7 +160,7 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
     }
 
     private string? ReasonAgainstSelf() => ReasonAgainst(Self) ?? (!_isFirst && (_missesSeeds || Others.Any(node => node.MissesSeeds))
-        ? "No running node is first in its own seed list, so all seeds must respond before one of them creates the cluster."
+        ? "Some seeds have not responded. Without them, only a node that lists itself as its first seed can create the cluster."
         : null);
 
     private string? ReasonAgainst(UnjoinedNode candidate) =>

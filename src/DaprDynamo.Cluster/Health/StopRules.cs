@@ -115,7 +115,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     /// </summary>
     private IEnumerable<Risk> RisksOfHints(KeyValuePair<string, long> hints)
     {
-        var reason = $"{selfId} has not delivered its hints for {hints.Key} yet.";
+        var reason = $"{selfId} still holds writes (hints) that it must deliver to {hints.Key}.";
         var ofOwner = Partitions.Where(partition => view.IsReplica(hints.Key, partition) && !view.IsReplica(selfId, partition));
         return ofOwner.Select(partition => new Risk(Safety.Unsafe, partition, reason)).Append(new(Safety.Unsafe, Partition: null, reason));
     }

@@ -208,7 +208,7 @@ internal sealed class ReplicaClient(NodeContext node, LocalReplica local, IRepli
 
         if (Statuses.EchoAt(nodeId, knownSince, _maxClockAge) is not { } echo)
         {
-            return new PeerFailure(PeerFailureKind.Unreachable, $"No recent clock reading from {nodeId} is available.");
+            return new PeerFailure(PeerFailureKind.Unreachable, $"{nodeId} has not responded to a heartbeat recently.");
         }
 
         var sentAt = node.Time.GetTimestamp();

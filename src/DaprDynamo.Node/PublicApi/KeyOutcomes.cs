@@ -127,7 +127,7 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         var (type, detail) = (isMet, hasValue) switch
         {
             (true, _) => (ProblemTypes.ConditionFailed,
-                "The condition was not met when this request was first received, so nothing was changed."),
+                "Nothing was changed: the key meets the condition now, but did not when the request was first processed."),
             (_, false) => (ProblemTypes.ConditionFailed, "The condition was not met: the key has no value."),
             _ when conditions.NoneMatch?.HasValue == false =>
                 (ProblemTypes.AlreadyExists, "The key already has a value, returned here with its ETag. To replace it, use PUT with 'If-Match' and this ETag."),

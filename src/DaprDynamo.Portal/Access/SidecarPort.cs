@@ -61,9 +61,10 @@ internal sealed class SidecarPort
             logger.LogWarning(
                 "Port {Port} serves only the key API, because it is the Dapr sidecar's app port and other machines may reach the sidecar. "
                 + "The portal's pages are at {Pages}. "
-                + "To serve the pages on the original port, set Portal:Token or give the sidecar another --app-port (appPort in dapr.yaml)",
+                + "To serve them on port {AppPort} instead, set Portal:Token or give the sidecar another --app-port (appPort in dapr.yaml)",
                 _called[0],
-                Pages);
+                Pages,
+                _called[0]);
         }
     }
 

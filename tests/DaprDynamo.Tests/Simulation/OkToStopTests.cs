@@ -111,7 +111,7 @@ public class OkToStopTests
 
         var verdict = Check(scenario, holder).LoseDisk;
 
-        Assert.Contains($"{holder.NodeId} has not delivered its hints for {scenario.Walk[0].NodeId} yet.", verdict.Reasons);
+        Assert.Contains($"{holder.NodeId} still holds writes (hints) that it must deliver to {scenario.Walk[0].NodeId}.", verdict.Reasons);
         Assert.Contains(scenario.Cluster.Settings.Space.PartitionOf(Scenario.SomeKey), verdict.PartitionsAtRisk);
     }
 
