@@ -127,6 +127,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// <param name="ports">What it works with.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="StoreException">The store could not be read, or fails for another reason than a full disk.</exception>
+    /// <exception cref="MembershipOptionsException">The node is to replace a member, but cannot find the cluster.</exception>
     public static async Task<StorageNode> StartAsync(StorageNodeOptions options, MembershipOptions membership, NodePorts ports, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -137,6 +138,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var (store, time) = (ports.Store, ports.Time);
         var epochs = await EpochSource.OpenAsync(store, cancellationToken);
         var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
+        if (members.Formation is null && membership is { Replaces: not null, Discovery.IsAlone: true })
+        {
+            // The node would create a cluster of its own. Only the store can tell: a member needs no seeds, and may keep the setting.
+            throw new MembershipOptionsException("'Dynamo:Replaces' needs 'Dynamo:Seeds' or Consul discovery to find the cluster.");
+        }
+
         var ledger = await TransferLedger.OpenAsync(store, cancellationToken);
         var clusterTime = new ClusterTime(time);
         var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.TombstoneGraceMs, options.Batches.WaitingTombstones, options.Batches.ChangeLogSizeBytes);

@@ -1,0 +1,53 @@
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Cluster;
+
+/// <summary>A node with <c>Dynamo:Replaces</c> and no way to discover other nodes.</summary>
+public sealed class ReplacesSettingTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    [Fact]
+    public async Task Empty_node_without_seeds_refuses_to_start()
+    {
+        // The second start would succeed if the first had created a cluster.
+        for (var start = 0; start < 2; start++)
+        {
+            await using var node = TestNode.Build(Settings(replaces: "node-2"));
+
+            var failure = await Assert.ThrowsAnyAsync<Exception>(node.StartAsync);
+
+            Assert.Equal(
+                new StartupFailure(
+                    "'Dynamo:Replaces' needs 'Dynamo:Seeds' or Consul discovery to find the cluster.", StartupFailure.ExitCodeBadOptions),
+                NodeStartupFailure.Recognize(failure));
+        }
+    }
+
+    [Fact]
+    public async Task Member_without_seeds_still_starts()
+    {
+        var first = await TestNode.StartAsync(Settings(replaces: null));
+        await first.DisposeAsync();
+
+        await using var member = await TestNode.StartAsync(Settings(replaces: "node-2"));
+
+        using var response = await member.Http.GetAsync(new Uri("/admin/members", UriKind.Relative));
+        Assert.Contains("node-4", await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _folder.Dispose();
+
+    private Dictionary<string, string?> Settings(string? replaces) => new()
+    {
+        ["Dynamo:NodeId"] = "node-4",
+        ["Dynamo:Storage"] = null,
+        ["Dynamo:DataDirectory"] = _folder.Path,
+        ["Dynamo:Replaces"] = replaces,
+    };
+}
