@@ -32,7 +32,8 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
             node.Alerts.Warn(
                 $"cluster of {request.SenderId}",
                 $"{request.SenderId} belongs to a different cluster with the same name (its cluster id is {request.Formation}, "
-                + $"not {formation}). To join this cluster, start it with an empty data directory.");
+                + $"not {formation}). One of the two nodes probably started empty and without seeds. "
+                + "Find out which cluster holds your data before you empty a data directory.");
             return new PeerFailure(PeerFailureKind.Refused,
                 $"This is a different cluster with the same name: its cluster id is {formation}, not {request.Formation}.");
         }

@@ -21,8 +21,16 @@ internal sealed record Failure(string? Sentence, int ExitCode)
         DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isChange && IsFromRequest(unknown) =>
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
-            "The token is missing or wrong. Run 'config set api-token' for key commands, or 'config set cluster-token' for node commands.",
+            "The token is missing or wrong. Pass --api-token for key commands, or --cluster-token for node commands. "
+            + "Tokens saved with 'config set' are sent only to the saved address, not to another --address.",
             ExitCodes.Unauthorized),
+        DaprDynamoUnavailableException
+        {
+            InnerException: HttpRequestException
+            {
+                HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+            },
+        } => new($"{exception.Message.TrimEnd('.')}. Start that node, or pass another with --address.", ExitCodes.Unavailable),
         DaprDynamoOverloadedException or QuorumNotReachedException or DaprDynamoUnavailableException =>
             new(exception.Message, ExitCodes.Unavailable),
         DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new(

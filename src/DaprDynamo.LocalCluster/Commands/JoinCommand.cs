@@ -47,7 +47,9 @@ internal static class JoinCommand
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);
         if (members.Members.All(member => member.NodeId != node || member.State == Contracts.Admin.MemberState.Left))
         {
-            await run.Terminal.SayAsync($"Run this command on the new node's machine: {StartLine.Of(node, members)}");
+            await run.Terminal.SayAsync(
+                $"If it is not running yet, run this command on the new node's machine: {StartLine.Of(node, members)}");
+            await run.Terminal.SayAsync("The node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=ID.");
         }
 
         await run.ChangeMembersAsync(cluster, changes => changes.JoinAsync(node, run.Stopping));

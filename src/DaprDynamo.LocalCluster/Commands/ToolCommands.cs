@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
 using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Commands;
@@ -24,8 +25,7 @@ internal static class ToolCommands
         var parsed = Create(terminal, stopping).Parse(args.Length == 0 && IsInstalled ? ["--help"] : args);
         if (parsed is { Action: ParseErrorAction, Errors: [var error, ..] })
         {
-            var command = parsed.CommandResult.Command is RootCommand ? "" : $"{parsed.CommandResult.Command.Name} ";
-            await terminal.SayAsync($"{error.Message.TrimEnd('.')}. See '{command}--help'.");
+            await terminal.SayAsync($"{InOneLine(error.Message).TrimEnd('.')}. See '{PathOf(parsed.CommandResult)}--help'.");
             return ExitCodes.BadArguments;
         }
 
@@ -83,4 +83,12 @@ internal static class ToolCommands
 
         return root;
     }
+
+    /// <summary>The parser lists choices on lines that start with a tab, which <see cref="PlainText"/> would escape.</summary>
+    private static string InOneLine(string message) =>
+        message.Replace(":\n\t", ": ", StringComparison.Ordinal).Replace("\n\t", ", ", StringComparison.Ordinal);
+
+    /// <summary>The words that select a command, each followed by a space; empty for the root.</summary>
+    private static string PathOf(CommandResult result) =>
+        result.Parent is CommandResult parent ? $"{PathOf(parent)}{result.Command.Name} " : "";
 }

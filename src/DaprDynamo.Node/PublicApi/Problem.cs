@@ -82,7 +82,11 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
         "This key's values do not fit in the response, which is limited to 4,194,304 bytes of values. "
         + "Request the key again, alone or in another batch.");
 
-    internal static Problem Unauthorized { get; } = new(401, ProblemTypes.Unauthorized, "Missing or invalid token. Send it as 'Authorization: Bearer'.");
+    internal static Problem Unauthorized { get; } = new(
+        401,
+        ProblemTypes.Unauthorized,
+        "Missing or invalid token. Send it as 'Authorization: Bearer': "
+        + "Dynamo:ApiToken for /v1 and /nodes, or Dynamo:ClusterToken for other routes.");
 
     internal static Problem WrongAppToken { get; } = new(401, ProblemTypes.Unauthorized, WrongAppTokenDetail);
 

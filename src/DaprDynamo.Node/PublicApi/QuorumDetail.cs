@@ -29,7 +29,7 @@ internal static class QuorumDetail
 
     private static string WhatNow(KeyOperation operation, OperationResult result) => operation switch
     {
-        ReadKey => operation.IsDecided ? " Try again shortly, or read without 'consistency=strong'." : "",
+        ReadKey => operation.IsDecided ? " Try again shortly." : "",
         _ when result.HasChangedNothing && operation.IsDecided => " Nothing was changed; try again shortly.",
         _ when result.HasChangedNothing => " Nothing was changed.",
         WriteKey { RequestId: not 0 } => " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",

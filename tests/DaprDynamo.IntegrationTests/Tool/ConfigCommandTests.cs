@@ -43,6 +43,14 @@ public sealed class ConfigCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Unknown_setting_lists_the_choices_and_names_the_full_command()
+    {
+        var refused = (await _tool.RunAsync("config", "set", "adress", "x")).ShouldEndWith(ExitCodes.BadArguments);
+
+        Assert.Contains(": 'address', 'api-token', 'cluster-token'. See 'config set --help'.", refused.Messages, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Arguments_go_before_environment_and_file()
     {
         var saved = new SavedSettings("http://saved", "saved-token");

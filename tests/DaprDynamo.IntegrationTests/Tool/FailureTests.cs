@@ -37,6 +37,20 @@ public sealed class FailureTests
         Assert.Equal(ExitCodes.Unavailable, await ExitCodeAsync(client.DeleteAsync("cart")));
     }
 
+    [Fact]
+    public async Task Unreachable_node_is_reported_with_a_remedy()
+    {
+        using var admin = new DaprDynamoAdminClient(
+            new Handler(() => throw new HttpRequestException(HttpRequestError.ConnectionError)), null);
+
+        var error = await Assert.ThrowsAnyAsync<DaprDynamoException>(
+            () => admin.ReadMembersAsync(new NodeAddress("n1", new Uri("http://n1")), CancellationToken.None));
+
+        Assert.Equal(
+            new Failure("n1 cannot be reached. Start that node, or pass another with --address.", ExitCodes.Unavailable),
+            Failure.Of(error, isChange: false));
+    }
+
     private static async Task<int> ExitCodeAsync(Task call) =>
         Failure.Of(await Assert.ThrowsAnyAsync<DaprDynamoException>(() => call), isChange: true)!.ExitCode;
 
