@@ -44,11 +44,9 @@ public sealed class ContextText
         return dot.Split('/', 2)[0];
     }
 
-    /// <summary>How many writes it knows that were made under each node's name, the most first.</summary>
-    public IReadOnlyList<(string NodeId, long Writes)> CountByNode() =>
-        [.. _upTo.Select(actor => (NodeId: NodeOf(actor.Key), Writes: actor.Value)).Concat(_singles.Select(single => (NodeId: NodeOf(single.Actor), Writes: 1L)))
-            .GroupBy(known => known.NodeId, known => known.Writes, StringComparer.Ordinal)
-            .Select(node => (node.Key, node.Sum())).OrderByDescending(node => node.Item2).ThenBy(node => node.Key, StringComparer.Ordinal)];
+    /// <summary>The nodes that have coordinated its writes. Counters are no number of writes: linearizable writes skip some.</summary>
+    public IEnumerable<string> NodeIds =>
+        _upTo.Keys.Concat(_singles.Select(static single => single.Actor)).Select(NodeOf).Distinct().Order(StringComparer.Ordinal);
 
     /// <summary>Whether it knows every write that the other knows.</summary>
     public bool Descends(ContextText other)
