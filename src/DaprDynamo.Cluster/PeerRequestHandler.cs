@@ -51,10 +51,10 @@ internal sealed class PeerRequestHandler(
                 ListKeys list => local.RefusalOf(list) ?? await lister.ListAsync(list, deadline, cancellationToken),
                 ReadChanges read => await changes.ReadAsync(read, deadline, cancellationToken),
 
-                // What they want decided.
-                AskRegister ask => await acceptor.AnswerAsync(ask),
-                AcceptProposal accept => await acceptor.AnswerAsync(accept),
-                DecideProposal decide => await acceptor.AnswerAsync(decide),
+                // Paxos.
+                PrepareRequest prepare => await acceptor.PrepareAsync(prepare),
+                AcceptRequest accept => await acceptor.AcceptAsync(accept),
+                CommitRequest commit => await acceptor.CommitAsync(commit),
 
                 // What keeps the replicas together.
                 CompareRoots roots => replicas.Comparisons.Compare(roots),
@@ -71,6 +71,7 @@ internal sealed class PeerRequestHandler(
                 WithdrawChange => ring.Leases.Withdraw(request.SenderId),
                 BeginRebalance => await ring.Changes.BeginRebalanceAsync(),
                 PullRecords pull => await ring.Source.ReadAsync(pull, cancellationToken),
+                PullReceipts pull => await ring.Receipts.ReadAsync(pull, cancellationToken),
                 _ => throw new ArgumentException($"Unknown request {request.GetType().Name}.", nameof(request)),
             };
         }

@@ -15,7 +15,7 @@ internal sealed class ReplicaMaintenance
     {
         Comparisons = new ExchangeResponder(node, local.Records);
         Tombstones = new TombstoneResponder(node, local);
-        Repair = new RecordRepair(node, local.Records, new RegisterRepair(node, local.Records, local.Registers, replicas), replicas);
+        Repair = new RecordRepair(node, local.Records, new RegisterRepair(node, local.Registers, replicas), replicas);
         Exchanges = new ExchangeScheduler(node, local, replicas, random);
         Reaper = new TombstoneReaper(node, local, replicas, Tombstones);
         var handoff = new HintedHandoff(node, views, local.Hints, replicas, confirmations);

@@ -19,7 +19,9 @@ internal sealed class RingMaintenance
         var handoff = new RecordHandoff(node, local.Records, replicas);
         var leaveHandoff = new LeaveHandoff(node, confirmations, handoff);
         (_node, _views, _ledger) = (node, views, local.Ledger);
-        var copy = new PartitionCopy(node, local.Ledger, replicas, new PageIntake(node, local.Registers, replicas), confirmations);
+        Receipts = new ReceiptTransfer(node, local.Registers, replicas);
+        var copy =
+            new PartitionCopy(node, local.Ledger, replicas, new PageIntake(node, local.Registers, replicas), Receipts, confirmations);
         Transfer = new OwnershipTransfer(
             node, local.Ledger, local.Hints, confirmations, copy, new CopyCompletion(node, local.Ledger, replicas, copy), leaveHandoff);
         Source = new TransferSource(node, local.Ledger, local.Records, local.Registers);
@@ -42,6 +44,9 @@ internal sealed class RingMaintenance
 
     /// <summary>Tells others what they take over.</summary>
     internal TransferSource Source { get; }
+
+    /// <summary>Sends and copies the receipts of partitions that move.</summary>
+    internal ReceiptTransfer Receipts { get; }
 
     /// <summary>The work in the background.</summary>
     internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }

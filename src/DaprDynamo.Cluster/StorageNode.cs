@@ -69,7 +69,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var reads = new ReadCoordinator(node, _replicas, _background);
         var writes = new WriteCoordinator(node, _replicas, local.Records, local.Hints, epochs, _maintenance.Repair, _background);
         var acceptor = new Acceptor(node, local);
-        var proposer = new Proposer(node, views, local, new ReplicaQuestions(node, acceptor, _replicas), epochs, _background, new Random(random.Next()));
+        var proposer =
+            new Proposer(node, views, local, new AcceptorClient(node, acceptor, _replicas), epochs, _background, new Random(random.Next()));
         _router = new OperationRouter(node, views, _gossip, new KeyOperations(node, reads, writes, proposer), _replicas, ports.Observer);
         _batches = new BatchOperations(node, _router, _replicas);
         var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time);
@@ -79,11 +80,11 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequests = new PeerRequestHandler(
             new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister,
             _changes.Source, _gossip, _ring, _maintenance, _health.Readiness);
-        var settling = new OpenProposals(node, local.Registers, proposer, _replicas.Detector);
+        var recovery = new ProposalRecovery(node, local.Registers, proposer, _replicas.Detector);
         var heartbeats = new Heartbeats(node, _replicas, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
-            _gossip.RunAsync, heartbeats.RunAsync, .. _ring.Loops, .. _maintenance.Loops, backupCheck.Before(settling.RunAsync),
-            .. _changes.Loops, backupCheck.Before(_gossip.Seeds.RunAsync), .. _health.Loops,
+            _gossip.RunAsync, heartbeats.RunAsync, .. _ring.Loops, .. _maintenance.Loops, backupCheck.Before(recovery.RunAsync),
+            .. _changes.Loops, backupCheck.Before(_gossip.Seeds.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,
         ]);
     }
 
@@ -164,7 +165,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var node = new NodeContext(
             members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, disk, ports.Logger);
         var fences = new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Batches.TombstoneFences);
-        var registers = await Registers.OpenAsync(store, records, cancellationToken);
+        var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
+        var registers = await Registers.OpenAsync(store, records, retention, cancellationToken);
         var local = new LocalReplica(node, ledger, records, registers, new HintStore(store, options.MaxHints, records.Recent), fences);
         var engine = new StorageNode(node, local, epochs, ports);
         await engine._gossip.BeginAsync();

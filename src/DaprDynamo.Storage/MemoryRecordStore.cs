@@ -10,7 +10,7 @@ namespace DaprDynamo.Storage;
 /// Keeps everything in memory and forgets it when disposed: for clusters that are only tried out, and for tests.
 /// Every call is done when it returns, on the caller's thread, so that a simulation stays on its one thread.
 /// </summary>
-public sealed class MemoryRecordStore : IRecordStore
+public sealed partial class MemoryRecordStore : IRecordStore
 {
     /// <summary>How much a store takes when nothing else is said, in bytes.</summary>
     public const long SizeBytesMaxDefault = 1L << 30;
@@ -214,7 +214,11 @@ public sealed class MemoryRecordStore : IRecordStore
         var partition = _space.PartitionOf(key);
         var before = new StoredKey(_partitions[partition]?.Find(key), _registers[partition]?.Find(key));
         var after = change(before);
-        Grow(SizeBytesOf(key, after.Record) - SizeBytesOf(key, before.Record) + SizeBytesOf(key, after.Register) - SizeBytesOf(key, before.Register));
+        var receipts = after.NewReceipts ?? [];
+        var recordGrowth = SizeBytesOf(key, after.Record) - SizeBytesOf(key, before.Record);
+        var registerGrowth = SizeBytesOf(key, after.Register) - SizeBytesOf(key, before.Register);
+        Grow(recordGrowth + registerGrowth + GrowthBy(receipts));
+        _receipts.Add(receipts);
         Put(ref _partitions[partition], key, before.Record, after.Record);
         Put(ref _registers[partition], key, before.Register, after.Register);
         _recordCounts = ReferenceEquals(before.Record, after.Record) ? _recordCounts : _recordCounts.With(before.Record, after.Record);

@@ -14,8 +14,12 @@ namespace DaprDynamo.Storage;
 /// </summary>
 internal sealed class RecordSession(ReadSession database, RecordLog log, RecordCache cache, StoreFaults faults, RecordCounts counts) : IWriteSession
 {
+    // An estimate, which only limits the size of a transaction.
+    private const int ReceiptSizeBytes = 64;
+
     // What the open transaction has changed: cache and log know only what is on disk.
     private readonly Dictionary<Key, KnownKey> _changed = [];
+    private readonly List<StoredReceipt> _receipts = [];
     private RecordCounts _counts = counts;
     private RecordCounts _committed = counts;
 
@@ -23,7 +27,7 @@ internal sealed class RecordSession(ReadSession database, RecordLog log, RecordC
     public RecordCounts Committed => Volatile.Read(ref _committed);
 
     /// <inheritdoc/>
-    public bool HasWritten => _changed.Count > 0;
+    public bool HasWritten => _changed.Count > 0 || _receipts.Count > 0;
 
     /// <inheritdoc/>
     public long WrittenSizeBytes { get; private set; }
@@ -31,6 +35,7 @@ internal sealed class RecordSession(ReadSession database, RecordLog log, RecordC
     public void Begin()
     {
         _changed.Clear();
+        _receipts.Clear();
         _counts = _committed;
         WrittenSizeBytes = 0;
     }
@@ -43,7 +48,7 @@ internal sealed class RecordSession(ReadSession database, RecordLog log, RecordC
             return;
         }
 
-        log.Write(_changed, _counts);
+        log.Write(new LogChanges(_changed, _receipts, _counts));
         Volatile.Write(ref _committed, _counts);
         foreach (var (key, changed) in _changed)
         {
@@ -94,7 +99,14 @@ internal sealed class RecordSession(ReadSession database, RecordLog log, RecordC
             Put(key, KnownKey.Of(after.Register), _counts);
         }
 
+        AddReceipts(after.NewReceipts ?? []);
         return after;
+    }
+
+    public void AddReceipts(IReadOnlyList<StoredReceipt> receipts)
+    {
+        _receipts.AddRange(receipts);
+        WrittenSizeBytes += receipts.Count * ReceiptSizeBytes;
     }
 
     /// <summary>Puts a record, or nothing, in the place of one that cannot be read.</summary>

@@ -27,7 +27,11 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         (_space, _generation, _parts) = (space, generation, parts);
         _closed = new(CloseAsync);
+        Receipts = new SqliteReceiptStore(parts);
     }
+
+    /// <inheritdoc/>
+    public IReceiptStore Receipts { get; }
 
     /// <inheritdoc/>
     public ulong Generation => Volatile.Read(ref _generation);

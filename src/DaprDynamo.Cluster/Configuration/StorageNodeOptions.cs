@@ -24,6 +24,9 @@ public sealed record StorageNodeOptions
     /// <summary>How much the work in the background takes up at once.</summary>
     public BatchLimits Batches { get; init; } = new();
 
+    /// <summary>The limits of linearizable operations.</summary>
+    public PaxosLimits Paxos { get; init; } = new();
+
     /// <summary>How often every peer is asked whether it is there.</summary>
     public int HeartbeatIntervalMs { get; init; } = 500;
 

@@ -27,7 +27,7 @@ internal sealed class EpochGate(IMembership membership, RestoredBackupCheck fold
             return folder.Refusal;
         }
 
-        if (request is ReadReplica or ListKeys or AskRegister or AcceptProposal or DecideProposal && request.Epoch > view.Epoch + 1)
+        if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest && request.Epoch > view.Epoch + 1)
         {
             // This node was silent, and others may have gone on without it: what it takes itself to keep it may not hold.
             return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} has not received the latest ring yet.");

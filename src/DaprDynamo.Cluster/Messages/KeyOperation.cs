@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -34,6 +35,9 @@ public sealed record ReadKey(Key Key, int? Quorum) : KeyOperation(Key, Quorum)
 {
     /// <summary>Until when the values read are to last at least, in milliseconds since 1970; 0 to leave their ends. Those without an end keep having none.</summary>
     public long PutsOffToMs { get; init; }
+
+    /// <summary>The expiry is extended only if the key meets this condition. Only a linearizable read may have one.</summary>
+    public Condition RenewsIf { get; init; } = Condition.None;
 }
 
 /// <summary>Write a value in place of what the client has seen, or delete that.</summary>
@@ -46,11 +50,8 @@ public sealed record ReadKey(Key Key, int? Quorum) : KeyOperation(Key, Quorum)
 /// </param>
 public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value, VersionVector? Seen, Condition Expected) : KeyOperation(Key, Quorum)
 {
-    /// <summary>
-    /// Tells the request from all others, and is the same when the client repeats it: of a decided write that comes again only the outcome is
-    /// told. 0 for one that the client does not repeat.
-    /// </summary>
-    public ulong RequestId { get; init; }
+    /// <summary>Makes a linearizable write idempotent: a retry gets the outcome of the first attempt.</summary>
+    public RequestIdentity Request { get; init; }
 
     /// <summary>When the value ends, in milliseconds since 1970; 0 when it stays.</summary>
     public long ExpiresAtMs { get; init; }
@@ -68,8 +69,8 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     public static WriteKey Delete(Key key, int? quorum, VersionVector? seen) => new(key, quorum, Value: null, seen, Condition.AnyValue);
 
     /// <summary>Writes a value, or deletes what is there, if the key is as expected: decided by a majority, and in place of all that stands there.</summary>
-    public static WriteKey Decide(Key key, int? quorum, ReadOnlyMemory<byte>? value, Condition expected, ulong requestId = 0) =>
-        new(key, quorum, value, Seen: null, expected) { IsDecided = true, RequestId = requestId };
+    public static WriteKey Decide(Key key, int? quorum, ReadOnlyMemory<byte>? value, Condition expected) =>
+        new(key, quorum, value, Seen: null, expected) { IsDecided = true };
 }
 
 /// <summary>What operations are called. Numbers are sent between nodes: only ever add to them.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
@@ -80,4 +81,10 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
 
     /// <summary>Whether a write that failed has certainly changed nothing: only the read before it had begun.</summary>
     public bool HasChangedNothing { get; init; }
+
+    /// <summary>
+    /// Whether an idempotent write was recognized as a retry. A reused key has the status <see cref="OperationStatus.ConditionFailed"/>,
+    /// and an ambiguous retry <see cref="OperationStatus.QuorumNotReached"/>.
+    /// </summary>
+    public RetryKind Retry { get; init; }
 }

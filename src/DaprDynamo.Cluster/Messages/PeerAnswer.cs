@@ -27,7 +27,11 @@ public abstract record PeerAnswer
         ?? Kind(ref f, 2, m as ReplicaMerged, (ref f, m) => ReplicaMerged.Instance)
         ?? Kind(ref f, 3, m as OperationCoordinated, (ref f, m) => new(Result(ref f, m?.Result)))
         ?? Kind(ref f, 4, m as PeerFailure, (ref f, m) =>
-            new(f.Choice(1, m?.Kind), f.Text(2, m?.Detail)) { IsDamaged = f.Flag(3, m?.IsDamaged) })
+            new(f.Choice(1, m?.Kind), f.Text(2, m?.Detail))
+            {
+                IsDamaged = f.Flag(3, m?.IsDamaged),
+                IsRegisterCorrupt = f.Flag(4, m?.IsRegisterCorrupt),
+            })
         ?? Kind(ref f, 5, m as Pong, (ref f, m) => new(f.Echo(1, m?.Clock), Status(ref f, m?.Status))
         {
             UtcMs = f.Number(14, m?.UtcMs),
@@ -46,6 +50,7 @@ public abstract record PeerAnswer
                 HasDamaged = f.Flag(4, m?.HasDamaged),
                 Registers = f.List<KeyValuePair<Key, Register>>(5, m?.Registers, (ref f, m) => new(f.Key(1, m.Key), f.Register(2, m.Value))),
                 DroppedUpTo = f.Number(6, m?.DroppedUpTo),
+                HasReceipts = f.Flag(7, m?.HasReceipts),
             })
         ?? Kind(ref f, 13, m as KeysListed, (ref f, m) => new(f.List(1, m?.Keys, Listed), f.OptionalKey(2, m?.LookedUpTo)))
         ?? Kind(ref f, 15, m as ClusterNotFound, (ref f, m) =>
@@ -55,6 +60,8 @@ public abstract record PeerAnswer
             Versions = f.Record(3, m?.Versions),
             Register = f.Register(4, m?.Register),
             IsComplete = f.Flag(5, m?.IsComplete),
+            Receipts = f.List(6, m?.Receipts, Plain.Receipt),
+            HasReceipts = f.Flag(7, m?.HasReceipts),
         })
         ?? (mayBeBundle ? Kind(ref f, 18, m as AnswerBundle, (ref f, m) => new(f.List(1, m?.Answers, OneFields), f.Numbers(2, m?.LeftOut))) : null)
         ?? Kind(ref f, 21, m as ChangesRead, (ref f, m) => new(f.Fixed(1, m?.Feed), f.Number(2, m?.UpTo), f.Bytes(3, m?.Changes))
@@ -63,6 +70,7 @@ public abstract record PeerAnswer
             HasMore = f.Flag(5, m?.HasMore),
             AgeMs = f.Number(6, m?.AgeMs),
         })
+        ?? Kind(ref f, 22, m as ReceiptsPulled, (ref f, m) => new(f.List(1, m?.Receipts, PositionedReceipt), f.Flag(2, m?.IsLast)))
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
     private static PeerAnswer? Kind<T>(ref FieldWalk f, int number, T? m, Content<T> fields)
@@ -76,7 +84,11 @@ public abstract record PeerAnswer
         Replicas = f.Number(6, m?.Replicas),
         Seen = f.OptionalContext(7, m?.Seen) ?? VersionVector.Empty,
         HasChangedNothing = f.Flag(8, m?.HasChangedNothing),
+        Retry = f.Choice(9, m?.Retry),
     };
+
+    private static KeyValuePair<ulong, Receipt> PositionedReceipt(ref FieldWalk f, KeyValuePair<ulong, Receipt> m) =>
+        new(f.Fixed(1, m.Key), f.Item(2, m.Value, Plain.Receipt));
 
     private static MemberStatus Status(ref FieldWalk f, MemberStatus? m) => new(
         ViewDigest: f.Fixed(2, m?.ViewDigest),

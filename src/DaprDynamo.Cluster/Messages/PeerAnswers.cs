@@ -17,7 +17,7 @@ public sealed record ReplicaMerged : PeerAnswer
     public static readonly ReplicaMerged Instance = new();
 }
 
-/// <summary>Answers <see cref="AskRegister"/>, <see cref="AcceptProposal"/> and <see cref="DecideProposal"/>.</summary>
+/// <summary>Answers <see cref="PrepareRequest"/>, <see cref="AcceptRequest"/> and <see cref="CommitRequest"/>.</summary>
 /// <param name="IsGranted">Whether the node has done what it was asked for, and has it on disk.</param>
 /// <param name="Promised">The highest ballot that the node has promised.</param>
 public sealed record RegisterAnswer(bool IsGranted, Ballot Promised) : PeerAnswer
@@ -32,7 +32,18 @@ public sealed record RegisterAnswer(bool IsGranted, Ballot Promised) : PeerAnswe
     /// Whether the node may count in a majority that speaks for the past: its copy of the partition holds all that one of its owners had ever agreed on.
     /// </summary>
     public bool IsComplete { get; init; }
+
+    /// <summary>The stored receipts of <see cref="PrepareRequest.RequestIds"/>.</summary>
+    public ImmutableArray<Receipt> Receipts { get; init; } = [];
+
+    /// <summary>Whether the node stores any receipt of the key. Set only if the request asked for some.</summary>
+    public bool HasReceipts { get; init; }
 }
+
+/// <summary>The response to <see cref="PullReceipts"/>.</summary>
+/// <param name="Receipts">The receipts in order, each with the ring position of its key.</param>
+/// <param name="IsLast">Whether this is the partition's last page.</param>
+public sealed record ReceiptsPulled(ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts, bool IsLast) : PeerAnswer;
 
 /// <summary>Answers <see cref="CoordinateOperation"/>.</summary>
 /// <param name="Result">What came of it.</param>
@@ -122,6 +133,9 @@ public sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVersio
 
     /// <summary>No ballot has a higher number that the node had promised for keys whose register it has dropped.</summary>
     public ulong DroppedUpTo { get; init; }
+
+    /// <summary>Whether the partition has receipts, which the receiver must pull next. Set on the last page only.</summary>
+    public bool HasReceipts { get; init; }
 }
 
 /// <summary>Answers <see cref="ListKeys"/>.</summary>
@@ -195,6 +209,9 @@ public sealed record PeerFailure(PeerFailureKind Kind, string Detail) : PeerAnsw
 {
     /// <summary>Whether the record asked for is damaged on the peer's disk, so that what it held is lost there. False from earlier releases.</summary>
     public bool IsDamaged { get; init; }
+
+    /// <summary>Whether the corrupt part is the key's register rather than its record. False from releases before 0.3.0.</summary>
+    public bool IsRegisterCorrupt { get; init; }
 
     /// <summary>Whether what answered in the peer's place is certainly no node, so that none is to be waited for there. Not sent between nodes.</summary>
     public bool IsFromNoNode { get; init; }

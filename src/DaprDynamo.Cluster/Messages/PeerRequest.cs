@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages.Wire;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -92,10 +93,18 @@ public abstract record PeerRequest
                 new(f.Numbers(1, m?.Partitions), f.OptionalKey(2, m?.Prefix), f.OptionalKey(3, m?.After), f.Number(4, m?.Limit)))
             ?? Kind(ref f, 19, m as FindCluster, (ref f, m) =>
                 new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields)))
-            ?? Kind(ref f, 20, m as AskRegister, (ref f, m) => new(f.Key(1, m?.Key), Plain.Ballot(ref f, 2, m?.Ballot)))
-            ?? Kind(ref f, 21, m as AcceptProposal, (ref f, m) =>
-                new(f.Key(1, m?.Key), Plain.Proposal(ref f, 2, m?.Proposal), f.OptionalContext(3, m?.Seen), f.Echo(4, m?.Echo)))
-            ?? Kind(ref f, 22, m as DecideProposal, (ref f, m) => new(f.Key(1, m?.Key), Plain.Proposal(ref f, 2, m?.Proposal), f.Echo(3, m?.Echo)))
+            ?? Kind(ref f, 20, m as PrepareRequest, (ref f, m) => new(f.Key(1, m?.Key), Plain.Ballot(ref f, 2, m?.Ballot))
+            {
+                RequestIds = f.Item(3, m?.RequestIds ?? [], Plain.Hashes, absent: [], isThere: m is { RequestIds.IsEmpty: false }),
+                OmitsRecord = f.Flag(4, m?.OmitsRecord),
+            })
+            ?? Kind(ref f, 21, m as AcceptRequest, (ref f, m) =>
+                new(f.Key(1, m?.Key), Plain.Proposal(ref f, 2, m?.Proposal), f.OptionalContext(3, m?.Seen), f.Echo(4, m?.Echo))
+                {
+                    SeenValues = f.OptionalContext(5, m?.SeenValues),
+                })
+            ?? Kind(ref f, 22, m as CommitRequest, (ref f, m) => new(
+                f.Key(1, m?.Key), Plain.Proposal(ref f, 2, m?.Proposal), f.Echo(3, m?.Echo)))
 
             // A kind of its own, so that a release that knows nothing of it refuses it, and does not carry out a plain write.
             ?? Kind(ref f, 23, m as CoordinateOperation, (ref f, m) =>
@@ -105,6 +114,8 @@ public abstract record PeerRequest
             ?? (mayBeBundle ? Kind(ref f, 25, m as RequestBundle, (ref f, m) => new(f.List(1, m?.Requests, OneFields))) : null)
             ?? Kind(ref f, 28, m as ReadChanges, (ref f, m) =>
                 new(f.Fixed(1, m?.Feed), f.Signed(2, m?.After), f.OptionalKey(3, m?.Prefix), f.Number(4, m?.WaitMs)))
+            ?? Kind(ref f, 29, m as PullReceipts, (ref f, m) =>
+                new(f.Number(1, m?.Partition), f.Fixed(2, m?.AfterPosition), f.Fixed(3, m?.AfterRequestId)))
             ?? throw new InvalidDataException("Unknown request from a peer.");
         return m ?? request with { TraceParent = traceParent, Epoch = epoch };
     }
@@ -144,24 +155,41 @@ public abstract record PeerRequest
         var (key, quorum) = (f.Key(1, m?.Key), f.Number(2, m?.Quorum) is > 0 and var some ? some : (int?)null);
         var write = f.Item(3, m as WriteKey, (ref f, m) => DecidedWrite(ref f, m, key, quorum));
         var putsOffToMs = f.Number(4, (m as ReadKey)?.PutsOffToMs);
-        return m ?? write ?? (KeyOperation)new ReadKey(key, quorum) { IsDecided = true, PutsOffToMs = putsOffToMs };
+        var renewsIf = (m as ReadKey)?.RenewsIf ?? Condition.None;
+        renewsIf = f.Item(5, renewsIf, (ref f, m) => Expected(ref f, m), absent: Condition.None, isThere: renewsIf != Condition.None);
+        return m ?? write ?? (KeyOperation)new ReadKey(key, quorum) { IsDecided = true, PutsOffToMs = putsOffToMs, RenewsIf = renewsIf };
     }
 
     private static WriteKey DecidedWrite(ref FieldWalk f, WriteKey? m, Key key, int? quorum)
     {
         var isDelete = f.Flag(1, m is { Value: null });
         var value = f.Bytes(2, m?.Value);
-        var expected = new Condition(f.Number(3, m?.Expected.HasValue switch { null => 0, false => 1, true => 2 }) switch { 0 => null, 1 => false, _ => true })
+        var expected = Expected(ref f, m?.Expected);
+        var legacyId = f.Fixed(6, m?.Request.LegacyId);
+        var expiresAtMs = f.Number(7, m?.ExpiresAtMs);
+        var keepsEnd = f.Flag(8, m?.KeepsEnd);
+
+        // Release 0.2.0 sends only the legacy id.
+        var id = f.Fixed(9, m?.Request.Id == legacyId ? 0 : m?.Request.Id);
+        var request = new RequestIdentity(id == 0 ? legacyId : id, (uint)f.Number(10, (ulong?)m?.Request.Fingerprint), legacyId)
         {
-            OneOf = f.List(4, m?.Expected.OneOf, Plain.Tag),
-            NoneOf = f.List(5, m?.Expected.NoneOf, Plain.Tag),
+            GroupId = f.Fixed(11, m?.Request.GroupId),
+            AliasId = f.Fixed(12, m?.Request.AliasId),
         };
-        return WriteKey.Decide(key, quorum, isDelete ? (ReadOnlyMemory<byte>?)null : value, expected, f.Fixed(6, m?.RequestId)) with
+        return WriteKey.Decide(key, quorum, isDelete ? (ReadOnlyMemory<byte>?)null : value, expected) with
         {
-            ExpiresAtMs = f.Number(7, m?.ExpiresAtMs),
-            KeepsEnd = f.Flag(8, m?.KeepsEnd),
+            Request = request,
+            ExpiresAtMs = expiresAtMs,
+            KeepsEnd = keepsEnd,
         };
     }
+
+    private static Condition Expected(ref FieldWalk f, Condition? m) =>
+        new(f.Number(3, m?.HasValue switch { null => 0, false => 1, true => 2 }) switch { 0 => null, 1 => false, _ => true })
+        {
+            OneOf = f.List(4, m?.OneOf, Plain.Tag),
+            NoneOf = f.List(5, m?.NoneOf, Plain.Tag),
+        };
 
     private static PartitionRoot Root(ref FieldWalk f, PartitionRoot m) => new(f.Number(1, m.Partition), f.Fixed(2, m.Root));
 

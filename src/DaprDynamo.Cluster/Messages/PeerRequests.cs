@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Merkle;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -43,27 +42,6 @@ public sealed record StoreHint(string OwnerId, Key Key, DottedVersionVectorSet V
 /// <param name="Id">Tells this request from all others: one that arrives twice is carried out once.</param>
 /// <param name="Echo">Tells the receiver how old the request is: see <see cref="ClockEcho"/>.</param>
 public sealed record CoordinateOperation(KeyOperation Operation, OperationId Id, ClockEcho Echo) : DatedRequest(maxMissedSteps: uint.MaxValue);
-
-/// <summary>Tell what you hold for a key, and what you have promised and accepted; and promise to accept no proposal of a lower ballot.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Ballot">The ballot; <see cref="Core.Paxos.Ballot.None"/> to promise nothing.</param>
-public sealed record AskRegister(Key Key, Ballot Ballot) : PeerRequest(Urgency.Client, maxMissedSteps: 1, asksForRecords: true);
-
-/// <summary>Accept a proposal: keep it on your disk until you hear what became of it, and show it to nobody.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Proposal">The proposal.</param>
-/// <param name="Seen">
-/// All writes of the key that the sender knew of: who knows of others tells them, and does not accept. Null for a proposal that may be decided
-/// already, and is to be accepted whatever was written since.
-/// </param>
-/// <param name="Echo">Tells the receiver how old it is: see <see cref="ClockEcho"/>.</param>
-public sealed record AcceptProposal(Key Key, Proposal Proposal, VersionVector? Seen, ClockEcho Echo) : DatedRequest(maxMissedSteps: 1, asksForRecords: true);
-
-/// <summary>A proposal is decided: merge its change into your record.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Proposal">The proposal.</param>
-/// <param name="Echo">Tells the receiver how old it is: see <see cref="ClockEcho"/>.</param>
-public sealed record DecideProposal(Key Key, Proposal Proposal, ClockEcho Echo) : DatedRequest(maxMissedSteps: 1, asksForRecords: true);
 
 /// <summary>The name of one forwarded operation.</summary>
 /// <param name="Session">The sender's session.</param>

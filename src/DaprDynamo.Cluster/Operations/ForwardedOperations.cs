@@ -54,7 +54,8 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
             if (request.Echo.ClockMs <= _forgottenUpToMs)
             {
                 // Not as stale: the sender would send it again, and it may have been carried out.
-                return Task.FromResult<PeerAnswer>(new PeerFailure(PeerFailureKind.Failed, "The operation arrived too late to tell whether it was carried out before."));
+                return Task.FromResult<PeerAnswer>(new PeerFailure(
+                    PeerFailureKind.Failed, "The operation arrived too late to determine whether it was already executed."));
             }
 
             _underWay.Add(request.Id, mine);

@@ -9,92 +9,100 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// Answers proposers, on this node and on others, for the keys that this node keeps: what it has promised or accepted is on its disk before it
-/// says so. An accepted proposal is shown to proposers alone; the key's record takes it in once it is decided.
+/// The Paxos acceptor for the keys that this node replicates. It persists every promise and accept before it responds. Only proposers
+/// see an accepted proposal; readers see it once it is committed to the key's record.
 /// </summary>
 internal sealed class Acceptor(NodeContext node, LocalReplica local)
 {
-    /// <summary>Tells what the node holds for a key, and gives the promise that is asked for.</summary>
+    private static PeerFailure TooLate => new(PeerFailureKind.Stale, "The proposal arrived too late.");
+
+    /// <summary>Phase 1, or a read if the request has no ballot. Returns the register, the record and the requested receipts.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="takeEpoch">Gives a new epoch, for this node's own proposals; null for those of others.</param>
-    internal Task<PeerAnswer> AnswerAsync(AskRegister request, Func<ulong>? takeEpoch = null) => AnswerAsync(request.Key, async isComplete =>
+    /// <param name="takeEpoch">Allocates an actor epoch for this node's own proposer; null for other proposers.</param>
+    internal Task<PeerAnswer> PrepareAsync(PrepareRequest request, Func<ulong>? takeEpoch = null) => HandleAsync(request.Key, async () =>
     {
-        var isGranted = true;
-        if (request.Ballot == Ballot.None)
+        // The register is read first. A concurrent commit moves data out of it, into the record and the receipts.
+        var response = request.Ballot == Ballot.None ? await ReadAsync(request) : await PromiseAsync(request, takeEpoch);
+        if (request.RequestIds.IsEmpty || !response.IsGranted)
         {
-            // In this order: what has left the register by then is in the record.
-            var register = await local.Registers.ReadAsync(request.Key, CancellationToken.None);
-            return ToAnswer(register, await local.Records.ReadAsync(request.Key, CancellationToken.None));
+            return response;
         }
 
-        var (after, record) = await local.Registers.ChangeAsync(request.Key, (before, _) =>
-        {
-            var promised = before.Promise(request.Ballot);
-            isGranted = promised is not null;
-            return promised is null ? before
-                : takeEpoch is not null && promised.Epoch == 0 ? promised with { Epoch = takeEpoch() }
-                : promised;
-        });
-        return ToAnswer(after, record);
-
-        RegisterAnswer ToAnswer(Register register, StoredRecord? record) => new(isGranted, register.Promised)
-        {
-            Register = register,
-            Versions = record?.Versions ?? DottedVersionVectorSet.Empty,
-            IsComplete = isComplete,
-        };
+        var receipts = await local.Registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
+        return response with { Receipts = receipts.Matches, HasReceipts = receipts.HasAny };
     });
 
-    /// <summary>Accepts a proposal, unless a higher ballot was promised or something was written that the proposer did not know of.</summary>
-    internal Task<PeerAnswer> AnswerAsync(AcceptProposal request) => AnswerAsync(request.Key, async isComplete =>
+    /// <summary>Phase 2. Also rejects a proposal whose proposer missed an unconditional write or delete, and returns the record.</summary>
+    internal Task<PeerAnswer> AcceptAsync(AcceptRequest request) => HandleAsync(request.Key, async () =>
     {
-        var (isGranted, isStale, unknown) = (false, false, DottedVersionVectorSet.Empty);
-        var (after, _) = await local.Registers.ChangeAsync(request.Key, (before, record) =>
+        PeerAnswer response = TooLate;
+        await local.Registers.ChangeAsync(request.Key, (before, record) =>
         {
-            (isGranted, unknown) = (false, DottedVersionVectorSet.Empty);
-
-            isStale = Guard(request.Key, request.Proposal.Change, request.Echo) is null;
-            if (isStale)
+            if (Guard(request.Key, request.Proposal.Change, request.Echo) is null)
             {
+                response = TooLate;
                 return before;
             }
 
-            // A tombstone that is being reaped may be gone from the record already.
-            var known = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(local.Fences.TombstoneOf(request.Key));
-            if (request.Seen is { } seen && !seen.Descends(known.Context))
+            // A tombstone that is being reaped may already be gone from the record.
+            var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(local.Fences.TombstoneOf(request.Key));
+            if (request.Misses(stored))
             {
-                unknown = known;
+                response = new RegisterAnswer(IsGranted: false, before.Promised) { Versions = stored };
                 return before;
             }
 
-            var accepted = before.Accept(request.Proposal);
-            isGranted = accepted is not null;
-            return accepted ?? before;
+            var after = before.Accept(request.Proposal);
+            response = new RegisterAnswer(IsGranted: after is not null, before.Promised);
+            return after ?? before;
         });
-        return isStale ? TooLate : new RegisterAnswer(isGranted, after.Promised) { Versions = unknown, IsComplete = isComplete };
+        return response;
     });
 
-    /// <summary>Merges a decided proposal into the key's record.</summary>
-    internal Task<PeerAnswer> AnswerAsync(DecideProposal request) => AnswerAsync(request.Key, async isComplete =>
+    /// <summary>Merges a chosen proposal into the key's record, and stores its receipts.</summary>
+    internal Task<PeerAnswer> CommitAsync(CommitRequest request) => HandleAsync(request.Key, async () =>
     {
-        var (after, isStale) = (Register.Empty, false);
+        PeerAnswer response = TooLate;
         var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
         await local.Registers.ChangeWithRecordAsync(request.Key, (before, record) =>
         {
-            var guarded = Guard(request.Key, request.Proposal.Change, request.Echo);
-            isStale = guarded is null;
-            after = isStale ? before : before.Decide(request.Proposal.Id, request.Proposal.Outcomes);
-            return (after, isStale ? record : LocalReplica.Merged(record, guarded!, changedAtMs));
+            if (Guard(request.Key, request.Proposal.Change, request.Echo) is not { } change)
+            {
+                response = TooLate;
+                return (before, record);
+            }
+
+            response = new RegisterAnswer(IsGranted: true, before.Promised);
+            return (before.Commit(request.Proposal.Id, request.Proposal.Receipts), LocalReplica.Merged(record, change, changedAtMs));
         });
-        return isStale ? TooLate : new RegisterAnswer(IsGranted: true, after.Promised) { IsComplete = isComplete };
+        return response;
     });
 
-    private static PeerFailure TooLate => new(PeerFailureKind.Stale, "The proposal arrived too late.");
+    private async Task<RegisterAnswer> ReadAsync(PrepareRequest request)
+    {
+        var register = await local.Registers.ReadAsync(request.Key, CancellationToken.None);
+        var record = request.OmitsRecord ? null : await local.Records.ReadAsync(request.Key, CancellationToken.None);
+        return ResponseWith(isGranted: true, register, record);
+    }
 
+    private async Task<RegisterAnswer> PromiseAsync(PrepareRequest request, Func<ulong>? takeEpoch)
+    {
+        var (register, record) = await local.Registers.ChangeAsync(request.Key, (before, _) =>
+        {
+            var after = before.Promise(request.Ballot);
+            return after is { Epoch: 0 } && takeEpoch is not null ? after with { Epoch = takeEpoch() } : after ?? before;
+        });
+        return ResponseWith(isGranted: register.Promised == request.Ballot, register, record);
+    }
+
+    private static RegisterAnswer ResponseWith(bool isGranted, Register register, StoredRecord? record) =>
+        new(isGranted, register.Promised) { Register = register, Versions = record?.Versions ?? DottedVersionVectorSet.Empty };
+
+    /// <returns>What may be stored of a change; null if it is so old that it could resurrect a reaped value.</returns>
     private DottedVersionVectorSet? Guard(Key key, DottedVersionVectorSet change, ClockEcho echo) =>
         node.Clock.IsFresh(echo) ? local.Fences.Guard(key, change, echo) : null;
 
-    private async Task<PeerAnswer> AnswerAsync(Key key, Func<bool, Task<PeerAnswer>> answer)
+    private async Task<PeerAnswer> HandleAsync(Key key, Func<Task<PeerAnswer>> handle)
     {
         var view = node.Members.Current;
         if (!view.IsReplica(node.SelfId, key))
@@ -104,8 +112,10 @@ internal sealed class Acceptor(NodeContext node, LocalReplica local)
 
         try
         {
-            // Before the answer: what is copied meanwhile may be missing in it.
-            return await answer(local.Ledger.IsComplete(view, node.SelfId, view.Settings.Space.PartitionOf(key)));
+            // Checked first: data that a transfer adds during the request may be missing from the response.
+            var isComplete = local.Ledger.IsComplete(view, node.SelfId, view.Settings.Space.PartitionOf(key));
+            var response = await handle();
+            return response is RegisterAnswer answer ? answer with { IsComplete = isComplete } : response;
         }
         catch (StoreException failure)
         {

@@ -5,114 +5,147 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-/// <summary>What is to become of the operations that wait in the line of a key, one after the other, and of the key: a pure decision.</summary>
+/// <summary>The result that an operation gets if its plan is committed.</summary>
+internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry);
+
+/// <summary>
+/// Evaluates a batch of operations on one key: the record to propose, and each operation's result. The writes run in order, then the
+/// renewals. Reads and rejected writes report the final record. Pure.
+/// </summary>
 internal sealed class ProposalPlan
 {
-    private readonly List<(DecidedRequest Request, OperationStatus Status, DottedVersionVectorSet? Versions)> _ends = [];
-    private readonly List<RequestOutcome> _outcomes = [];
+    private readonly PlanContext _context;
+    private readonly List<PlannedResult> _results = [];
+    private readonly List<(QueuedOperation Queued, OperationStatus Status, RetryKind Retry)> _failures = [];
+    private readonly List<(QueuedOperation Queued, ProposedWrite? Write)> _effects = [];
+    private readonly List<Receipt> _receipts = [];
 
-    private ProposalPlan(DottedVersionVectorSet known, DottedVersionVectorSet now) => (Known, Change) = (known, now);
+    private ProposalPlan(PlanContext context)
+    {
+        _context = context;
+        Change = context.Live;
+    }
 
-    /// <summary>What the plan goes by.</summary>
-    internal DottedVersionVectorSet Known { get; }
+    /// <summary>The record that the plan is based on.</summary>
+    internal DottedVersionVectorSet Known => _context.Known;
 
-    /// <summary>Whether it takes values for ended. Others may know that their end was put off, and do not object to a proposal for that.</summary>
-    internal bool EndsValues { get; private init; }
-
-    /// <summary>The key's record afterwards.</summary>
+    /// <summary>The record after the batch.</summary>
     internal DottedVersionVectorSet Change { get; private set; }
 
-    /// <summary>What is to be remembered of requests that may come again.</summary>
-    internal ImmutableArray<RequestOutcome> Outcomes => [.. _outcomes];
+    /// <summary>The highest counter of the new dots; 0 if there are none.</summary>
+    internal ulong LastCounter { get; private set; }
 
-    /// <summary>The operations that take effect, each with its write.</summary>
-    internal List<(DecidedRequest Request, Dot Dot)> Writes { get; } = [];
+    internal bool HasWrites => LastCounter > 0;
 
     /// <summary>
-    /// Whether a majority has to decide anything. That values have ended is decided too when a client is told of it: clocks differ, and what was gone for one
-    /// client must not be there for the next.
+    /// Whether the plan treats a value as expired. The proposer must then read from a majority first: another replica may hold an extended
+    /// TTL, and would accept the proposal anyway, because an extension does not change the causal context that acceptors check.
     /// </summary>
-    internal bool NeedsProposal => Writes.Count > 0 || _outcomes.Count > 0 || !Change.Equals(Known);
+    internal bool DropsExpiredValues => !ReferenceEquals(_context.Known, _context.Live);
 
-    /// <summary>Whether a client is to hear that its write has taken effect, this time or when it came before.</summary>
-    internal bool TellsOfWrites => _ends.Exists(static end => end.Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted);
+    /// <summary>The new receipts.</summary>
+    internal ImmutableArray<Receipt> Receipts => [.. _receipts];
 
-    /// <summary>How each operation ends, with the values that its client is to be told of.</summary>
-    internal IEnumerable<(DecidedRequest Request, OperationStatus Status, DottedVersionVectorSet Versions)> Ends =>
-        _ends.Select(end => (end.Request, end.Status, end.Versions ?? Change));
+    /// <summary>The operations that change the record. The write is null for a renewal.</summary>
+    internal IReadOnlyList<(QueuedOperation Queued, ProposedWrite? Write)> Effects => _effects;
 
-    /// <summary>Makes the plan.</summary>
-    /// <param name="known">All that is known of the key.</param>
-    /// <param name="now">The same without the values that have ended.</param>
-    /// <param name="requests">The operations, in their order.</param>
-    /// <param name="actor">Who writes.</param>
-    /// <param name="lastCounter">The highest count that the actor has used in any proposal.</param>
-    /// <param name="outcomeOf">What became of a request that has come before.</param>
-    internal static ProposalPlan Of(
-        DottedVersionVectorSet known, DottedVersionVectorSet now, IEnumerable<DecidedRequest> requests, Actor actor, ulong lastCounter,
-        Func<ulong, RequestOutcome?> outcomeOf)
+    internal IReadOnlyList<PlannedResult> Results => _results;
+
+    /// <summary>
+    /// Whether anything must be chosen. That includes an expiry that is reported to a client: clocks differ, and a value that was gone for
+    /// one client must not reappear for the next.
+    /// </summary>
+    internal bool NeedsProposal => _receipts.Count > 0 || !Change.Equals(Known);
+
+    /// <summary>Whether a client is told that its write succeeded, now or in an earlier attempt.</summary>
+    internal bool ReportsWrites =>
+        _results.Exists(static result => result.Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted);
+
+    internal static ProposalPlan Of(IReadOnlyList<QueuedOperation> batch, PlanContext context)
     {
-        var plan = new ProposalPlan(known, now) { EndsValues = !ReferenceEquals(known, now) };
-        var counter = Math.Max(lastCounter, known.Context.CounterOf(actor));
-        foreach (var request in requests)
+        var plan = new ProposalPlan(context);
+        foreach (var queued in batch.Where(static queued => queued.Write is not null))
         {
-            if (request.Write is not { } write)
-            {
-                // Reads see all that is decided together with them.
-                plan.Change = request.Operation.Operation is ReadKey { PutsOffToMs: not 0 and var untilMs } ? plan.Change.PutOff(untilMs) : plan.Change;
-                plan._ends.Add((request, OperationStatus.Found, null));
-            }
-            else if (request.Proposed.Find(dot => known.Context.Contains(dot)) is { Counter: > 0 } decided)
-            {
-                plan.EndAsDone(request, write, decided);
-            }
-            else if (write.RequestId != 0 && (outcomeOf(write.RequestId) ?? plan._outcomes.Find(outcome => outcome.RequestId == write.RequestId)) is { RequestId: > 0 } before)
-            {
-                plan.EndAgain(request, write, before);
-            }
-            else if (!write.Expected.IsMetBy(plan.Change) || (write.Value is null && !plan.Change.IsLive))
-            {
-                plan.Refuse(request, write);
-            }
-            else
-            {
-                plan.Apply(request, write, new(actor, ++counter));
-            }
+            plan.Evaluate(queued, queued.Write!);
         }
 
+        List<QueuedOperation> reads = [.. batch.Where(static queued => queued.Write is null)];
+        reads.ForEach(plan.Renew);
+        var readStatus = plan.Change.IsLive ? OperationStatus.Found : OperationStatus.NotFound;
+        plan._results.AddRange(reads.Select(queued => new PlannedResult(queued, readStatus, plan.Change, RetryKind.FirstAttempt)));
+        plan._results.AddRange(plan._failures.Select(failed => new PlannedResult(failed.Queued, failed.Status, plan.Change, failed.Retry)));
         return plan;
     }
 
-    private void Apply(DecidedRequest request, WriteKey write, Dot dot)
+    private void Evaluate(QueuedOperation queued, WriteKey write)
     {
-        var endMs = write.KeepsEnd ? Change.ExpiresAtMs : write.ExpiresAtMs;
-        Change = DottedVersionVectorSet.FromParts(Change.Context.With(dot), write.Value is { } value ? [new Sibling(dot, value) { ExpiresAtMs = endMs }] : []);
-        Writes.Add((request, dot));
-        Remember(write, dot);
-        EndAsDone(request, write, dot);
-    }
-
-    private void Refuse(DecidedRequest request, WriteKey write)
-    {
-        Remember(write, null);
-        _ends.Add((request, StatusOfRefusal(write), null));
-    }
-
-    /// <summary>Of a request that comes again only the outcome is told, not carried out.</summary>
-    private void EndAgain(DecidedRequest request, WriteKey write, RequestOutcome before)
-    {
-        if (before.Write is { } dot)
+        // Another proposer may have completed an earlier attempt of this batch.
+        var chosen = queued.Proposed.FirstOrDefault(proposed => Known.Context.Contains(proposed.Dot));
+        if (chosen != default)
         {
-            EndAsDone(request, write, dot);
+            Succeed(queued, write, chosen, RetryKind.FirstAttempt);
+            return;
         }
-        else
+
+        var (retry, receipt) = write.Request.Classify(FindReceipt);
+        switch (retry)
         {
-            _ends.Add((request, StatusOfRefusal(write), null));
+            case RetryKind.Replay when receipt.Write is { } dot:
+                Succeed(queued, write, new(dot, ExpiryOf(receipt, write)), retry);
+                break;
+            case RetryKind.Replay:
+                _failures.Add((queued, StatusOfRejection(write), retry));
+                break;
+            case RetryKind.KeyReused:
+                _failures.Add((queued, OperationStatus.ConditionFailed, retry));
+                break;
+            case RetryKind.Ambiguous:
+                _failures.Add((queued, OperationStatus.QuorumNotReached, retry));
+                break;
+            default:
+                Execute(queued, write);
+                break;
         }
     }
 
-    /// <summary>The client is told of its own write, though others may have replaced it since.</summary>
-    private void EndAsDone(DecidedRequest request, WriteKey write, Dot dot)
+    private void Execute(QueuedOperation queued, WriteKey write)
+    {
+        var request = _context.WritesLegacyReceipts ? write.Request.ToLegacy() : write.Request;
+        var deletesNothing = write.Value is null && !Change.IsLive;
+        if (deletesNothing || !write.Expected.IsMetBy(Change))
+        {
+            // A rejection needs a receipt too, or a delayed attempt could succeed after the client was told that the write failed.
+            _receipts.AddRange(request.ReceiptsFor(write: null, expiresAtMs: 0));
+            _failures.Add((queued, StatusOfRejection(write), RetryKind.FirstAttempt));
+            return;
+        }
+
+        LastCounter = Math.Max(_context.LastCounter, Change.Context.CounterOf(_context.Actor)) + 1;
+        var dot = new Dot(_context.Actor, LastCounter);
+        var proposed = new ProposedWrite(dot, write.KeepsEnd ? Change.ExpiresAtMs : write.ExpiresAtMs);
+        var causalContext = _context.MayCloseGaps ? Change.Context.Merge(VersionVector.Of(dot)) : Change.Context.With(dot);
+        Change = RecordOf(causalContext, write, proposed);
+        _effects.Add((queued, proposed));
+        _receipts.AddRange(request.ReceiptsFor(dot, proposed.ExpiresAtMs));
+        Succeed(queued, write, proposed, RetryKind.FirstAttempt);
+    }
+
+    private void Renew(QueuedOperation queued)
+    {
+        if (queued.Operation.Operation is ReadKey { PutsOffToMs: not 0 } renewal && renewal.RenewsIf.IsMetBy(Change))
+        {
+            var renewed = Change.PutOff(renewal.PutsOffToMs);
+            if (!ReferenceEquals(renewed, Change))
+            {
+                _effects.Add((queued, null));
+            }
+
+            Change = renewed;
+        }
+    }
+
+    /// <summary>Reports the write as it was committed, even if it has since been renewed or replaced, or has expired.</summary>
+    private void Succeed(QueuedOperation queued, WriteKey write, ProposedWrite written, RetryKind retry)
     {
         var status = write.Verb switch
         {
@@ -120,19 +153,41 @@ internal sealed class ProposalPlan
             Verb.Delete => OperationStatus.Deleted,
             _ => OperationStatus.Written,
         };
-        var seen = Change.Context.With(dot).Without(Change.Siblings.Where(sibling => sibling.Dot != dot).Select(sibling => sibling.Dot));
-        var endMs = Change.Siblings.Any(sibling => sibling.Dot == dot) ? Change.ExpiresAtMs : write.ExpiresAtMs;
-        _ends.Add((request, status, DottedVersionVectorSet.FromParts(seen, write.Value is { } value ? [new Sibling(dot, value) { ExpiresAtMs = endMs }] : [])));
+
+        // The client's clock must not cover values that it has not read.
+        var unread = Change.Siblings.Select(static sibling => sibling.Dot).Where(dot => dot != written.Dot);
+        var seen = Change.Context.With(written.Dot).Without(unread);
+        _results.Add(new(queued, status, RecordOf(seen, write, written), retry));
     }
 
-    private void Remember(WriteKey write, Dot? dot)
+    /// <summary>
+    /// A legacy receipt has no expiry, so it is taken from the stored value. If that value is gone, it is reported as expired: counting
+    /// the TTL from the retry would tell a client that it holds a lock that it has lost.
+    /// </summary>
+    private long ExpiryOf(Receipt receipt, WriteKey write)
     {
-        if (write.RequestId != 0)
+        if (!receipt.IsLegacy)
         {
-            _outcomes.Add(new(write.RequestId, dot));
+            return receipt.ExpiresAtMs;
         }
+
+        var stored = Change.Siblings.Concat(Known.Siblings).Where(sibling => sibling.Dot == receipt.Write);
+        return stored.Select(static sibling => sibling.ExpiresAtMs).DefaultIfEmpty(Math.Min(write.ExpiresAtMs, _context.NowMs)).First();
     }
 
-    private static OperationStatus StatusOfRefusal(WriteKey write) =>
-        write is { Value: null, Expected: { HasValue: null, OneOf.IsEmpty: true, NoneOf.IsEmpty: true } } ? OperationStatus.NotFound : OperationStatus.ConditionFailed;
+    /// <summary>Two attempts of one request can be in the same batch.</summary>
+    private Receipt? FindReceipt(ulong requestId)
+    {
+        var index = _receipts.FindIndex(receipt => receipt.RequestId == requestId);
+        return index >= 0 ? _receipts[index] : _context.FindReceipt(requestId);
+    }
+
+    private static DottedVersionVectorSet RecordOf(VersionVector context, WriteKey write, ProposedWrite written) =>
+        DottedVersionVectorSet.FromParts(
+            context, write.Value is { } value ? [new Sibling(written.Dot, value) { ExpiresAtMs = written.ExpiresAtMs }] : []);
+
+    private static OperationStatus StatusOfRejection(WriteKey write) =>
+        write is { Value: null, Expected: { HasValue: null, OneOf.IsEmpty: true, NoneOf.IsEmpty: true } }
+            ? OperationStatus.NotFound
+            : OperationStatus.ConditionFailed;
 }

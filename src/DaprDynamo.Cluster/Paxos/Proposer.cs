@@ -11,133 +11,142 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// Leads the decided operations of keys that this node keeps. Those of one key wait in one line, and all that wait are decided together:
+/// Runs linearizable operations with per-key Paxos. Operations on one key are queued and executed in batches:
 /// <list type="number">
-/// <item>Reads, and conditions that are not met, need nothing decided if a majority of replicas agrees on what the key holds, and no other node may still lead.</item>
-/// <item>Else the node has a majority promise to listen to it alone, and decides first what another may have left half done.</item>
-/// <item>It asks the conditions by all that this majority knows, and proposes the key's new record. When a majority has accepted, it is decided.</item>
-/// <item>The replicas merge it into their records, and the clients have their answer.</item>
+/// <item>Read: a batch that writes nothing reads from a majority, and writes the result back if a majority lacks it. It needs a proposal
+/// only to record an expiry, a renewal or a receipt, or if another proposer may still be active.</item>
+/// <item>Prepare: obtain promises from a majority, and complete any proposal that an earlier proposer left in progress.</item>
+/// <item>Accept: evaluate the conditions and propose the new record. It is chosen once a majority accepts.</item>
+/// <item>Commit: the replicas merge the record and store the receipts. Then the writers get their responses.</item>
 /// </list>
-/// While no other node leads, the promise holds for all that follow, and 3 and 4 are all there is to do.
+/// As in Multi-Paxos, the ballot is reused until it is lost or the ring changes, so later writes usually run steps 3 and 4 only.
 /// </summary>
 internal sealed class Proposer(
-    NodeContext node, EpochTracker views, LocalReplica local, ReplicaQuestions questions, EpochSource epochs, BackgroundWork background, Random random)
+    NodeContext node, EpochTracker views, LocalReplica local, AcceptorClient acceptors, EpochSource epochs, BackgroundWork background,
+    Random random)
 {
-    /// <summary>Lines that nobody waits in are kept, so that the next operation finds the promise. When there are more, those go that are not used.</summary>
-    private const int MaxIdleLines = 10_000;
+    // Idle queues stay, up to a limit, so that the next operation on the key can reuse the ballot.
+    private readonly ConcurrentDictionary<Key, ProposalQueue> _queues = new();
+    private readonly ConcurrentQueue<ProposalQueue> _evictionOrder = new();
 
-    private readonly ConcurrentDictionary<Key, KeyLine> _lines = new();
-    private readonly ConcurrentQueue<KeyLine> _oldestFirst = new();
-
-    /// <summary>Carries an operation out in its turn.</summary>
+    /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
     internal async Task<OperationResult> ExecuteAsync(RunningOperation operation)
     {
-        var request = new DecidedRequest(operation);
-        if (!TryEnter(operation.Key, request))
-        {
-            return Overloaded;
-        }
-
-        var timeIsUp = new TaskCompletionSource();
-        node.Waits.EndAt(operation.Deadline, timeIsUp);
-        _ = GiveUpAfterAsync(timeIsUp.Task, request);
-        var result = await request.Result;
-        timeIsUp.TrySetResult();
+        var queued = new QueuedOperation(operation);
+        Enqueue(queued);
+        var timeout = new TaskCompletionSource();
+        node.Waits.EndAt(operation.Deadline, timeout);
+        _ = FailAfterAsync(timeout.Task, queued);
+        var result = await queued.Result;
+        timeout.TrySetResult();
         return result;
     }
 
-    /// <summary>When a client's time is over it hears so, however long the line is.</summary>
-    private async Task GiveUpAfterAsync(Task timeIsUp, DecidedRequest request)
+    /// <summary>Completes or supersedes a key's in-progress proposal.</summary>
+    /// <returns>False if that failed and must be retried.</returns>
+    internal async Task<bool> RecoverAsync(Key key, Deadline deadline)
     {
-        await timeIsUp;
-        request.GiveUp(mayTakeEffect => NotReached(request.Operation, mayTakeEffect));
+        var read = new RunningOperation(node.Members.Current, new ReadKey(key, null) { IsDecided = true }, deadline, Trace: null);
+        var queued = new QueuedOperation(read, isRecovery: true);
+        Enqueue(queued);
+        var result = await queued.Result;
+        return result.Status is OperationStatus.Found or OperationStatus.NotFound;
     }
 
-    /// <summary>Sees to it that a proposal which was left half done is decided, or never will be.</summary>
-    internal async Task SettleAsync(Key key, Deadline deadline)
+    private async Task FailAfterAsync(Task timeout, QueuedOperation queued)
     {
-        var read = new DecidedRequest(new(node.Members.Current, new ReadKey(key, null) { IsDecided = true }, deadline, Trace: null), isToSettle: true);
-        if (TryEnter(key, read))
+        await timeout;
+        if (!queued.IsCompleted)
         {
-            await read.Result;
+            queued.Fail(OperationStatus.QuorumNotReached, node.SelfId);
         }
     }
 
-    /// <summary>Puts an operation into the line of its key, which is served from then on; false when there is no room.</summary>
-    private bool TryEnter(Key key, DecidedRequest request)
+    /// <summary>Queues an operation for a worker, or fails it as overloaded.</summary>
+    private void Enqueue(QueuedOperation queued)
     {
         while (true)
         {
-            var line = _lines.GetValueOrDefault(key) ?? Add(new(key, NewRandom()));
-            if (line.TryEnter(request, out var isToServe) is { } hasRoom)
+            var queue = QueueOf(queued.Operation.Key);
+            switch (queue.Enqueue(queued))
             {
-                return hasRoom && (!isToServe || background.TryStart(() => ServeAsync(line)) || GiveUp(line));
+                case EnqueueResult.Evicted:
+                    continue;
+                case EnqueueResult.Full:
+                    queued.Fail(OperationStatus.Overloaded, node.SelfId);
+                    return;
+                case EnqueueResult.WorkerNeeded:
+                    StartWorker(queue);
+                    return;
+                default:
+                    return;
             }
         }
     }
 
-    private OperationResult NotReached(RunningOperation operation, bool mayTakeEffect) => new(OperationStatus.QuorumNotReached, node.SelfId)
+    private void StartWorker(ProposalQueue queue)
     {
-        Needed = operation.WriteQuorum,
-        Replicas = operation.PreferenceList.Primaries.Length,
-        HasChangedNothing = !mayTakeEffect,
-    };
-
-    /// <summary>The node has too much to do to serve the line: all who wait are told to come later.</summary>
-    private bool GiveUp(KeyLine line)
-    {
-        while (line.TakeNext() is { Count: > 0 } waiting)
+        var isStarted = background.TryStart(() => ProcessAsync(queue));
+        if (isStarted)
         {
-            waiting.ForEach(request => request.GiveUp(_ => Overloaded));
+            return;
         }
 
-        return false;
+        // No worker will drain this queue, so also reject the operations that were added in the meantime.
+        for (var batch = queue.DequeueBatch(); batch.Count > 0; batch = queue.DequeueBatch())
+        {
+            batch.ForEach(queued => queued.Fail(OperationStatus.Overloaded, node.SelfId));
+        }
     }
 
-    private OperationResult Overloaded => new(OperationStatus.Overloaded, node.SelfId) { HasChangedNothing = true };
-
-    private async Task ServeAsync(KeyLine line)
+    private async Task ProcessAsync(ProposalQueue queue)
     {
-        while (line.TakeNext() is { Count: > 0 } batch)
+        for (var batch = queue.DequeueBatch(); batch.Count > 0; batch = queue.DequeueBatch())
         {
             try
             {
                 using var use = views.Enter();
-                var agreement = new KeyAgreement(node, local, questions, epochs, use.View, line);
-                await new DecisionRound(node, local, agreement, background, use.View, line, batch).RunAsync();
+                var session = new PaxosSession(node, local, acceptors, epochs, use.View, queue.Key, queue.State);
+                await new BatchExecution(node, session, new BatchResponder(node, background), use.View, queue, batch).RunAsync();
             }
             catch (Exception failure)
             {
-                // Whatever it was, those who come next are served.
-                line.Lead = null;
-                batch.ForEach(request => request.GiveUp(mayTakeEffect => ResultOf(failure, request.Operation, mayTakeEffect)));
-                node.Logger.Log(failure is StoreException ? LogLevel.Warning : LogLevel.Error, failure, "Failed to decide operations of key {KeyHash}", line.Key.HashText);
+                // The worker must survive any failure, or the key would never be served again.
+                queue.State.Resign();
+                batch.ForEach(queued => queued.Fail(StatusOf(failure), node.SelfId));
+                var level = failure is StoreException ? LogLevel.Warning : LogLevel.Error;
+                node.Logger.Log(level, failure, "Failed to execute linearizable operations on key {KeyHash}", queue.Key.HashText);
             }
         }
     }
 
-    private OperationResult ResultOf(Exception failure, RunningOperation operation, bool mayTakeEffect) => failure switch
+    private static OperationStatus StatusOf(Exception failure) => failure switch
     {
-        _ when mayTakeEffect => NotReached(operation, mayTakeEffect),
-        StoreFullException => new(OperationStatus.StoreFull, node.SelfId) { HasChangedNothing = true },
-        StoreBusyException => Overloaded,
+        StoreFullException => OperationStatus.StoreFull,
+        StoreBusyException => OperationStatus.Overloaded,
 
-        // The record or the register is being restored from the other replicas.
-        StoreDamagedException { Key: not null } => NotReached(operation, mayTakeEffect),
-        _ => new(OperationStatus.Failed, node.SelfId) { HasChangedNothing = true },
+        // A corrupt record or register is being repaired from the other replicas.
+        StoreDamagedException { Key: not null } => OperationStatus.QuorumNotReached,
+        _ => OperationStatus.Failed,
     };
 
-    /// <summary>Adds a line, unless there is one for the key by now: two would take each other's ballots for their own.</summary>
-    private KeyLine Add(KeyLine line)
+    /// <summary>A key has one queue at a time: with two, each would take the other's ballots for its own.</summary>
+    private ProposalQueue QueueOf(Key key)
     {
-        var added = _lines.GetOrAdd(line.Key, line);
-        if (added == line)
+        if (_queues.GetValueOrDefault(key) is { } existing)
         {
-            _oldestFirst.Enqueue(line);
-            RemoveUnused();
+            return existing;
         }
 
-        return added;
+        var created = new ProposalQueue(key, node.Options.Paxos, NewRandom());
+        var queue = _queues.GetOrAdd(key, created);
+        if (queue == created)
+        {
+            EvictIdleQueues();
+            _evictionOrder.Enqueue(created);
+        }
+
+        return queue;
     }
 
     private Random NewRandom()
@@ -148,18 +157,24 @@ internal sealed class Proposer(
         }
     }
 
-    private void RemoveUnused()
+    /// <summary>Checks two queues for each new one, so that their number shrinks back to the limit.</summary>
+    private void EvictIdleQueues()
     {
-        // Two for each new one, until there are few enough.
-        for (var looked = 0; looked < 2 && _oldestFirst.Count > MaxIdleLines && _oldestFirst.TryDequeue(out var oldest); looked++)
+        for (var i = 0; i < 2 && _evictionOrder.Count >= node.Options.Paxos.MaxIdleQueues; i++)
         {
-            if (oldest.TryRemove())
+            if (!_evictionOrder.TryDequeue(out var oldest))
             {
-                _lines.TryRemove(KeyValuePair.Create(oldest.Key, oldest));
+                return;
+            }
+
+            var isEvicted = oldest.TryEvict();
+            if (isEvicted)
+            {
+                _queues.TryRemove(KeyValuePair.Create(oldest.Key, oldest));
             }
             else
             {
-                _oldestFirst.Enqueue(oldest);
+                _evictionOrder.Enqueue(oldest);
             }
         }
     }

@@ -124,6 +124,7 @@ internal sealed class LocalReplica(
         failure.Message)
     {
         IsDamaged = failure is StoreDamagedException { Key: not null },
+        IsRegisterCorrupt = failure is StoreDamagedException { IsRegister: true },
     };
 
     /// <summary>Merges a record into the node's own, or into the hint for its owner, and answers when that is on disk.</summary>

@@ -54,7 +54,8 @@ internal sealed class TombstoneResponder(NodeContext node, LocalReplica local)
 
     /// <summary>Whether nothing has been promised since the register was closed, and the number is written down up to which it had promised.</summary>
     private bool IsStillClosed(Key key, StoredRegister stored) =>
-        local.Registers.Of(key, stored) is { Open: null } register && register.Close() == register && register.Promised.Number <= local.Registers.DroppedUpTo;
+        local.Registers.Of(key, stored) is { Accepted: null } register && register.Close() == register
+            && register.Promised.Number <= local.Registers.DroppedUpTo;
 
     private async Task<(TombstoneVerdict Verdict, ulong ClosedUpTo)> ConfirmAsync(ClusterView view, Tombstone tombstone)
     {
@@ -74,7 +75,8 @@ internal sealed class TombstoneResponder(NodeContext node, LocalReplica local)
             var isReplica = view.IsReplica(node.SelfId, tombstone.Key);
             var (isHeld, closed) = await CloseAsync(tombstone.Key, isReplica ? tombstone.Versions : DottedVersionVectorSet.Empty);
             var verdict = !isHeld || (closed is not null && !isReplica) ? TombstoneVerdict.Differs
-                : closed is { Open: not null } || await local.Hints.HoldsAsync(tombstone.Key, view.PreferenceListOf(tombstone.Key).Primaries) ? TombstoneVerdict.HintPending
+                : closed is { Accepted: not null } || await local.Hints.HoldsAsync(
+                    tombstone.Key, view.PreferenceListOf(tombstone.Key).Primaries) ? TombstoneVerdict.HintPending
                 : TombstoneVerdict.Confirmed;
             return (verdict, closed?.Promised.Number ?? 0);
         }
@@ -100,7 +102,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalReplica local)
         {
             isHeld = VersionsOf(held).Equals(expected);
             register = held.Register is null ? null : local.Registers.Of(key, held.Register);
-            if (!isHeld || register is null or { Open: not null } || register.Close() is var closed && closed == register)
+            if (!isHeld || register is null or { Accepted: not null } || register.Close() is var closed && closed == register)
             {
                 return held;
             }

@@ -71,7 +71,7 @@ internal sealed class UnusedRegisters(NodeContext node, LocalReplica local)
                 {
                     local.Records.Damaged.Add(key);
                 }
-                else if (register.Open is null && !await HasRecordAsync(key, stopping) && !IsNew(key, register))
+                else if (register.Accepted is null && !await HasRecordAsync(key, stopping) && !IsNew(key, register))
                 {
                     unused.Add(new(key, DottedVersionVectorSet.Empty));
                 }
@@ -92,11 +92,11 @@ internal sealed class UnusedRegisters(NodeContext node, LocalReplica local)
         }
     }
 
-    /// <summary>Whether the register was used since the last look: then what it remembers of requests may still be asked for.</summary>
+    /// <summary>Whether the register was used since the last look: then it may soon be used again.</summary>
     private bool IsNew(Key key, Register register)
     {
         // Closing it is no use.
-        var number = key.Position ^ (((register.Promised.Number << 32) + register.Decided.Step) * 0x9E3779B97F4A7C15);
+        var number = key.Position ^ (((register.Promised.Number << 32) + register.Committed.Step) * 0x9E3779B97F4A7C15);
         if (_found.Count >= MaxNoted)
         {
             return false;

@@ -28,7 +28,7 @@ internal sealed class OwnershipTransfer(
     /// What a lost disk had promised or accepted may still be on its way to the others, with a proposer that counts the lost word. It gives up before
     /// this time is over, so that what is copied then is all that can have been decided.
     /// </summary>
-    private static readonly TimeSpan RestBeforeRefill = ReplicaRound.MaxTimeToGrant * 1.25;
+    private static readonly TimeSpan RestBeforeRefill = AcceptorRound.MaxTimeToGrant * 1.25;
 
     private (long Number, long SeenAt)? _refill;
     private long _sizeBytesDone;
@@ -61,7 +61,8 @@ internal sealed class OwnershipTransfer(
 
     /// <summary>What a register weighs on its way, more or less.</summary>
     internal static long SizeBytesOf(Key key, Register register) =>
-        SizeBytesOf(key, register.Open?.Change ?? DottedVersionVectorSet.Empty) + (16L * (4 + register.Outcomes.Length + (register.Open?.Outcomes.Length ?? 0)));
+        SizeBytesOf(key, register.Accepted?.Change ?? DottedVersionVectorSet.Empty)
+        + (16L * (4 + register.Receipts.Length + (register.Accepted?.Receipts.Length ?? 0)));
 
     internal async Task RunAsync(CancellationToken stopping)
     {

@@ -14,7 +14,9 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// Copies a partition from the members that lose it, so that this node can replace them in any quorum. If one of them is down, or has not
 /// all it should have, copies from all other replicas. Pauses between pages, longer under client load.
 /// </summary>
-internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, ReplicaClient replicas, PageIntake intake, Confirmations confirmations)
+internal sealed class PartitionCopy(
+    NodeContext node, TransferLedger ledger, ReplicaClient replicas, PageIntake intake, ReceiptTransfer receipts,
+    Confirmations confirmations)
 {
     private const int MaxRefusals = 50;
     private static readonly TimeSpan PullTimeout = TimeSpan.FromSeconds(10);
@@ -158,6 +160,12 @@ internal sealed class PartitionCopy(NodeContext node, TransferLedger ledger, Rep
                 if (PageIntake.LastKeyOf(page) is not null)
                 {
                     await throttle.RestAfterAsync(started, stopping, node.Foreground.Slowdown);
+                }
+
+                var hasAllReceipts = !page.HasReceipts || await receipts.PullAsync(view, sourceId, partition, throttle, stopping);
+                if (!hasAllReceipts)
+                {
+                    return PullResult.Failed;
                 }
 
                 hasDamaged |= page.HasDamaged;

@@ -46,12 +46,20 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
                 await Task.Delay(RestWhileClientsWait * slowdown, node.Time, cancellationToken);
             }
 
-            return await ReadPageAsync(request, cancellationToken);
+            var page = await ReadPageAsync(request, cancellationToken);
+            return page.IsLast ? page with { HasReceipts = await HasReceiptsAsync(request.Partition, cancellationToken) } : page;
         }
         finally
         {
             Interlocked.Decrement(ref _pagesBeingRead);
         }
+    }
+
+    private async Task<bool> HasReceiptsAsync(int partition, CancellationToken cancellationToken)
+    {
+        var (first, last) = node.Space.PositionsOf(partition);
+        var page = await registers.Receipts.ReadPageAsync(new(first, RequestId: 0), last, limit: 1, cancellationToken);
+        return page.Count > 0;
     }
 
     private async Task<RecordsPulled> ReadPageAsync(PullRecords request, CancellationToken cancellationToken)
@@ -134,9 +142,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
                 if (register is null)
                 {
                     records.Damaged.Add(key);
-                    hasDamaged = request.SkipsDamaged ? true : throw new StoreDamagedException(
-                        "A key's Paxos state is corrupt on this node's disk.")
-                    { Key = key };
+                    hasDamaged = request.SkipsDamaged ? true : throw Registers.Corrupt(key);
                     continue;
                 }
 

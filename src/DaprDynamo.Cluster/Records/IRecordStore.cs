@@ -26,6 +26,9 @@ public interface IRecordStore : IAsyncDisposable
     /// <summary>Drawn at random when the data directory was created, or since; part of every actor of this node.</summary>
     ulong Generation { get; }
 
+    /// <summary>The receipts of idempotent requests.</summary>
+    IReceiptStore Receipts { get; }
+
     /// <summary>Why the store accepts no more changes until it is reopened; null if it has not failed permanently.</summary>
     string? Failure => null;
 

@@ -10,6 +10,9 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
 {
     public ulong Generation => store.Generation;
 
+    // Not monitored: every use of receipts comes with a monitored access to a register.
+    public IReceiptStore Receipts => store.Receipts;
+
     public string? Failure => store.Failure;
 
     public long MaintenanceSteps => store.MaintenanceSteps;

@@ -7,12 +7,13 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// What this node has promised and accepted: a register for each key that ever saw a decided operation.
+/// The durable state of this node's acceptor: a register for each key that has had a linearizable operation. Every receipt that enters a
+/// register is added to the receipt store in the same transaction.
 /// <para>
-/// A register may be dropped only together with the tombstone of its key, when all members have confirmed that there is neither an open
-/// proposal nor an older value, and when each replica has closed its register. Not all drop theirs at the same moment, so the number of
-/// the highest ballot that was dropped stays, for all keys together: a key without a register counts as having promised that. Whatever the replicas
-/// that have forgotten decide next is then above all that the others remember.
+/// A register may be dropped only with its key's tombstone, after all members have confirmed that they hold neither an accepted proposal
+/// nor an older value, and each replica has closed its register. Replicas do not drop theirs at the same moment. The highest dropped ballot
+/// number is therefore persisted, once for all keys, and a key without a register counts as having promised it. Whatever the replicas
+/// that have dropped theirs choose next then has a higher ballot than anything the others still hold.
 /// </para>
 /// </summary>
 internal sealed class Registers
@@ -23,25 +24,41 @@ internal sealed class Registers
     private readonly LocalRecords _records;
     private readonly AsyncSerializer _serializer = new();
 
-    // With the newest proposal seen open. Changes of one key may be noted in another order than that in which they were made.
-    private readonly ConcurrentDictionary<Key, ProposalId> _open = new();
+    // With the newest accepted id, because the changes of one key may be tracked in another order than they were made.
+    private readonly ConcurrentDictionary<Key, ProposalId> _inProgress = new();
     private ulong _droppedUpTo;
     private ulong _savedUpTo;
 
-    private Registers(IRecordStore store, LocalRecords records, ulong droppedUpTo) =>
-        (_store, _records, _droppedUpTo, _savedUpTo) = (store, records, droppedUpTo, droppedUpTo);
+    private Registers(IRecordStore store, LocalRecords records, ReceiptRetention retention, ulong droppedUpTo)
+    {
+        _store = store;
+        _records = records;
+        _droppedUpTo = droppedUpTo;
+        _savedUpTo = droppedUpTo;
+        Retention = retention;
+    }
 
-    /// <summary>No ballot has a higher number that the node has promised for keys whose register it has dropped.</summary>
+    internal IReceiptStore Receipts => _store.Receipts;
+
+    internal ReceiptRetention Retention { get; }
+
+    /// <summary>The highest ballot number that any dropped register had promised.</summary>
     internal ulong DroppedUpTo => Volatile.Read(ref _droppedUpTo);
 
-    /// <summary>The keys with a proposal that may be decided or not, as far as the node has looked since it started.</summary>
-    internal ICollection<Key> Open => _open.IsEmpty ? [] : _open.Keys;
+    /// <summary>The keys with an accepted but uncommitted proposal, among the registers accessed since the node started.</summary>
+    internal ICollection<Key> InProgress => _inProgress.IsEmpty ? [] : _inProgress.Keys;
 
-    internal static async Task<Registers> OpenAsync(IRecordStore store, LocalRecords records, CancellationToken cancellationToken) =>
-        new(store, records, await store.ReadMetadataAsync(MetadataName, cancellationToken) is { } saved ? BinaryPrimitives.ReadUInt64LittleEndian(saved) : 0);
+    internal static async Task<Registers> OpenAsync(
+        IRecordStore store, LocalRecords records, ReceiptRetention retention, CancellationToken cancellationToken)
+    {
+        var saved = await store.ReadMetadataAsync(MetadataName, cancellationToken);
+        return new(store, records, retention, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
+    }
 
-    /// <summary>Reads a key's register. Whoever needs the record too reads it after this.</summary>
-    /// <exception cref="StoreDamagedException">It cannot be read: nobody knows what was promised.</exception>
+    internal bool IsInProgress(Key key) => _inProgress.ContainsKey(key);
+
+    /// <summary>Reads a key's register. A caller that also needs the record must read it afterwards.</summary>
+    /// <exception cref="StoreDamagedException">The register is corrupt.</exception>
     internal async ValueTask<Register> ReadAsync(Key key, CancellationToken cancellationToken)
     {
         var stored = await _store.ReadRegisterAsync(key, cancellationToken);
@@ -56,38 +73,39 @@ internal sealed class Registers
         }
     }
 
-    /// <summary>Reads one page of a partition's registers, as <see cref="IRecordStore.ReadRegistersAsync"/>; null for those that are damaged.</summary>
-    internal async ValueTask<IReadOnlyList<KeyValuePair<Key, Register?>>> ReadPageAsync(int partition, Key? after, int limit, CancellationToken cancellationToken)
+    /// <summary>
+    /// Reads one page of a partition's registers, like <see cref="IRecordStore.ReadRegistersAsync"/>. Corrupt ones are null.
+    /// </summary>
+    internal async ValueTask<IReadOnlyList<KeyValuePair<Key, Register?>>> ReadPageAsync(
+        int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
-        List<KeyValuePair<Key, Register?>> page =
-            [.. (await _store.ReadRegistersAsync(partition, after, limit, cancellationToken)).Select(pair => KeyValuePair.Create(pair.Key, TryDecode(pair.Value)))];
-        foreach (var (key, register) in page.Where(static pair => pair.Value is { Open: not null }))
+        var stored = await _store.ReadRegistersAsync(partition, after, limit, cancellationToken);
+        List<KeyValuePair<Key, Register?>> page = [.. stored.Select(pair => KeyValuePair.Create(pair.Key, TryDecode(pair.Value)))];
+        foreach (var (key, register) in page.Where(static pair => pair.Value is { Accepted: not null }))
         {
-            TakeNote(key, register!);
+            Track(key, register!);
         }
 
         return page;
     }
 
-    /// <summary>
-    /// Changes a register, never its record, and completes when that is on disk. One that is damaged fails the change; so does a damaged record,
-    /// as nobody could tell then what the key holds.
-    /// </summary>
-    /// <returns>The register afterwards, and the record at that moment.</returns>
-    /// <exception cref="StoreDamagedException">The register or the record cannot be read.</exception>
+    /// <summary>Changes a register, but not its record, and completes when that is durable.</summary>
+    /// <returns>The new register, and the record at that moment.</returns>
+    /// <exception cref="StoreDamagedException">The register or the record is corrupt.</exception>
     internal async ValueTask<(Register Register, StoredRecord? Record)> ChangeAsync(Key key, Func<Register, StoredRecord?, Register> change)
     {
-        var (register, isChanged) = (Register.Empty, false);
+        var register = Register.Empty;
+        var isChanged = false;
         try
         {
-            var held = await _store.ChangeRegisterAsync(key, Changed, CancellationToken.None);
-            TakeNote(key, register);
+            var stored = await _store.ChangeRegisterAsync(key, Apply, CancellationToken.None);
+            Track(key, register);
             if (isChanged)
             {
                 _records.CountChange();
             }
 
-            return (register, held.Record);
+            return (register, stored.Record);
         }
         catch (StoreDamagedException damage) when (damage.Key is not null)
         {
@@ -95,33 +113,53 @@ internal sealed class Registers
             throw;
         }
 
-        StoredKey Changed(StoredKey current)
+        StoredKey Apply(StoredKey current)
         {
             var before = Of(key, current.Register);
             register = change(before, current.Record);
             isChanged = !ReferenceEquals(register, before);
-            return !isChanged ? current : current with { Register = ToStore(register) };
+            return With(key, current, before, register);
         }
     }
 
-    /// <summary>Changes a register and the record beside it in one step; see <see cref="ChangeAsync"/>.</summary>
-    internal async ValueTask<StoredRecord?> ChangeWithRecordAsync(Key key, Func<Register, StoredRecord?, (Register Register, StoredRecord? Record)> change)
+    /// <summary>Changes a register and its record atomically; see <see cref="ChangeAsync"/>.</summary>
+    internal async ValueTask ChangeWithRecordAsync(Key key, Func<Register, StoredRecord?, (Register Register, StoredRecord? Record)> change)
     {
         var register = Register.Empty;
-        var record = await _records.ChangeWithRegisterAsync(key, current =>
+        await _records.ChangeWithRegisterAsync(key, current =>
         {
             var before = Of(key, current.Register);
-            (register, var after) = change(before, current.Record);
-            return new(after, ReferenceEquals(register, before) ? current.Register : ToStore(register));
+            var after = change(before, current.Record);
+            register = after.Register;
+            return With(key, current, before, register) with { Record = after.Record };
         });
-        TakeNote(key, register);
-        return record;
+        Track(key, register);
     }
 
-    /// <summary>Takes in what another replica has promised and accepted.</summary>
-    internal async ValueTask JoinAsync(Key key, Register other) => await ChangeAsync(key, (own, _) => own.Join(other) is var joined && joined == own ? own : joined);
+    /// <summary>Merges another replica's register into the local one.</summary>
+    internal async ValueTask JoinAsync(Key key, Register other) => await ChangeAsync(key, (own, _) =>
+    {
+        var joined = own.Join(other);
+        return joined == own ? own : joined;
+    });
 
-    /// <summary>Writes down that registers are about to be dropped, or were by another replica, whose highest ballot had this number.</summary>
+    /// <summary>Replaces a register if it is still corrupt.</summary>
+    internal async ValueTask ReplaceCorruptAsync(Key key, Register restored)
+    {
+        await _records.ChangeWithRegisterAsync(key, current =>
+            current.Register is { } stored && TryDecode(stored) is null ? With(key, current, Register.Empty, restored) : current);
+
+        // Writes nothing, but tracks an accepted proposal that came with the register.
+        await JoinAsync(key, restored);
+    }
+
+    /// <summary>Stores receipts that were copied from another replica, each with the ring position of its key.</summary>
+    internal ValueTask AddReceiptsAsync(IEnumerable<KeyValuePair<ulong, Receipt>> receipts, CancellationToken cancellationToken) =>
+        Receipts.AddAsync([.. receipts.Select(pair => Retention.Stamp(pair.Key, pair.Value))], cancellationToken);
+
+    /// <summary>
+    /// Persists a new <see cref="DroppedUpTo"/>: before registers are dropped, or when the source of a transfer has dropped some.
+    /// </summary>
     internal Task RaiseDroppedUpToAsync(ulong number) => number <= Volatile.Read(ref _savedUpTo) ? Task.CompletedTask : _serializer.RunAsync(async () =>
     {
         if (number > _savedUpTo)
@@ -129,7 +167,7 @@ internal sealed class Registers
             var bytes = new byte[sizeof(ulong)];
             BinaryPrimitives.WriteUInt64LittleEndian(bytes, number);
 
-            // In use before it is on disk: that only asks for higher ballots than needed.
+            // Safe to use before it is durable: that only demands higher ballots than necessary.
             Volatile.Write(ref _droppedUpTo, Math.Max(number, _droppedUpTo));
             await _store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
             Volatile.Write(ref _savedUpTo, number);
@@ -138,37 +176,44 @@ internal sealed class Registers
         return true;
     });
 
-    /// <summary>The register in some bytes; of a key that has none, what the node must be taken to have promised.</summary>
-    /// <exception cref="StoreDamagedException">They make no sense.</exception>
-    internal Register Of(Key key, StoredRegister? stored) => stored is null
-        ? Register.AfterDrop(DroppedUpTo)
-        : TryDecode(stored) ?? throw new StoreDamagedException("A key's Paxos state is corrupt on this node's disk.") { Key = key };
+    /// <summary>Decodes a stored register. For a key without one, returns the register to assume.</summary>
+    /// <exception cref="StoreDamagedException">The register is corrupt.</exception>
+    internal Register Of(Key key, StoredRegister? stored) =>
+        stored is null ? Register.AfterDrop(DroppedUpTo) : TryDecode(stored) ?? throw Corrupt(key);
 
-    private void TakeNote(Key key, Register register)
-    {
-        if (register.Open is { Id: var id })
-        {
-            _open.AddOrUpdate(key, static (_, id) => id, static (_, noted, id) => noted > id ? noted : id, id);
-        }
-        else if (_open.TryGetValue(key, out var noted) && noted <= register.Decided)
-        {
-            _open.TryRemove(KeyValuePair.Create(key, noted));
-        }
-    }
+    internal static StoreDamagedException Corrupt(Key key) =>
+        new("The Paxos state of a key is corrupt on this node's disk.") { Key = key, IsRegister = true };
 
-    /// <summary>The register as it is stored.</summary>
     internal static StoredRegister ToStore(Register register) => new(RegisterCodec.Encode(register)) { Content = register };
 
-    /// <summary>What the bytes say; null when they make no sense.</summary>
+    /// <returns>The register; null if it is corrupt.</returns>
     internal static Register? TryDecode(StoredRegister stored)
     {
         try
         {
-            return stored.Content ??= RegisterCodec.Decode(stored.Bytes);
+            var register = stored.Content ?? RegisterCodec.Decode(stored.Bytes);
+            stored.Content = register;
+            return register;
         }
         catch (InvalidDataException)
         {
             return null;
+        }
+    }
+
+    private StoredKey With(Key key, StoredKey current, Register before, Register after) => ReferenceEquals(before, after)
+        ? current
+        : current with { Register = ToStore(after), NewReceipts = Retention.ToStoreWith(key, before, after, current.Record) };
+
+    private void Track(Key key, Register register)
+    {
+        if (register.Accepted is { Id: var id })
+        {
+            _inProgress.AddOrUpdate(key, static (_, id) => id, static (_, tracked, id) => tracked > id ? tracked : id, id);
+        }
+        else if (_inProgress.TryGetValue(key, out var tracked) && tracked <= register.Committed)
+        {
+            _inProgress.TryRemove(KeyValuePair.Create(key, tracked));
         }
     }
 }

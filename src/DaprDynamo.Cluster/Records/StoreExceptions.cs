@@ -23,6 +23,9 @@ public sealed class StoreDamagedException(string message, Exception? cause = nul
 {
     /// <summary>The key of the record that cannot be read, when all that is wrong is this one; else null.</summary>
     public Key? Key { get; init; }
+
+    /// <summary>Whether the corrupt part is the register of <see cref="Key"/> rather than its record.</summary>
+    public bool IsRegister { get; init; }
 }
 
 /// <summary>What is on disk is sound, but was made for something else: another Q, another program, another version.</summary>

@@ -27,8 +27,17 @@ public sealed record StoredRegister(ReadOnlyMemory<byte> Bytes)
     /// <summary>One that cannot be read. It stays until another takes its place.</summary>
     public static readonly StoredRegister Damaged = new(ReadOnlyMemory<byte>.Empty);
 
-    /// <summary>What the bytes say, once the engine has read or written them: a store that keeps the object spares it the reading.</summary>
-    internal Register? Content { get; set; }
+    private const int MaxCachedReceipts = 4;
+
+    /// <summary>
+    /// The decoded register, which saves decoding it again while a store caches this object; null if unknown. A register with many
+    /// receipts is not kept: decoded, it takes several times the bytes that caches count for it.
+    /// </summary>
+    internal Register? Content
+    {
+        get;
+        set => field = value?.Receipts.Length + (value?.Accepted?.Receipts.Length ?? 0) <= MaxCachedReceipts ? value : null;
+    }
 
     /// <summary>Whether both are the same bytes in memory.</summary>
     public bool Equals(StoredRegister? other) => other is not null && Bytes.Equals(other.Bytes);
@@ -40,7 +49,11 @@ public sealed record StoredRegister(ReadOnlyMemory<byte> Bytes)
 /// <summary>All that a node keeps of a key.</summary>
 /// <param name="Record">The record; null for none.</param>
 /// <param name="Register">The register; null for none. There may be one without a record.</param>
-public readonly record struct StoredKey(StoredRecord? Record, StoredRegister? Register);
+public readonly record struct StoredKey(StoredRecord? Record, StoredRegister? Register)
+{
+    /// <summary>In the result of a <see cref="RegisterChange"/>: receipts to add in the same transaction; null for none.</summary>
+    public IReadOnlyList<StoredReceipt>? NewReceipts { get; init; }
+}
 
 /// <summary>A record kept for a member that could not be reached, to be handed over when it is back (Dynamo, section 4.6).</summary>
 /// <param name="Sequence">Where the hint stands in its owner's line: counts up as hints are first stored.</param>

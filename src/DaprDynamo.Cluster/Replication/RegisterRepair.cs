@@ -10,51 +10,54 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Replication;
 
 /// <summary>
-/// Repairs registers that this node's disk has damaged, from those of all other replicas. Until then the node has no say in what is decided for
-/// the key: it may have accepted what one other replica alone remembers.
+/// Rebuilds a corrupt register from those of all other replicas. Until then this node does not vote on the key, because it may have
+/// accepted a proposal that only one other replica also holds. A proposer may still be counting the lost vote, so the others first promise
+/// to accept nothing more from it: their registers then contain everything that can have been chosen.
 /// <para>
-/// What it had accepted may also be on its way to the others still, with a proposer that counts the lost word. So these first promise to
-/// accept no more of that: what they know then is all that can have been decided.
+/// If a majority of the registers is corrupt, a chosen but uncommitted proposal may be lost, and no wait can bring it back. Acknowledged
+/// writes are safe, because they are in the records. The register is then rebuilt from what is left, and an error tells the operator.
 /// </para>
 /// </summary>
-internal sealed class RegisterRepair(NodeContext node, LocalRecords records, Registers registers, ReplicaClient replicas)
+internal sealed class RegisterRepair(NodeContext node, Registers registers, ReplicaClient replicas)
 {
-    /// <summary>Repairs a key's register if it is damaged.</summary>
-    /// <param name="view">The cluster.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="deadline">By when.</param>
-    /// <param name="stopping">Cancels the operation.</param>
-    /// <returns>Whether it can be read now; false when one of the other replicas does not answer.</returns>
+    /// <summary>
+    /// Skipped if only corrupt registers may have known the latest ballots, so that new ballots and their dots are higher.
+    /// </summary>
+    private const ulong SkippedBallots = 1_000_000;
+
+    /// <summary>Repairs a key's register if it is corrupt.</summary>
+    /// <returns>False if it is still corrupt, because another replica did not respond.</returns>
     internal async Task<bool> TryRepairAsync(ClusterView view, Key key, Deadline deadline, CancellationToken stopping)
     {
-        if (!await IsDamagedAsync(key, stopping))
+        // A former replica keeps the corrupt register until it drops the partition, so that transfers report the copy as incomplete.
+        if (!await IsCorruptAsync(key, stopping) || !view.IsReplica(node.SelfId, key))
         {
             return true;
         }
 
-        if (!view.IsReplica(node.SelfId, key))
-        {
-            // It says that something is missing here to whoever copies from this node, and goes with what the node keeps no longer.
-            return true;
-        }
-
-        if (await FetchAsync(view, key, deadline, stopping) is not { } restored)
+        var first = await CollectAsync(view, new(key, Ballot.None), deadline, stopping);
+        if (first is null)
         {
             return false;
         }
 
-        await records.ChangeWithRegisterAsync(key, held =>
-            held.Register is { } stored && Registers.TryDecode(stored) is null ? held with { Register = Registers.ToStore(restored) } : held);
+        var highest = Math.Max(first.Joined.Promised.Number, registers.DroppedUpTo);
+        var fence = Ballot.Last(first.IsMajorityCorrupt ? highest + SkippedBallots : highest);
+        var second = await CollectAsync(view, new(key, fence), deadline, stopping);
+        if (second is null || second.IsMajorityCorrupt != first.IsMajorityCorrupt)
+        {
+            return false;
+        }
 
-        // Changes nothing on disk, and has a proposal looked after that came with it.
-        await registers.JoinAsync(key, restored);
-        node.Logger.LogWarning(
-            "{NodeId} found corrupt Paxos state for key {KeyHash} on its disk, and restored it from the other replicas",
-            node.SelfId, key.HashText);
+        var restored = Register.Empty.Promise(fence)!.Join(first.Joined).Join(second.Joined).Close();
+
+        // Without a majority, it is unknown whether an accepted proposal was superseded. Copying it would make it look chosen.
+        await registers.ReplaceCorruptAsync(key, first.IsMajorityCorrupt ? restored with { Accepted = null } : restored);
+        Report(key, first.IsMajorityCorrupt);
         return true;
     }
 
-    private async Task<bool> IsDamagedAsync(Key key, CancellationToken stopping)
+    private async Task<bool> IsCorruptAsync(Key key, CancellationToken stopping)
     {
         try
         {
@@ -67,27 +70,57 @@ internal sealed class RegisterRepair(NodeContext node, LocalRecords records, Reg
         }
     }
 
-    /// <summary>What all other replicas know together, when no ballot that any of them has heard of can go on; null when one of them does not say.</summary>
-    private async Task<Register?> FetchAsync(ClusterView view, Key key, Deadline deadline, CancellationToken stopping)
+    /// <returns>What all other replicas report; null unless each returns a complete register, or says that its own is corrupt.</returns>
+    private async Task<Collected?> CollectAsync(ClusterView view, PrepareRequest request, Deadline deadline, CancellationToken stopping)
     {
-        var others = Confirmations.Voters(view).Where(nodeId => nodeId != node.SelfId && view.IsReplica(nodeId, key)).ToList();
-        if (view.Placement.Members.IsEmpty || others.Exists(replicas.Detector.IsSuspect) || await AskAsync(Ballot.None) is not { } heard)
+        var others = Confirmations.Voters(view).Where(nodeId => nodeId != node.SelfId && view.IsReplica(nodeId, request.Key)).ToList();
+        if (view.Placement.Members.IsEmpty || others.Exists(replicas.Detector.IsSuspect))
         {
             return null;
         }
 
-        var known = heard.Aggregate(Register.AfterDrop(registers.DroppedUpTo), static (all, register) => all.Join(register));
-        return await AskAsync(Ballot.Last(known.Promised.Number)) is { } closed ? closed.Aggregate(known, static (all, register) => all.Join(register)).Close() : null;
-
-        async Task<IReadOnlyList<Register>?> AskAsync(Ballot ballot)
+        var responses = await Task.WhenAll(others.Select(nodeId => replicas.AskAsync(view, nodeId, request, deadline, stopping)));
+        var partition = view.Settings.Space.PartitionOf(request.Key);
+        var joined = Register.Empty;
+        var corrupt = new HashSet<string>(StringComparer.Ordinal) { node.SelfId };
+        foreach (var (nodeId, response) in others.Zip(responses))
         {
-            var answers = await Task.WhenAll(others.Select(nodeId => replicas.AskAsync(view, nodeId, new AskRegister(key, ballot), deadline, stopping)));
-            return others.Zip(answers).All(pair => pair.Second is RegisterAnswer { IsGranted: true } answer && (answer.IsComplete || IsTakingOver(view, pair.First, key)))
-                ? [.. answers.Select(static answer => ((RegisterAnswer)answer).Register)]
-                : null;
+            switch (response)
+            {
+                // A new owner may be incomplete: it copies from replicas that are asked too.
+                case RegisterAnswer { IsGranted: true } grant when grant.IsComplete || view.Ring.IsTakenOverBy(nodeId, partition):
+                    joined = joined.Join(grant.Register);
+                    break;
+                case PeerFailure { IsRegisterCorrupt: true }:
+                    corrupt.Add(nodeId);
+                    break;
+                default:
+                    return null;
+            }
         }
+
+        return new(joined, view.WriteGroupsOf(request.Key).Any(group => Majority.IsReachedBy([group], corrupt.Contains)));
     }
 
-    /// <summary>Whether a replica still copies what the others hold, who are asked as well.</summary>
-    private static bool IsTakingOver(ClusterView view, string nodeId, Key key) => view.Ring.IsTakenOverBy(nodeId, view.Settings.Space.PartitionOf(key));
+    private void Report(Key key, bool isMajorityCorrupt)
+    {
+        if (!isMajorityCorrupt)
+        {
+            node.Logger.LogWarning(
+                "The Paxos state of key {KeyHash} was corrupt on the disk of {NodeId}, and was restored from the other replicas",
+                key.HashText,
+                node.SelfId);
+            return;
+        }
+
+        // Escaped as in a URL, because a key may contain any character.
+        node.Logger.LogError(
+            Registers.Corrupt(key),
+            "The Paxos state of key {Key} was corrupt on most of its replicas, including {NodeId}, and was reset. Acknowledged writes "
+            + "are intact, but a conditional write that was in flight may be lost. Check the key's value and the disks of its replicas",
+            Uri.EscapeDataString(key.ToString()),
+            node.SelfId);
+    }
+
+    private sealed record Collected(Register Joined, bool IsMajorityCorrupt);
 }

@@ -89,6 +89,11 @@ public static class KeyApi
     /// <summary>The maximum length of the value of <see cref="IdempotencyKeyHeader"/>, in characters.</summary>
     public const int MaxIdempotencyKeyLength = 255;
 
+    /// <summary>
+    /// The property that gives one operation of a batch its own idempotency key, instead of the batch's <see cref="IdempotencyKeyHeader"/>.
+    /// </summary>
+    public const string IdempotencyKeyProperty = "idempotencyKey";
+
     /// <summary>The query parameter that sets how many seconds a read waits for the key to change (long polling).</summary>
     public const string WaitParameter = "wait";
 

@@ -69,6 +69,9 @@ public static class ProblemTypes
     /// </summary>
     public const string AnswerFull = Prefix + "answer-full";
 
+    /// <summary>422: the idempotency key was already used for a different write to the same key. Nothing was changed.</summary>
+    public const string IdempotencyKeyReused = Prefix + "idempotency-key-reused";
+
     /// <summary>413: the key has too many siblings (unmerged concurrent values). Merge them before you write again.</summary>
     public const string TooManySiblings = Prefix + "too-many-siblings";
 

@@ -60,6 +60,9 @@ public enum Feature
 
     /// <summary>Values that end.</summary>
     Expiry = 4,
+
+    /// <summary>Receipts of idempotent requests are stored apart from registers, with a fingerprint and an expiry.</summary>
+    Receipts = 5,
 }
 
 /// <summary>A token that a member which leaves hands to another.</summary>
@@ -89,7 +92,7 @@ public sealed record MemberRecord(
     string NodeId, Uri Address, string Zone, MemberState State, ulong Incarnation, ulong Version, ImmutableArray<Token> Tokens)
 {
     /// <summary>The newest feature of this release.</summary>
-    public const Feature NewestFeature = Feature.Expiry;
+    public const Feature NewestFeature = Feature.Receipts;
 
     // 53 bits are in use, which numbers in JSON can hold: 11 count the lives, 14 the changes in each, and 28 are the fingerprint.
     private const int FingerprintBits = 28;

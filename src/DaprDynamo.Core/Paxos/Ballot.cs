@@ -1,25 +1,26 @@
+using System.Globalization;
+
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// The right to propose changes of one key, which a majority of its replicas gives to one node at a time: a higher ballot ends all lower ones
-/// (Lamport, "Paxos Made Simple", 2001).
+/// A ballot (proposal number) for one key. An acceptor that has promised a ballot rejects all lower ones (Lamport, "Paxos Made Simple",
+/// 2001).
 /// </summary>
-/// <param name="Number">Above that of every ballot that the proposer has heard of.</param>
-/// <param name="ProposerId">Told from all others ever used: counted up from a number that the proposing node has drawn at its start.</param>
+/// <param name="Number">Higher than the number of every ballot that the proposer has seen.</param>
+/// <param name="ProposerId">Makes the ballot unique: incremented from a random number that the node picks when it starts.</param>
 public readonly record struct Ballot(ulong Number, ulong ProposerId) : IComparable<Ballot>
 {
-    /// <summary>Below all others.</summary>
+    /// <summary>Lower than every ballot in use.</summary>
     public static readonly Ballot None;
 
-    /// <summary>The highest ballot of a number. No node ever proposes by it: it only ends those below.</summary>
+    /// <summary>Returns the highest ballot with a number. No node proposes with it: promising it only invalidates lower ballots.</summary>
     public static Ballot Last(ulong number) => new(number, ulong.MaxValue);
 
-    /// <summary>Whether it is the highest of its number, by which nobody proposes.</summary>
+    /// <summary>Whether this is the highest ballot with its number; see <see cref="Last"/>.</summary>
     public bool IsLast => ProposerId == ulong.MaxValue;
 
     /// <summary>Orders ballots by number, then proposer.</summary>
-    public int CompareTo(Ballot other) =>
-        Number.CompareTo(other.Number) is not 0 and var byNumber ? byNumber : ProposerId.CompareTo(other.ProposerId);
+    public int CompareTo(Ballot other) => Number == other.Number ? ProposerId.CompareTo(other.ProposerId) : Number.CompareTo(other.Number);
 
     /// <summary>Whether the left ballot is lower.</summary>
     public static bool operator <(Ballot left, Ballot right) => left.CompareTo(right) < 0;
@@ -33,6 +34,6 @@ public readonly record struct Ballot(ulong Number, ulong ProposerId) : IComparab
     /// <summary>Whether the left ballot is not lower.</summary>
     public static bool operator >=(Ballot left, Ballot right) => left.CompareTo(right) >= 0;
 
-    /// <summary>The ballot as logs show it.</summary>
-    public override string ToString() => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Number}/{ProposerId:x}");
+    /// <summary>Formats the ballot for logs.</summary>
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Number}/{ProposerId:x}");
 }

@@ -3,21 +3,21 @@ using System.Collections.Immutable;
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// When a proposal is decided: more than half of a key's replicas have accepted it. While the key moves from some members to others, more than
-/// half of both, so that what the ones have decided the others know. Pure.
+/// The quorum of Paxos: more than half of a key's replicas. During a ring change it is a joint quorum, a majority of both the old and the
+/// new replicas, so that it intersects the quorums before and after the change.
 /// </summary>
 public static class Majority
 {
-    /// <summary>Whether some members are a majority.</summary>
-    /// <param name="groups">The sets of members in each of which a majority is needed.</param>
+    /// <summary>Whether some members are a majority of every group.</summary>
+    /// <param name="groups">The replica sets of a key.</param>
     /// <param name="areAmong">Which members count.</param>
     public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> groups, Func<string, bool> areAmong) =>
         IsReachedBy(groups, areAmong, needed: 1);
 
-    /// <summary>Whether some members are a majority, and at least as many as are needed; of a smaller group, all.</summary>
-    /// <param name="groups">The sets of members in each of which a majority is needed.</param>
+    /// <summary>Whether some members are a majority of every group, and also reach a write quorum in it.</summary>
+    /// <param name="groups">The replica sets of a key.</param>
     /// <param name="areAmong">Which members count.</param>
-    /// <param name="needed">How many are needed in each group.</param>
+    /// <param name="needed">The write quorum. A group that is smaller needs all its members.</param>
     public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> groups, Func<string, bool> areAmong, int needed)
     {
         ArgumentNullException.ThrowIfNull(areAmong);

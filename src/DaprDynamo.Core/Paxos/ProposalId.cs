@@ -1,21 +1,21 @@
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// Names one proposal for a key. While a proposer holds the same ballot it makes one proposal after the other, each of which contains the
-/// decided ones before it.
+/// Identifies one proposal for a key. As in Multi-Paxos, a proposer makes a sequence of proposals with one ballot. Each builds on the state
+/// that the chosen proposals before it produced.
 /// </summary>
 /// <param name="Ballot">The ballot.</param>
-/// <param name="Step">Counts the proposals of the ballot, from 1.</param>
+/// <param name="Step">The position in the ballot's sequence, from 1.</param>
 public readonly record struct ProposalId(Ballot Ballot, ulong Step) : IComparable<ProposalId>
 {
-    /// <summary>Below all others.</summary>
+    /// <summary>Lower than the id of every proposal.</summary>
     public static readonly ProposalId None;
 
-    /// <summary>The next one of the same ballot.</summary>
+    /// <summary>The next id of the same ballot.</summary>
     public ProposalId Next => this with { Step = Step + 1 };
 
     /// <summary>Orders proposals by ballot, then step.</summary>
-    public int CompareTo(ProposalId other) => Ballot.CompareTo(other.Ballot) is not 0 and var byBallot ? byBallot : Step.CompareTo(other.Step);
+    public int CompareTo(ProposalId other) => Ballot == other.Ballot ? Step.CompareTo(other.Step) : Ballot.CompareTo(other.Ballot);
 
     /// <summary>Whether the left proposal is older.</summary>
     public static bool operator <(ProposalId left, ProposalId right) => left.CompareTo(right) < 0;
@@ -29,6 +29,6 @@ public readonly record struct ProposalId(Ballot Ballot, ulong Step) : IComparabl
     /// <summary>Whether the left proposal is not older.</summary>
     public static bool operator >=(ProposalId left, ProposalId right) => left.CompareTo(right) >= 0;
 
-    /// <summary>The proposal as logs show it.</summary>
+    /// <summary>Formats the id for logs.</summary>
     public override string ToString() => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Ballot}#{Step}");
 }

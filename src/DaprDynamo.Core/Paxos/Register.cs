@@ -3,62 +3,78 @@ using System.Collections.Immutable;
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// What one replica has promised and accepted for one key: an acceptor of Paxos, where the key's record is the state that decided proposals
-/// change (Rystsov, "CASPaxos", 2018). It only says what follows from a message; whoever keeps it writes the result down before answering.
-/// Immutable.
+/// The state of one Paxos acceptor for one key. The key's record is the state that chosen proposals change (Rystsov, "CASPaxos", 2018).
+/// Immutable: each method returns the next state, which the caller must persist before it responds.
 /// </summary>
 public sealed record Register
 {
-    /// <summary>That of a key for which nothing was ever promised.</summary>
+    /// <summary>The register of a key without any promise.</summary>
     public static readonly Register Empty = new();
 
-    /// <summary>The ballot whose proposals it accepts; all below it are over.</summary>
+    /// <summary>The highest promised ballot.</summary>
     public Ballot Promised { get; init; }
 
-    /// <summary>The newest proposal known to be decided. Its change is in the replica's record.</summary>
-    public ProposalId Decided { get; init; }
+    /// <summary>The newest proposal that this replica has committed. Its change is in the replica's record.</summary>
+    public ProposalId Committed { get; init; }
 
-    /// <summary>An accepted proposal that may be decided or not; null for none. Always newer than <see cref="Decided"/>.</summary>
-    public Proposal? Open { get; init; }
-
-    /// <summary>The epoch under which this node counts decided writes of the key, 0 before the first. It says nothing to others.</summary>
-    public ulong Epoch { get; init; }
-
-    /// <summary>What became of the latest requests that may come again, the newest last.</summary>
-    public ImmutableArray<RequestOutcome> Outcomes { get; init; } = [];
-
-    /// <summary>The register of a key whose own one was dropped when it was of no use any more.</summary>
-    /// <param name="floor">No ballot that any dropped register had promised has a higher number.</param>
-    public static Register AfterDrop(ulong floor) => floor == 0 ? Empty : new() { Promised = Ballot.Last(floor) };
-
-    /// <summary>The register after a promise; null when a higher ballot has been promised.</summary>
-    public Register? Promise(Ballot ballot) => ballot < Promised ? null : ballot == Promised ? this : this with { Promised = ballot };
+    /// <summary>The accepted proposal, which may or may not be chosen; null for none. Always newer than <see cref="Committed"/>.</summary>
+    public Proposal? Accepted { get; init; }
 
     /// <summary>
-    /// The register after accepting a proposal; null when it may not be accepted. Only a ballot that was promised here is good: after the register
-    /// was dropped, no proposal from before that can get in.
+    /// The actor epoch of the dots that this node proposes for the key; 0 before its first prepare. Other nodes ignore it.
     /// </summary>
+    public ulong Epoch { get; init; }
+
+    /// <summary>
+    /// The receipts of the newest committed proposal that had any. If that commit reached only a minority, the next proposer finds them
+    /// here and proposes them again. Older receipts are in the receipt store only, so a register does not grow with its key's history;
+    /// the exception is <see cref="LegacyReceipts"/>.
+    /// </summary>
+    public ImmutableArray<Receipt> Receipts { get; init; } = [];
+
+    /// <summary>Returns the register to assume for a key that has none on disk.</summary>
+    /// <param name="floor">The highest ballot number that any dropped register had promised.</param>
+    public static Register AfterDrop(ulong floor) => floor == 0 ? Empty : new() { Promised = Ballot.Last(floor) };
+
+    /// <summary>Phase 1: promises a ballot.</summary>
+    /// <returns>The next state; null if a higher ballot is promised.</returns>
+    public Register? Promise(Ballot ballot)
+    {
+        if (ballot < Promised)
+        {
+            return null;
+        }
+
+        return ballot == Promised ? this : this with { Promised = ballot };
+    }
+
+    /// <summary>
+    /// Phase 2: accepts a proposal. Unlike in classic Paxos, its ballot must be exactly the promised one, so that a register that was
+    /// dropped or rebuilt accepts nothing from before that.
+    /// </summary>
+    /// <returns>The next state; null if the proposal is rejected.</returns>
     public Register? Accept(Proposal proposal)
     {
         ArgumentNullException.ThrowIfNull(proposal);
-        return proposal.Id.Ballot != Promised || proposal.Id < Decided || proposal.Id < Open?.Id ? null
-            : proposal.Id == Decided || proposal.Id == Open?.Id ? this
-            : this with { Open = proposal };
+        var newest = Accepted?.Id ?? Committed;
+        if (proposal.Id.Ballot != Promised || proposal.Id < newest)
+        {
+            return null;
+        }
+
+        return proposal.Id == newest ? this : this with { Accepted = proposal };
     }
 
-    /// <summary>The register when a proposal is known to be decided, and its change is in the record. What was proposed before it is over.</summary>
-    /// <param name="id">The proposal.</param>
-    /// <param name="outcomes">What it has decided of requests.</param>
-    public Register Decide(ProposalId id, ImmutableArray<RequestOutcome> outcomes) => this with
+    /// <summary>Records that a proposal is chosen. The caller merges its change into the record in the same transaction.</summary>
+    public Register Commit(ProposalId id, ImmutableArray<Receipt> receipts) => this with
     {
-        Decided = id > Decided ? id : Decided,
-        Open = Open is { } open && open.Id > id ? open : null,
-        Outcomes = RequestOutcome.Union(Outcomes, outcomes),
+        Committed = id > Committed ? id : Committed,
+        Accepted = Accepted?.Id > id ? Accepted : null,
+        Receipts = ReceiptsAfter(id, receipts),
     };
 
     /// <summary>
-    /// The register when all that another replica has promised and accepted is known here too. A replica that has taken in those of a majority knows
-    /// as much as a majority.
+    /// Merges another replica's register into this one. A replica that has merged those of a majority can replace any of them in a quorum.
     /// </summary>
     public Register Join(Register other)
     {
@@ -68,34 +84,27 @@ public sealed record Register
             return this;
         }
 
-        var decided = other.Decided > Decided ? other.Decided : Decided;
-        var open = other.Open is { } theirs && !(Open?.Id >= theirs.Id) ? theirs : Open;
+        var committed = other.Committed > Committed ? other.Committed : Committed;
+        var accepted = Accepted is null || other.Accepted?.Id > Accepted.Id ? other.Accepted : Accepted;
         return this with
         {
             Promised = other.Promised > Promised ? other.Promised : Promised,
-            Decided = decided,
-            Open = open?.Id > decided ? open : null,
-            Outcomes = other.Decided > Decided ? RequestOutcome.Union(Outcomes, other.Outcomes) : RequestOutcome.Union(other.Outcomes, Outcomes),
+            Committed = committed,
+            Accepted = accepted?.Id > committed ? accepted : null,
+            Receipts = ReceiptsAfter(other.Committed, other.Receipts),
         };
     }
 
-    /// <summary>The register when no ballot so far may go on: whoever wants to propose needs a new promise.</summary>
-    public Register Close() => Promised == Ballot.Last(Promised.Number) ? this : this with { Promised = Ballot.Last(Promised.Number) };
+    /// <summary>Invalidates every ballot so far: the next proposer must run phase 1.</summary>
+    public Register Close() => Promised.IsLast ? this : this with { Promised = Ballot.Last(Promised.Number) };
 
-    /// <summary>The register when it also remembers what became of some requests, the newest last.</summary>
-    public Register WithOutcomes(ImmutableArray<RequestOutcome> outcomes) => this with { Outcomes = RequestOutcome.Union(Outcomes, outcomes) };
-
-    /// <summary>What became of a request; null when it is not known.</summary>
-    public RequestOutcome? OutcomeOf(ulong requestId)
+    /// <summary>
+    /// The receipts of the newer commit replace those of the older one. That loses none: a proposer continues only after a majority has
+    /// stored the older receipts, or else includes them in its own proposal.
+    /// </summary>
+    private ImmutableArray<Receipt> ReceiptsAfter(ProposalId id, ImmutableArray<Receipt> receipts)
     {
-        for (var i = Outcomes.Length - 1; i >= 0; i--)
-        {
-            if (Outcomes[i].RequestId == requestId)
-            {
-                return Outcomes[i];
-            }
-        }
-
-        return null;
+        var newer = id > Committed ? receipts : Receipts;
+        return newer.All(static receipt => receipt.IsLegacy) ? LegacyReceipts.Union(Receipts, receipts) : newer;
     }
 }

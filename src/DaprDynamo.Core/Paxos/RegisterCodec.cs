@@ -1,44 +1,46 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// Registers as bytes, on disk and between nodes. Whoever keeps them there adds a checksum. Layout: format (1 byte), promised ballot, decided
-/// proposal, epoch, outcomes, and the open proposal, if any, with its record at the end.
+/// Serializes registers, for disks and peers. Layout: format (1 byte), promised ballot, committed proposal id, epoch, receipts, and the
+/// accepted proposal, if any, with its record last. The caller adds a checksum.
 /// </summary>
 public static class RegisterCodec
 {
-    private const byte Format = 1;
+    // The formats differ only in their receipts. Release 0.2.0 reads the first, which is therefore used whenever it suffices.
+    private const byte LegacyFormat = 1;
+    private const byte CurrentFormat = 2;
 
-    /// <summary>The register's bytes.</summary>
+    /// <summary>Serializes a register.</summary>
     public static byte[] Encode(Register register)
     {
         ArgumentNullException.ThrowIfNull(register);
+        var format = AreLegacy(register.Receipts) && AreLegacy(register.Accepted?.Receipts ?? []) ? LegacyFormat : CurrentFormat;
         var to = new ArrayBufferWriter<byte>(512);
-        to.Write([Format]);
+        to.Write([format]);
         Write(to, register.Promised);
-        Write(to, register.Decided);
+        Write(to, register.Committed);
         Varint.Write(to, register.Epoch);
-        Write(to, register.Outcomes);
-        if (register.Open is { } open)
+        Write(to, register.Receipts, format);
+        if (register.Accepted is { } accepted)
         {
-            Write(to, open.Id);
-            Write(to, open.Outcomes);
-            to.Write(open.Change.IsEmpty ? [] : RecordCodec.Encode(open.Change).Span);
+            Write(to, accepted.Id);
+            Write(to, accepted.Receipts, format);
+            to.Write(accepted.Change.IsEmpty ? [] : RecordCodec.Encode(accepted.Change).Span);
         }
 
         return to.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads a register. The value of its open proposal shares the memory it is read from.</summary>
-    /// <param name="bytes">The bytes; never changed from now on.</param>
-    /// <exception cref="InvalidDataException">The bytes are truncated, or of another format.</exception>
+    /// <summary>Deserializes a register.</summary>
+    /// <param name="bytes">The bytes. They must not change afterwards: the accepted proposal's value points into them.</param>
+    /// <exception cref="InvalidDataException">The bytes are malformed, or have an unknown format.</exception>
     public static Register Decode(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.IsEmpty || bytes.Span[0] != Format)
+        if (bytes.Span is not [LegacyFormat or CurrentFormat, ..])
         {
             throw new InvalidDataException("Unknown format of a register.");
         }
@@ -49,18 +51,19 @@ public static class RegisterCodec
             var register = new Register
             {
                 Promised = ReadBallot(bytes.Span, ref offset),
-                Decided = ReadId(bytes.Span, ref offset),
+                Committed = ReadId(bytes.Span, ref offset),
                 Epoch = Varint.Read(bytes.Span, ref offset),
-                Outcomes = ReadOutcomes(bytes.Span, ref offset),
+                Receipts = ReadReceipts(bytes.Span, ref offset),
             };
             if (offset == bytes.Length)
             {
                 return register;
             }
 
-            var (id, outcomes) = (ReadId(bytes.Span, ref offset), ReadOutcomes(bytes.Span, ref offset));
+            var id = ReadId(bytes.Span, ref offset);
+            var receipts = ReadReceipts(bytes.Span, ref offset);
             var change = offset == bytes.Length ? DottedVersionVectorSet.Empty : RecordCodec.Decode(bytes[offset..], isChecked: true);
-            return register with { Open = new(id, change, outcomes) };
+            return register with { Accepted = new(id, change, receipts) };
         }
         catch (Exception error) when (error is ArgumentException or IndexOutOfRangeException or OverflowException)
         {
@@ -68,10 +71,12 @@ public static class RegisterCodec
         }
     }
 
+    private static bool AreLegacy(ImmutableArray<Receipt> receipts) => receipts.All(static receipt => receipt.IsLegacy);
+
     private static void Write(IBufferWriter<byte> to, Ballot ballot)
     {
         Varint.Write(to, ballot.Number);
-        Write(to, ballot.ProposerId);
+        Fixed64.Write(to, ballot.ProposerId);
     }
 
     private static void Write(IBufferWriter<byte> to, ProposalId id)
@@ -80,63 +85,25 @@ public static class RegisterCodec
         Varint.Write(to, id.Step);
     }
 
-    /// <summary>Random numbers take 8 bytes: any other way they would take more.</summary>
-    private static void Write(IBufferWriter<byte> to, ulong random)
+    private static void Write(IBufferWriter<byte> to, ImmutableArray<Receipt> receipts, byte format)
     {
-        BinaryPrimitives.WriteUInt64LittleEndian(to.GetSpan(sizeof(ulong)), random);
-        to.Advance(sizeof(ulong));
-    }
-
-    /// <summary>Writes their actors once, then for each the request, which actor has written (0 for none) and its count.</summary>
-    private static void Write(IBufferWriter<byte> to, ImmutableArray<RequestOutcome> outcomes)
-    {
-        if (outcomes.IsEmpty)
+        if (format == LegacyFormat)
         {
-            // Mostly there are none.
-            Varint.Write(to, 0);
-            Varint.Write(to, 0);
-            return;
+            ReceiptCodec.WriteLegacyList(to, receipts);
         }
-
-        List<Actor> actors = [.. outcomes.Where(outcome => outcome.Write is not null).Select(outcome => outcome.Write!.Value.Actor).Distinct()];
-        VersionVectorCodec.Write(to, VersionVector.FromRanges(actors.Select(actor => new DotRange(actor, 1, 1))));
-        actors.Sort();
-        Varint.Write(to, (ulong)outcomes.Length);
-        foreach (var (requestId, write) in outcomes)
+        else
         {
-            Write(to, requestId);
-            Varint.Write(to, write is { } dot ? (ulong)actors.BinarySearch(dot.Actor) + 1 : 0);
-            Varint.Write(to, write?.Counter ?? 0);
+            ReceiptCodec.WriteList(to, receipts);
         }
     }
 
-    private static Ballot ReadBallot(ReadOnlySpan<byte> from, ref int offset) => new(Varint.Read(from, ref offset), ReadRandom(from, ref offset));
+    private static Ballot ReadBallot(ReadOnlySpan<byte> from, ref int offset) =>
+        new(Varint.Read(from, ref offset), Fixed64.Read(from, ref offset));
 
-    private static ProposalId ReadId(ReadOnlySpan<byte> from, ref int offset) => new(ReadBallot(from, ref offset), Varint.Read(from, ref offset));
+    private static ProposalId ReadId(ReadOnlySpan<byte> from, ref int offset) =>
+        new(ReadBallot(from, ref offset), Varint.Read(from, ref offset));
 
-    private static ulong ReadRandom(ReadOnlySpan<byte> from, ref int offset)
-    {
-        offset += sizeof(ulong);
-        return BinaryPrimitives.ReadUInt64LittleEndian(from[(offset - sizeof(ulong))..offset]);
-    }
-
-    private static ImmutableArray<RequestOutcome> ReadOutcomes(ReadOnlySpan<byte> from, ref int offset)
-    {
-        var actors = VersionVectorCodec.ReadVector(from, ref offset).Ranges;
-        var count = Varint.Read(from, ref offset);
-        if (count > (ulong)(from.Length - offset) / sizeof(ulong))
-        {
-            throw new ArgumentException("The outcomes are truncated.");
-        }
-
-        var outcomes = new RequestOutcome[count];
-        for (var i = 0; i < outcomes.Length; i++)
-        {
-            var requestId = ReadRandom(from, ref offset);
-            var (actor, counter) = (checked((int)Varint.Read(from, ref offset)), Varint.Read(from, ref offset));
-            outcomes[i] = new(requestId, actor == 0 ? null : new Dot(actors[actor - 1].Actor, counter));
-        }
-
-        return [.. outcomes];
-    }
+    private static ImmutableArray<Receipt> ReadReceipts(ReadOnlySpan<byte> register, ref int offset) => register[0] == LegacyFormat
+        ? ReceiptCodec.ReadLegacyList(register, ref offset)
+        : ReceiptCodec.ReadList(register, ref offset);
 }

@@ -39,4 +39,8 @@ public sealed record PartitionSpace
         // A shift by 64 would be a shift by 0: with one partition there is nothing to tell apart.
         return Count == 1 ? 0 : (int)(key.Position >> _shift);
     }
+
+    /// <summary>Returns the first and the last ring position of a partition, 0 to Q - 1.</summary>
+    public (ulong First, ulong Last) PositionsOf(int partition) =>
+        Count == 1 ? (0, ulong.MaxValue) : ((ulong)partition << _shift, ((ulong)(partition + 1) << _shift) - 1);
 }

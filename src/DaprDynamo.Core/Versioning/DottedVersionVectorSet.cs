@@ -131,6 +131,15 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
         return read.IsEmpty ? ExpiresAtMs : new DottedVersionVectorSet(Context, read).ExpiresAtMs;
     }
 
+    /// <summary>Whether any of some writes is known here, but its value has been replaced or deleted.</summary>
+    public bool HasRemovedAnyOf(VersionVector writes)
+    {
+        ArgumentNullException.ThrowIfNull(writes);
+        var removed = Context.Without(Siblings.Select(static sibling => sibling.Dot));
+        return writes.Ranges.Any(
+            one => removed.Ranges.Any(other => one.Actor == other.Actor && one.First <= other.Last && other.First <= one.Last));
+    }
+
     /// <summary>The record without the bytes of its values: enough to tell whether two replicas hold the same.</summary>
     public DottedVersionVectorSet WithoutValues() =>
         Siblings.IsEmpty ? this : new(Context, [.. Siblings.Select(static sibling => sibling with { Value = default })]);

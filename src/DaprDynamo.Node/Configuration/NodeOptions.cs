@@ -252,6 +252,13 @@ public sealed record NodeOptions : IValidatableObject
     public int TombstoneGraceSeconds { get; init; } = (int)(EngineDefaults.TombstoneGraceMs / 1000);
 
     /// <summary>
+    /// Minimum time, in seconds, that the outcome of a write with an idempotency key is retained for retries. Set the same value on all
+    /// nodes.
+    /// </summary>
+    [Range(60, 604_800)]
+    public int IdempotencyWindowSeconds { get; init; } = (int)(EngineDefaults.Paxos.ReceiptRetentionMs / 1000);
+
+    /// <summary>
     /// Name of a Dapr secret store from which the node reads its tokens at startup. Each secret has the name of its setting, and overrides
     /// a token that is set elsewhere. If empty, no secret store is used.
     /// </summary>
@@ -286,6 +293,7 @@ public sealed record NodeOptions : IValidatableObject
         ExchangeIntervalMs = ExchangeIntervalMs,
         ScrubIntervalMs = ScrubIntervalHours * 3_600_000L,
         TombstoneGraceMs = TombstoneGraceSeconds * 1000L,
+        Paxos = new() { ReceiptRetentionMs = IdempotencyWindowSeconds * 1000L },
         DownAfterMs = DownAfterSeconds * 1000,
         MaxTransfers = MaxTransfers,
     };

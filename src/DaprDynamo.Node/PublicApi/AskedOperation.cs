@@ -30,6 +30,9 @@ internal readonly record struct OperationOptions
     /// <summary>How long the value is to last, as the client says it: see <see cref="PublicApi.TimeToLive"/>. Null for nothing.</summary>
     internal string? TimeToLive { get; init; }
 
-    /// <summary>Names a conditional write, so that it is known again.</summary>
+    /// <summary>Makes a linearizable write idempotent.</summary>
     internal StringValues IdempotencyKey { get; init; }
+
+    /// <summary>Whether <see cref="IdempotencyKey"/> belongs to the whole batch rather than to this operation.</summary>
+    internal bool IsIdempotencyKeyShared { get; init; }
 }

@@ -152,6 +152,12 @@ internal static class BatchBody
                     return TryReadText(ref reader, out var match) && (_match = match).Count == 1 ? null : MustBe(name, "a string");
                 case "ifNoneMatch":
                     return TryReadText(ref reader, out var noneMatch) && (_noneMatch = noneMatch).Count == 1 ? null : MustBe(name, "a string");
+                case KeyApi.IdempotencyKeyProperty:
+                    var isText = TryReadText(ref reader, out var idempotencyKey);
+                    _options = _options with { IdempotencyKey = idempotencyKey };
+                    return isText && IdempotencyKey.IsValid(idempotencyKey)
+                        ? null
+                        : MustBe(name, "a string of 1 to 255 visible ASCII characters, without spaces");
                 case KeyApi.OverwriteParameter:
                     _options = _options with { Overwrites = reader.TokenType == JsonTokenType.True };
                     return reader.TokenType is JsonTokenType.True or JsonTokenType.False ? null : Skip(ref reader, Problem.BadOverwrite);

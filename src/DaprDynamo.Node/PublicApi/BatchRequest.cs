@@ -23,7 +23,7 @@ internal sealed class BatchRequest(KeyRequest requests, OperationRules rules)
         try
         {
             var (body, problem) = await requests.ReadJsonAsync(context.Request);
-            return body is null ? (null, problem) : ([.. BatchBody.Parse(body).Select(item => PartOf(item, idempotencyKey))], null);
+            return body is null ? (null, problem) : (PartsOf(BatchBody.Parse(body), idempotencyKey), null);
         }
         catch (BadHttpRequestException refused) when (refused.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -35,13 +35,42 @@ internal sealed class BatchRequest(KeyRequest requests, OperationRules rules)
         }
     }
 
-    /// <summary>The batch's name names each of its conditional writes, together with all that it says: whoever repeats only some of them is known, too.</summary>
+    private BatchPart[] PartsOf(IReadOnlyList<BatchItem> items, StringValues idempotencyKey)
+    {
+        BatchPart[] parts = [.. items.Select(item => PartOf(item, idempotencyKey))];
+
+        // Identical writes under the batch's key would be taken for retries of each other.
+        var sharing = Enumerable.Range(0, parts.Length).Where(i => items[i].Options.IdempotencyKey.Count == 0 && IdOf(parts[i]) != 0);
+        foreach (var copies in sharing.GroupBy(i => IdOf(parts[i])).Select(static group => group.ToList())
+            .Where(static group => group.Count > 1))
+        {
+            foreach (var (index, i) in copies.Index())
+            {
+                var asked = parts[i].Asked!;
+                var write = (WriteKey)asked.Operation;
+                var copy = write with { Request = IdempotencyKey.IdentifyCopy(write.Request, index, copies.Count) };
+                parts[i] = new(asked with { Operation = copy }, Problem: null);
+            }
+        }
+
+        return parts;
+
+        static ulong IdOf(BatchPart part) => (part.Asked?.Operation as WriteKey)?.Request.Id ?? 0;
+    }
+
+    /// <summary>The batch's idempotency key applies to each write that has none of its own.</summary>
     private BatchPart PartOf(BatchItem item, StringValues idempotencyKey)
     {
-        var options = item.Options with { IdempotencyKey = idempotencyKey };
+        var hasOwnKey = item.Options.IdempotencyKey.Count > 0;
+        var options = hasOwnKey ? item.Options : item.Options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyShared = true };
         if (item.Problem is { } problem || !OperationRules.TryBegin(item.Method, item.Key!, options, out var operation, out problem))
         {
             return new(null, problem);
+        }
+
+        if (hasOwnKey && operation is not WriteKey { IsDecided: true })
+        {
+            return new(null, Problem.BadRequest($"'{KeyApi.IdempotencyKeyProperty}' is valid only on conditional writes and overwrites."));
         }
 
         var (asked, refusal) = operation is WriteKey write ? rules.Complete(item.Method, write, options, item.Body) : rules.Finish(operation, options);

@@ -1,48 +1,68 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Paxos;
 using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi;
 
-/// <summary>Knows a conditional write again that a client repeats, at this node or another.</summary>
+/// <summary>
+/// Derives the identity of a linearizable write from its idempotency key. A retry can reach a node of any release, and receipts are
+/// stored, so these hashes must never change.
+/// </summary>
 internal static class IdempotencyKey
 {
-    /// <summary>Names the write for the engine, by the header and by all that the request says: the same header on another request names another write.</summary>
-    /// <param name="header">The header.</param>
-    /// <param name="method">The request's method.</param>
-    /// <param name="write">What it asks for.</param>
-    /// <param name="timeToLive">What it says of the value's end; null for nothing.</param>
-    /// <param name="requestId">The name; 0 when the client has given none.</param>
-    /// <returns>Whether the header is missing or good.</returns>
-    internal static bool TryRead(StringValues header, string method, WriteKey write, string? timeToLive, out ulong requestId)
+    /// <summary>Whether a key is absent or valid.</summary>
+    internal static bool IsValid(StringValues key) => key.Count == 0
+        || (key is [{ Length: > 0 and <= KeyApi.MaxIdempotencyKeyLength } text] && !text.AsSpan().ContainsAnyExceptInRange('!', '~'));
+
+    /// <summary>Identifies a write.</summary>
+    /// <param name="idempotencyKey">A valid key.</param>
+    /// <param name="isShared">
+    /// Whether the key covers a whole batch. The write is then identified by its content too, so other content is another write rather
+    /// than a reuse of the key.
+    /// </param>
+    /// <param name="method">The HTTP method.</param>
+    /// <param name="write">The write, before its TTL is applied.</param>
+    /// <param name="timeToLive">The <c>ttl</c> as the client sent it; null for none.</param>
+    internal static RequestIdentity Identify(string idempotencyKey, bool isShared, string method, WriteKey write, string? timeToLive)
     {
-        requestId = 0;
-        if (header.Count == 0)
-        {
-            return true;
-        }
-
-        if (!IsValid(header))
-        {
-            return false;
-        }
-
-        // Nodes of all releases must come to the same: never change it. No part before the value holds a space. To keep an end is what clients of this
-        // release ask of all replacements, and earlier nodes pass over it.
+        // No part contains a space, so the parts cannot run into each other.
         var expected = write.Expected;
-        var said = $"{header[0]} {method} {write.Key.HashText} {expected.HasValue} {string.Join(',', expected.OneOf)} {string.Join(',', expected.NoneOf)} "
-            + (timeToLive is null or KeyApi.KeepEnd ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ");
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(Encoding.ASCII.GetBytes(said));
-        hash.AppendData(write.Value.GetValueOrDefault().Span);
-        requestId = Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(hash.GetHashAndReset()));
-        return true;
+        var options =
+            $"{method} {write.Key.HashText} {expected.HasValue} {string.Join(',', expected.OneOf)} {string.Join(',', expected.NoneOf)} ";
+        var ttl = timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
+        var content = Hash(options + ttl, seed: write.Value is { } value ? JsonFingerprint.Of(value.Span) : 0);
+        var ownId = Hash($"{idempotencyKey} {write.Key.HashText}", seed: 0);
+        var sharedId = Hash(idempotencyKey, seed: content);
+        var legacyId = LegacyId($"{idempotencyKey} {options}{(timeToLive == KeyApi.KeepEnd ? "" : ttl)}", write);
+        return new(isShared ? sharedId : ownId, FingerprintOf(content), legacyId) { AliasId = isShared ? ownId : sharedId };
     }
 
-    /// <summary>Whether a header is missing or good.</summary>
-    internal static bool IsValid(StringValues header) =>
-        header.Count == 0 || (header is [{ Length: > 0 and <= KeyApi.MaxIdempotencyKeyLength } name] && !name.AsSpan().ContainsAnyExceptInRange('!', '~'));
+    /// <summary>Identifies one of several identical writes that share the idempotency key of their batch.</summary>
+    /// <param name="shared">The identity that they all have.</param>
+    /// <param name="index">Its position among them, from 0.</param>
+    /// <param name="count">How many there are.</param>
+    internal static RequestIdentity IdentifyCopy(RequestIdentity shared, int index, int count)
+    {
+        var id = Hash(FormattableString.Invariant($"{index} of {count}"), seed: shared.Id);
+        var fingerprint = FingerprintOf(Hash(FormattableString.Invariant($"{count}"), seed: shared.Id));
+        return new(id, fingerprint, LegacyId: index == 0 ? shared.LegacyId : id) { GroupId = shared.Id };
+    }
+
+    /// <summary>Never 0, which means "no id".</summary>
+    private static ulong Hash(string text, ulong seed) => Math.Max(1, XxHash3.HashToUInt64(Encoding.ASCII.GetBytes(text), (long)seed));
+
+    private static uint FingerprintOf(ulong hash) => Math.Max(1, (uint)hash);
+
+    private static ulong LegacyId(string options, WriteKey write)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hash.AppendData(Encoding.ASCII.GetBytes(options));
+        hash.AppendData(write.Value.GetValueOrDefault().Span);
+        return Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(hash.GetHashAndReset()));
+    }
 }

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Hosting;
@@ -17,6 +18,8 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         var key = asked.Operation.Key;
         var outcome = result.Status switch
         {
+            _ when result.Retry == RetryKind.KeyReused => Failed(Problem.IdempotencyKeyReused),
+            _ when result.Retry == RetryKind.Ambiguous => Failed(Problem.AmbiguousRetry),
             OperationStatus.Found => Found(asked, result),
             OperationStatus.Created => Done(StatusCodes.Status201Created, "Created.", key, result.Seen, result.Versions),
             OperationStatus.Written => Done(StatusCodes.Status200OK, "Written.", key, result.Seen, result.Versions),

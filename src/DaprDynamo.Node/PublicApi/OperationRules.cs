@@ -29,8 +29,14 @@ internal sealed class OperationRules(ClusterClocks clocks, TimeToLive timeToLive
         }
         else if (isRead)
         {
-            // Conditions of a read are asked when its answer is there.
-            operation = new ReadKey(key, options.Quorum) { IsDecided = options.IsStrong };
+            // The conditions of a read are checked against its result. A renewal changes the key, so its If-Match must also be checked
+            // atomically with that change. If-None-Match is not: a 304 still renews.
+            var renewsIf = options.TimeToLive is null ? null : options.Conditions.Match;
+            operation = new ReadKey(key, options.Quorum)
+            {
+                IsDecided = options.IsStrong || renewsIf is not null,
+                RenewsIf = renewsIf ?? Condition.None,
+            };
         }
         else if (options.Conditions.With(ExpectedBy(method)) is { } expected)
         {
@@ -81,9 +87,18 @@ internal sealed class OperationRules(ClusterClocks clocks, TimeToLive timeToLive
             return Finish(write, options);
         }
 
-        return IdempotencyKey.TryRead(options.IdempotencyKey, method, write, options.TimeToLive, out var requestId)
-            ? Finish(write with { RequestId = requestId }, options)
-            : (null, Problem.BadIdempotencyKey);
+        if (!IdempotencyKey.IsValid(options.IdempotencyKey))
+        {
+            return (null, Problem.BadIdempotencyKey);
+        }
+
+        if (options.IdempotencyKey is [{ } key])
+        {
+            write =
+                write with { Request = IdempotencyKey.Identify(key, options.IsIdempotencyKeyShared, method, write, options.TimeToLive) };
+        }
+
+        return Finish(write, options);
     }
 
     /// <summary>Gives an operation the end that its client wants: the last step, also of a read.</summary>

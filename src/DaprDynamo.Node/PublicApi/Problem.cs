@@ -41,6 +41,19 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem BadIdempotencyKey { get; } = new(
         400, ProblemTypes.BadRequest, "'Idempotency-Key' must have 1 to 255 visible ASCII characters, without spaces.");
 
+    internal static Problem IdempotencyKeyReused { get; } = new(
+        422,
+        ProblemTypes.IdempotencyKeyReused,
+        "This idempotency key was already used for a different write to this key. Nothing was changed. "
+        + "Use a new idempotency key for each write, and reuse it only to retry that write.");
+
+    internal static Problem AmbiguousRetry { get; } = new(
+        504,
+        ProblemTypes.QuorumNotReached,
+        "An earlier request with this idempotency key was executed, but its outcome cannot be reported, so this one was not executed. "
+        + "Either the earlier batch had a different number of identical operations, or the stored outcome is corrupt. "
+        + "Read the key with '?consistency=strong' before you write again.");
+
     internal static Problem BadTimeToLive { get; } = new(
         400,
         ProblemTypes.BadRequest,

@@ -29,10 +29,13 @@ internal static class QuorumDetail
 
     private static string WhatNow(KeyOperation operation, OperationResult result) => operation switch
     {
+        ReadKey { IsDecided: true, PutsOffToMs: not 0 } =>
+            result.HasChangedNothing ? " The expiry was not extended; try again shortly." : " The expiry may still be extended; try again.",
         ReadKey => operation.IsDecided ? " Try again shortly." : "",
         _ when result.HasChangedNothing && operation.IsDecided => " Nothing was changed; try again shortly.",
         _ when result.HasChangedNothing => " Nothing was changed.",
-        WriteKey { RequestId: not 0 } => " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",
+        WriteKey { Request.IsIdempotent: true } =>
+            " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",
         { IsDecided: true } => " The write may still take effect. Read the key with '?consistency=strong' before you write again.",
         _ => " The write may still take effect.",
     };

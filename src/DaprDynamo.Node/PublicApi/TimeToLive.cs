@@ -72,9 +72,15 @@ internal sealed class TimeToLive(RunningNode running)
             return null;
         }
 
+        var read = (ReadKey)asked.Operation;
+        if (!read.RenewsIf.IsMetBy(found.Versions))
+        {
+            return null;
+        }
+
         var seconds = found.Versions.Values.Max(value => place.NumberIn(value.Span) is { } number and > 0 and <= KeyApi.MaxTimeToLiveSeconds ? (long)Math.Ceiling(number) : 0);
         var endMs = NextStep(nowMs, seconds);
-        return seconds == 0 || ReferenceEquals(found.Versions.PutOff(endMs), found.Versions) ? null : (ReadKey)asked.Operation with { PutsOffToMs = endMs };
+        return seconds == 0 || ReferenceEquals(found.Versions.PutOff(endMs), found.Versions) ? null : read with { PutsOffToMs = endMs };
     }
 
     /// <summary>The first step at which a value has lasted long enough.</summary>

@@ -8,7 +8,8 @@ internal static class BatchApiDescription
     {
         Description = """
             Each operation names its key in `get`, `create`, `put` or `delete`. It can also have `value`, `clock`, `ifMatch`, `ifNoneMatch`,
-            `overwrite`, `consistency`, `quorum` and `ttl`, which work as in a single request. Operations succeed or fail independently.
+            `overwrite`, `consistency`, `quorum`, `ttl` and `idempotencyKey`, which work as in a single request. Operations succeed or fail
+            independently.
             They run in no particular order, even on the same key: a `get` may or may not see a `put` from the same batch, and two puts
             with the same clock create siblings.
 
@@ -19,7 +20,7 @@ internal static class BatchApiDescription
         [
             new(
                 "Idempotency-Key",
-                "1 to 255 visible ASCII characters. Applies to all conditional writes and overwrites in the batch. "
+                "1 to 255 visible ASCII characters. Applies to each conditional write and overwrite without its own `idempotencyKey`. "
                 + "A write that is resent with the same idempotency key and content is executed at most once, even in a different batch",
                 IsHeader: true),
         ],

@@ -37,7 +37,7 @@ public static class KeyApiDescription
     private static readonly ApiParameter IdempotencyKey =
         new("Idempotency-Key",
             "1 to 255 visible ASCII characters. A conditional write or overwrite that is resent with the same idempotency key and content "
-            + "is executed at most once, and returns the outcome of the first attempt. Other writes ignore this header",
+            + "within ten minutes is executed at most once, and returns the outcome of the first attempt. Other writes ignore this header",
             IsHeader: true);
 
     private static readonly ApiAnswer[] Everywhere =
@@ -64,6 +64,8 @@ public static class KeyApiDescription
             412,
             "The condition was not met, and nothing was written. The response contains the key's current values and clock",
             HasTag: true);
+
+    private static readonly ApiAnswer KeyReused = new(422, "The idempotency key was already used for a different write to this key");
 
     private static readonly ApiAnswer NoValue = new(404, "The key has no value");
 
@@ -176,7 +178,7 @@ public static class KeyApiDescription
             [
                 new(201, "Created", ApiSchemas.Done, HasTag: true), new(
                     409, "The key already has a value. The response contains its values and clock", HasTag: true),
-                ConditionFailed, .. WithBody, DiskFull, .. Everywhere,
+                ConditionFailed, KeyReused, .. WithBody, DiskFull, .. Everywhere,
             ],
         },
         new(HttpMethod.Put, Path, "putKey", Tag, "Replace the values that were read")
@@ -199,7 +201,7 @@ public static class KeyApiDescription
                 new(
                     201,
                     "Created (with 'If-None-Match: *')",
-                    ApiSchemas.Done, HasTag: true), ConditionFailed, .. WithBody, DiskFull, .. Everywhere,
+                    ApiSchemas.Done, HasTag: true), ConditionFailed, KeyReused, .. WithBody, DiskFull, .. Everywhere,
             ],
         },
         new(HttpMethod.Delete, Path, "deleteKey", Tag, "Delete a key")
@@ -211,7 +213,7 @@ public static class KeyApiDescription
             Answers =
             [
                 new(200, "Deleted. Values newer than the clock remain, and are returned with their clock", ApiSchemas.Done, HasTag: true),
-                NoValue, ConditionFailed, DiskFull, .. Everywhere,
+                NoValue, ConditionFailed, KeyReused, DiskFull, .. Everywhere,
             ],
         },
         .. Lists,

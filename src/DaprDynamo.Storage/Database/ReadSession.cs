@@ -10,6 +10,8 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 
     public RegisterTable Registers { get; } = new(connection, space);
 
+    public ReceiptTable Receipts { get; } = new(connection);
+
     public HintTable Hints { get; } = new(connection, faults);
 
     public MetadataTable Metadata { get; } = new(connection, faults);
@@ -18,6 +20,7 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
     {
         Records.Dispose();
         Registers.Dispose();
+        Receipts.Dispose();
         Hints.Dispose();
         Metadata.Dispose();
         connection.Dispose();

@@ -30,6 +30,9 @@ internal static class RowChecksum
     /// <summary>The seal of a key's register.</summary>
     public static long OfRegister(ReadOnlySpan<byte> key, ReadOnlySpan<byte> register) => OfBoth(Crc32C.Of(key), register);
 
+    /// <summary>The seal of a receipt. Its bytes include the request id.</summary>
+    public static long OfReceipt(ulong position, ReadOnlySpan<byte> receipt) => OfBoth((uint)(position ^ (position >> 32)), receipt);
+
     /// <summary>The seal of something the node remembers about itself.</summary>
     public static long OfMetadata(string name, ReadOnlySpan<byte> value) => OfBoth(OfText(name), value);
 

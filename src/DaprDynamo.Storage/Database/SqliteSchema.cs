@@ -20,7 +20,8 @@ internal static class SqliteSchema
     private const string FirstLogFact = "first_log";
 
     // Bump with every change of the tables, and write the step from the one that was released before.
-    private const long Version = 5;
+    private const long Version = 6;
+    private const long VersionBeforeReceipts = 5;
     private const long VersionBeforeRegisters = 4;
     private const long FirstVersion = 2;
 
@@ -44,6 +45,7 @@ internal static class SqliteSchema
         CREATE TABLE facts (name TEXT NOT NULL PRIMARY KEY, value INTEGER NOT NULL) WITHOUT ROWID, STRICT;
         CREATE TABLE hint_owners (owner TEXT NOT NULL PRIMARY KEY, hints INTEGER NOT NULL) WITHOUT ROWID, STRICT;
         {Registers}
+        {Receipts}
         """;
 
     // What the first version did not have.
@@ -56,6 +58,22 @@ internal static class SqliteSchema
         CREATE TABLE registers (
             partition INTEGER NOT NULL, key BLOB NOT NULL, seal INTEGER NOT NULL, register BLOB NOT NULL,
             PRIMARY KEY (partition, key)) WITHOUT ROWID, STRICT;
+        """;
+
+    private const string Receipts = """
+        CREATE TABLE receipts (
+            position INTEGER NOT NULL, request INTEGER NOT NULL, stored_at_ms INTEGER NOT NULL, seal INTEGER NOT NULL,
+            receipt BLOB NOT NULL,
+            PRIMARY KEY (position, request)) WITHOUT ROWID, STRICT;
+        """;
+
+    private const string AddExpiryAndRegisters = $"""
+        PRAGMA writable_schema = ON;
+        UPDATE sqlite_schema SET sql = replace(
+            sql, 'versions BLOB NOT NULL,', 'versions BLOB NOT NULL, expires_at_ms INTEGER NOT NULL DEFAULT 0,')
+            WHERE name = 'records';
+        PRAGMA writable_schema = RESET;
+        {Registers}
         """;
 
     /// <summary>Whether the database has no tables at all.</summary>
@@ -96,7 +114,7 @@ internal static class SqliteSchema
         }
 
         var version = ReadVersion(connection);
-        if (version is not (FirstVersion or VersionBeforeRegisters or Version))
+        if (version is not (FirstVersion or VersionBeforeRegisters or VersionBeforeReceipts or Version))
         {
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
@@ -125,11 +143,8 @@ internal static class SqliteSchema
     public static void Upgrade(SqliteConnection connection) => SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"""
         BEGIN IMMEDIATE;
         {(ReadVersion(connection) == FirstVersion ? AddCounts : "")}
-        PRAGMA writable_schema = ON;
-        UPDATE sqlite_schema SET sql = replace(sql, 'versions BLOB NOT NULL,', 'versions BLOB NOT NULL, expires_at_ms INTEGER NOT NULL DEFAULT 0,')
-            WHERE name = 'records';
-        PRAGMA writable_schema = RESET;
-        {Registers}
+        {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegisters : "")}
+        {Receipts}
         PRAGMA user_version = {Version};
         COMMIT;
         """));

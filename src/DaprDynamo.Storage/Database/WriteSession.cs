@@ -19,6 +19,7 @@ internal sealed class WriteSession : IWriteSession
     private readonly ILogger _logger;
     private readonly RecordTable _records;
     private readonly RegisterTable _registers;
+    private readonly ReceiptTable _receipts;
     private readonly HintTable _hints;
     private readonly MetadataTable _metadata;
     private readonly CountTable _countTable;
@@ -41,6 +42,7 @@ internal sealed class WriteSession : IWriteSession
         _hintCounts = _committedHints = hints;
         _records = new(connection, space, file.Faults);
         _registers = new(connection, space);
+        _receipts = new(connection);
         _hints = new(connection, file.Faults);
         _metadata = new(connection, file.Faults);
         _countTable = new(connection);
@@ -153,6 +155,27 @@ internal sealed class WriteSession : IWriteSession
         _recordCounts = counts;
     }
 
+    public void PutReceipts(IEnumerable<StoredReceipt> receipts)
+    {
+        foreach (var receipt in receipts)
+        {
+            Wrote(_receipts.Put(receipt));
+        }
+    }
+
+    /// <summary>See <see cref="IReceiptStore.DeleteExpiredAsync"/>.</summary>
+    public ReceiptKey? DeleteExpiredReceipts(ReceiptKey after, int limit, (long FromMs, long ToMs) retained)
+    {
+        var last = _receipts.LastKeyOfPage(after, limit);
+        var deleted = _receipts.DeleteExpired(after, last ?? new(ulong.MaxValue, ulong.MaxValue), retained);
+        if (deleted > 0)
+        {
+            Wrote(0);
+        }
+
+        return last;
+    }
+
     public StoredRecord? ChangeHint(string ownerId, Key key, RecordChange change)
     {
         var hint = FindHint(ownerId, key);
@@ -230,6 +253,7 @@ internal sealed class WriteSession : IWriteSession
 
         _records.Dispose();
         _registers.Dispose();
+        _receipts.Dispose();
         _hints.Dispose();
         _metadata.Dispose();
         _countTable.Dispose();

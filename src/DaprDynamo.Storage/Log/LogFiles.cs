@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Ring;
-using DaprDynamo.Storage.Counts;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Disk;
 
@@ -67,7 +65,7 @@ internal sealed class LogFiles(string folder, int maxSizeBytes, ulong firstNumbe
     /// <summary>Writes a batch to the log; it is on disk when the call returns.</summary>
     /// <returns>False when the disk did not take the bytes. The next batch is written over them then: see <see cref="HasRefusedBatch"/>.</returns>
     /// <exception cref="StoreDamagedException">The disk failed in a way that leaves open what is on it: see <see cref="Failure"/>.</exception>
-    public bool TryAppend(IReadOnlyDictionary<Key, KnownKey> keys, RecordCounts counts, int sizeBytes)
+    public bool TryAppend(LogChanges changes, int sizeBytes)
     {
         if (_buffer.Length < sizeBytes)
         {
@@ -75,7 +73,7 @@ internal sealed class LogFiles(string folder, int maxSizeBytes, ulong firstNumbe
         }
 
         var batch = _buffer.AsSpan(0, sizeBytes);
-        var checksum = LogBatch.Write(batch, Number, _lastChecksum, counts, keys);
+        var checksum = LogBatch.Write(batch, Number, _lastChecksum, changes);
         var file = _files[Number % 2]!;
         HasRefusedBatch = true;
         try

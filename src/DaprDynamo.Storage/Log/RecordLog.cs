@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
-using DaprDynamo.Storage.Counts;
 using DaprDynamo.Storage.Database;
 using Microsoft.Extensions.Logging;
 
@@ -29,6 +28,7 @@ internal sealed class RecordLog
     // Nodes that hold the same records fill their logs at the same moment. Without pauses their flushes would take all processors together,
     // and every request would wait for them.
     private const int MaxPieceKeys = 128;
+    private const int MaxPieceReceipts = 1024;
     private const int MaxPieceSizeBytes = 256 * 1024;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(15);
 
@@ -75,6 +75,13 @@ internal sealed class RecordLog
     /// <summary>Why no record can be changed before the next start; null while the disk works.</summary>
     public StoreDamagedException? Failure => _files.Failure;
 
+    /// <summary>The memtables, newest first. Read them before the database, which has their content by the time they are dropped.</summary>
+    public MemTable[] MemTables => Volatile.Read(ref _tables) switch
+    {
+        { Full: { } full } tables => [tables.Current, full],
+        var tables => [tables.Current],
+    };
+
     /// <summary>Finds what the logs know of a key. To be asked before the database, where everything is by the time it leaves them.</summary>
     public KnownKey Find(Key key)
     {
@@ -93,20 +100,18 @@ internal sealed class RecordLog
     }
 
     /// <summary>Writes what a commit has made of keys. It is on disk when the call returns.</summary>
-    /// <param name="keys">What has changed of which keys.</param>
-    /// <param name="counts">What the store holds now.</param>
     /// <exception cref="StoreException">It was not written.</exception>
-    public void Write(IReadOnlyDictionary<Key, KnownKey> keys, RecordCounts counts)
+    public void Write(LogChanges changes)
     {
         if (Failure is { } failure)
         {
             throw failure;
         }
 
-        if (!TryAppend(keys, counts))
+        if (!TryAppend(changes))
         {
             FlushAll();
-            Wait(_database.WriteAsync(session => session.PutKeys(keys, counts), CancellationToken.None));
+            Wait(_database.WriteAsync(changes.WriteTo, CancellationToken.None));
         }
     }
 
@@ -139,15 +144,15 @@ internal sealed class RecordLog
         var table = new MemTable(_space);
         foreach (var batch in batches)
         {
-            table.Put(batch.Keys, batch.Counts);
+            table.Put(batch.Keys, batch.Receipts, batch.Counts);
         }
 
         return table;
     }
 
-    private bool TryAppend(IReadOnlyDictionary<Key, KnownKey> keys, RecordCounts counts)
+    private bool TryAppend(LogChanges changes)
     {
-        var sizeBytes = LogBatch.SizeBytesOf(keys);
+        var sizeBytes = LogBatch.SizeBytesOf(changes);
         if (sizeBytes > _files.MaxLogSizeBytes || !_room.IsAmple || (_files.Number == 0 && !TryBegin()))
         {
             return false;
@@ -165,12 +170,12 @@ internal sealed class RecordLog
             BeginNext();
         }
 
-        if (!_files.TryAppend(keys, counts, (int)sizeBytes))
+        if (!_files.TryAppend(changes, (int)sizeBytes))
         {
             return false;
         }
 
-        _tables.Current.Put(keys, counts);
+        _tables.Current.Put(changes.Keys, changes.Receipts, changes.Counts);
         return true;
     }
 
@@ -240,7 +245,7 @@ internal sealed class RecordLog
         }
 
         var flushed = 0;
-        foreach (var keys in PiecesOf(full))
+        foreach (var keys in full.InPieces(MaxPieceKeys, MaxPieceSizeBytes))
         {
             await _database.WriteAsync(session => session.PutKeys(keys, full.Counts!), CancellationToken.None).ConfigureAwait(false);
             flushed += keys.Count;
@@ -250,6 +255,12 @@ internal sealed class RecordLog
             {
                 await isAwaited.WaitAsync(Pause, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
+        }
+
+        foreach (var receipts in full.ReceiptPage(after: default, ulong.MaxValue, int.MaxValue).Chunk(MaxPieceReceipts))
+        {
+            await _database.WriteAsync(session => session.PutReceipts(receipts), CancellationToken.None).ConfigureAwait(false);
+            Interlocked.Increment(ref _flushedPieces);
         }
 
         await _database.WriteAsync(session => session.WriteFirstLog(_files.Number), CancellationToken.None).ConfigureAwait(false);
@@ -272,27 +283,6 @@ internal sealed class RecordLog
         {
             // All that is stored is there. The next flush tries again.
             _logger.LogWarning("Failed to shrink the database file: {Reason}", failure.Message);
-        }
-    }
-
-    // Keys in the order in which the database keeps them, at most so many at once and hardly more than so many bytes.
-    private static IEnumerable<List<KeyValuePair<Key, KnownKey>>> PiecesOf(MemTable table)
-    {
-        var (piece, sizeBytes) = (new List<KeyValuePair<Key, KnownKey>>(), 0L);
-        foreach (var pair in table.InOrder())
-        {
-            piece.Add(pair);
-            sizeBytes += pair.Value.SizeBytes;
-            if (piece.Count == MaxPieceKeys || sizeBytes >= MaxPieceSizeBytes)
-            {
-                yield return piece;
-                (piece, sizeBytes) = ([], 0);
-            }
-        }
-
-        if (piece.Count > 0)
-        {
-            yield return piece;
         }
     }
 

@@ -103,7 +103,26 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
         Assert.Equal(412, StatusOf(Assert.Single(ResultsOf(await Api.SendAsync(HttpMethod.Post, "/v1", body, ("Idempotency-Key", NewKey()))))));
     }
 
+    [Fact]
+    public async Task Identical_creates_in_one_batch_succeed_once_and_a_partial_retry_gets_504()
+    {
+        var create = $$"""{"create":"{{NewKey()}}","value":1,"ifNoneMatch":"*"}""";
+        var header = ("Idempotency-Key", NewKey());
+
+        var first = await StatusesAsync(create, create);
+
+        Assert.Equal([201, 412], first.Order());
+        Assert.Equal(first, await StatusesAsync(create, create));
+        Assert.Equal(504, Assert.Single(await StatusesAsync(create)));
+        Assert.Equal(412, Assert.Single(await StatusesAsync(create[..^1] + ""","idempotencyKey":"own"}""")));
+
+        async Task<int[]> StatusesAsync(params string[] operations) =>
+            [.. ResultsOf(await Api.SendAsync(HttpMethod.Post, "/v1", BodyOf(operations), header)).Select(StatusOf)];
+    }
+
     [Theory]
+    [InlineData("""{"get":"a","idempotencyKey":"k"}""", "bad-request", "only on conditional writes")]
+    [InlineData("""{"delete":"a","ifMatch":"*","idempotencyKey":5}""", "bad-request", "'idempotencyKey' must be")]
     [InlineData("""{"get":5}""", "bad-key", "A key must be a string.")]
     [InlineData("""{"get":""}""", "bad-key", "1 to 1024 bytes")]
     [InlineData("""{"get":"a","quorum":0}""", "bad-quorum", "'quorum'")]

@@ -135,7 +135,7 @@ public abstract class ConditionsContract(IApiUnderTest target, ITestOutputHelper
 
         Assert.Equal(first.Tag, (await Api.GetAsync(key)).ShouldHold("2").Tag);
         Assert.Equal(first.Json.GetProperty("message").GetString(), again.Json.GetProperty("message").GetString());
-        (await PutAsync(key, "3", headers)).ShouldBeProblem(412);
+        (await PutAsync(key, "3", headers)).ShouldBeProblem(422);
         (await PutAsync(key, "2", ("If-Match", created.Tag!))).ShouldBeProblem(412);
     }
 

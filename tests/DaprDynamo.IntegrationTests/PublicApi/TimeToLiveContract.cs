@@ -20,6 +20,25 @@ public abstract class TimeToLiveContract(IApiUnderTest target, ITestOutputHelper
         Assert.False((await Api.PostAsync(key, "2")).ShouldBeJson(201).Json.TryGetProperty("expiresAt", out _));
     }
 
+    [Theory]
+    [InlineData("?ttl=3600")]
+    [InlineData("?ttl=3600&consistency=strong")]
+    [InlineData("?ttl=/seconds")]
+    public async Task Renewal_with_if_match_extends_the_expiry_only_if_the_etag_matches(string query)
+    {
+        var key = NewKey();
+        var created = (await Api.PostAsync(key, """{"seconds":3600}""", "?ttl=100")).ShouldBeJson(201);
+        var path = KeyApi.PathOf(key) + query;
+
+        var rejected = (await Api.SendAsync(HttpMethod.Get, path, null, [("If-Match", "\"stale\"")])).ShouldBeProblem(412);
+        Assert.Equal(EndOf(created), EndOf(rejected));
+        Assert.Equal(EndOf(created), EndOf(await Api.GetAsync(key)));
+
+        var renewed = (await Api.SendAsync(HttpMethod.Get, path, null, [("If-Match", created.Tag!)])).ShouldBeJson(200);
+        Assert.Equal(created.Tag, renewed.Tag);
+        Assert.InRange(int.Parse(renewed.Headers["X-Dynamo-Expires-In"], CultureInfo.InvariantCulture), 3_000, 3_661);
+    }
+
     [Fact]
     public async Task Answers_tell_when_a_value_ends()
     {

@@ -68,7 +68,7 @@ internal sealed class SimulatedClient(
     /// <summary>Goes on with the next operation, or asks once more what became of this one.</summary>
     private void Go(HistoryEntry entry, int repeatsLeft)
     {
-        if (repeatsLeft > 0 && entry is { IsInDoubt: true, Operation: WriteKey { RequestId: > 0 } }
+        if (repeatsLeft > 0 && entry is { IsInDoubt: true, Operation: WriteKey { Request.IsIdempotent: true } }
             && random.Exponential(Options.ThinkTimeMean) is var wait && IsRemembered(entry, until: simulator.Now + wait + entry.Timeout))
         {
             simulator.Schedule(wait, null, () => line.SendAgain(entry, PickNode(), again => Go(again, repeatsLeft - 1)));
@@ -79,8 +79,9 @@ internal sealed class SimulatedClient(
         Start();
     }
 
-    /// <summary>Whether the cluster still knows what became of a request: if it has deleted the key, not for longer than it keeps the tombstone.</summary>
-    private bool IsRemembered(HistoryEntry entry, TimeSpan until) => (until - entry.InvokedAt).TotalMilliseconds < run.Engine.TombstoneGraceMs;
+    /// <summary>Whether the cluster still knows what became of a request: only within the idempotency window.</summary>
+    private bool IsRemembered(HistoryEntry entry, TimeSpan until) =>
+        (until - entry.InvokedAt).TotalMilliseconds < run.Engine.Paxos.ReceiptRetentionMs;
 
     /// <summary>Clients have found out which nodes are up; sometimes they are wrong.</summary>
     private SimulatedNode PickNode()
@@ -156,7 +157,11 @@ internal sealed class SimulatedClient(
         return tag is null || _memory.IsWithoutValue(key) || random.Chance(Options.CreateShare) ? Decide(value, Condition.NoValue)
             : Decide(random.Chance(Options.DeleteShare) ? (ReadOnlyMemory<byte>?)null : value, Condition.AnyValue with { OneOf = [tag.Value] });
 
-        WriteKey Decide(ReadOnlyMemory<byte>? written, Condition expected) => WriteKey.Decide(key, Override(Options.MinWriteQuorum), written, expected, requestId);
+        WriteKey Decide(ReadOnlyMemory<byte>? written, Condition expected) => WriteKey.Decide(
+            key, Override(Options.MinWriteQuorum), written, expected) with
+        {
+            Request = requestId == 0 ? default : new(requestId, Fingerprint: 1, LegacyId: requestId),
+        };
     }
 
     private ReadKey StrongRead(Key key) => new(key, Override(1)) { IsDecided = true };

@@ -117,6 +117,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
             }
         }
 
+        _ = copy.Receipts.AddAsync(StoredPages.ReceiptsOf(Durable), CancellationToken.None).AsTask();
         foreach (var ownerId in StoredPages.OwnersOf(Durable))
         {
             foreach (var hint in StoredPages.HintsFor(Durable, ownerId))
@@ -217,7 +218,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
 
     /// <summary>A mistake: the change finds no proposal that was accepted before.</summary>
     internal static RegisterChange WithoutOpen(RegisterChange change) => current => change(current.Register is { Bytes.IsEmpty: false } register
-        ? current with { Register = new(RegisterCodec.Encode(RegisterCodec.Decode(register.Bytes) with { Open = null })) }
+        ? current with { Register = new(RegisterCodec.Encode(RegisterCodec.Decode(register.Bytes) with { Accepted = null })) }
         : current);
 
     /// <summary>The change of a register, with word of it, and of the record's removal.</summary>

@@ -10,7 +10,7 @@ namespace DaprDynamo.Simulation.Disks;
 /// One process's way to its machine's disk. Changes wait in a queue, are written in their order at the next sync, several
 /// in one, and are acknowledged after it; reads see only what is written. A crash loses what waits.
 /// </summary>
-internal sealed class SimulatedStore(
+internal sealed partial class SimulatedStore(
     Simulator simulator,
     SimulatedProcess process,
     SimulatedDisk disk,

@@ -22,4 +22,7 @@ internal static class StoredPages
 
     // A store in memory has answered when it returns.
     internal static T Now<T>(ValueTask<T> answer) => answer.AsTask().GetAwaiter().GetResult();
+
+    internal static IReadOnlyList<StoredReceipt> ReceiptsOf(IRecordStore store) =>
+        Now(store.Receipts.ReadPageAsync(after: default, ulong.MaxValue, int.MaxValue, CancellationToken.None));
 }

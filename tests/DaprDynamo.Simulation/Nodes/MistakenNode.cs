@@ -52,8 +52,9 @@ internal sealed class MistakenNode(StorageNode node, SimulatedDisk disk, Planted
             await node.HandleAsync(sync with { Records = MistakenNews.WithRemovedRevived(sync.Records, node.Membership.Current) }, deadline, cancellationToken),
             sync,
             node.Membership.Current),
-        (PlantedMistake.AcceptsEveryProposal, AcceptProposal accept) => await AcceptAsync(accept, deadline, cancellationToken),
-        (PlantedMistake.ShowsUndecidedWrites, AcceptProposal accept) when await node.HandleAsync(request, deadline, cancellationToken) is RegisterAnswer { IsGranted: true } answer =>
+        (PlantedMistake.AcceptsEveryProposal, AcceptRequest accept) => await AcceptAsync(accept, deadline, cancellationToken),
+        (PlantedMistake.ShowsUndecidedWrites, AcceptRequest accept) when await node.HandleAsync(
+            request, deadline, cancellationToken) is RegisterAnswer { IsGranted: true } answer =>
             await ShowAsync(accept, deadline, answer),
         (PlantedMistake.SkipsKeysWhileTheRingChanges, ListKeys) when node.Membership.Current.Ring.IsChanging
             && await node.HandleAsync(request, deadline, cancellationToken) is KeysListed listed =>
@@ -97,18 +98,18 @@ internal sealed class MistakenNode(StorageNode node, SimulatedDisk disk, Planted
         return node.HandleAsync(request, deadline, cancellationToken);
     }
 
-    private Task<PeerAnswer> AcceptAsync(AcceptProposal accept, Deadline deadline, CancellationToken cancellationToken)
+    private Task<PeerAnswer> AcceptAsync(AcceptRequest accept, Deadline deadline, CancellationToken cancellationToken)
     {
         StoredPages.Now(disk.Durable.ChangeRegisterAsync(
             accept.Key,
             held => held.Register is { Bytes.IsEmpty: false } register
-                ? held with { Register = new(RegisterCodec.Encode(RegisterCodec.Decode(register.Bytes) with { Promised = accept.Proposal.Id.Ballot, Open = null })) }
+                ? held with { Register = new(RegisterCodec.Encode(RegisterCodec.Decode(register.Bytes) with { Promised = accept.Proposal.Id.Ballot, Accepted = null })) }
                 : held,
             CancellationToken.None));
         return node.HandleAsync(accept with { Seen = null }, deadline, cancellationToken);
     }
 
-    private async Task<PeerAnswer> ShowAsync(AcceptProposal accept, Deadline deadline, RegisterAnswer answer)
+    private async Task<PeerAnswer> ShowAsync(AcceptRequest accept, Deadline deadline, RegisterAnswer answer)
     {
         await node.HandleAsync(new MergeReplica(accept.Key, accept.Proposal.Change, MergeCause.Write, await NowAsync(deadline)), deadline, CancellationToken.None);
         return answer;

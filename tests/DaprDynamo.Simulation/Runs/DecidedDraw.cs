@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Simulation.Clients;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -28,16 +29,30 @@ internal static class DecidedDraw
         var isContended = random.Chance(ContendedShare);
         return run with
         {
-            // What became of a request is remembered no longer than the tombstone of its key.
-            Engine = decided.RepeatProbability > 0 && random.Chance(0.7)
-                ? run.Engine with { TombstoneGraceMs = Math.Max(run.Engine.TombstoneGraceMs, random.Next(2_000, 12_000)) }
-                : run.Engine,
+            Engine = run.Engine with { Paxos = DrawLimits(random) },
             Clients = run.Clients with
             {
                 Decided = decided,
                 Clients = isContended ? random.Next(4, 9) : run.Clients.Clients,
                 Keys = isContended ? random.Next(1, 4) : run.Clients.Keys,
             },
+        };
+    }
+
+    /// <summary>Picks each limit either at its default, or small enough for a run to reach it.</summary>
+    private static PaxosLimits DrawLimits(Random random)
+    {
+        var defaults = new PaxosLimits();
+        var maxBatch = random.Pick([1, 3, defaults.MaxBatch]);
+        return new()
+        {
+            MaxBatch = maxBatch,
+            MaxQueued = random.Pick([3, defaults.MaxQueued, defaults.MaxQueued]),
+            MaxIdleQueues = random.Pick([0, 2, defaults.MaxIdleQueues]),
+            MaxConcurrentRecoveries = random.Pick([2, defaults.MaxConcurrentRecoveries]),
+            DotsPerBallot = random.Pick([(ulong)maxBatch + 2, defaults.DotsPerBallot]),
+            ReceiptRetentionMs = random.Pick([random.Next(20_000, 40_000), defaults.ReceiptRetentionMs]),
+            ReceiptsPerPage = random.Pick([4, defaults.ReceiptsPerPage]),
         };
     }
 }

@@ -69,8 +69,8 @@ internal sealed class RegistersWatch(Simulator simulator, SimulatedCluster clust
             simulator.Trace.Write(
                 simulator.NowTicks,
                 nodeId,
-                $"promised {register?.Promised}, decided {register?.Decided}, open {register?.Open?.Id} {register?.Open?.Change} ({register?.Open?.Outcomes.Length} outcomes), {register?.Outcomes.Length} outcomes, for {key}: {after.Record?.Versions}");
-            if (register is { Open.Change: var proposed })
+                $"promised {register?.Promised}, committed {register?.Committed}, accepted {register?.Accepted?.Id} {register?.Accepted?.Change} ({register?.Accepted?.Receipts.Length} receipts), {register?.Receipts.Length} receipts, for {key}: {after.Record?.Versions}");
+            if (register is { Accepted.Change: var proposed })
             {
                 Log.AddProposed(key, proposed);
             }
@@ -106,7 +106,8 @@ internal sealed class RegistersWatch(Simulator simulator, SimulatedCluster clust
         {
             foreach (var (key, stored) in StoredPages.RegistersOf(node.Disk.Durable, partition))
             {
-                if (ReadRegister(stored) is not { Open.Id: var id } || !cluster.View.IsReplica(node.NodeId, partition) || !CanSettle(partition))
+                if (ReadRegister(stored) is not { Accepted.Id: var id } || !cluster.View.IsReplica(node.NodeId, partition)
+                    || !CanSettle(partition))
                 {
                     _open.Remove((node.NodeId, key));
                 }

@@ -16,7 +16,7 @@ public class LayerTests
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
             "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Operations",
         ],
-        ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Log", "Memory"],
+        ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
         ["DaprDynamo.Contracts"] = ["PublicApi", "Admin", "Telemetry", "Hub"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Docs"],

@@ -46,7 +46,7 @@ public class DecidedOperationTests
     public void A_repeated_request_hears_what_became_of_the_first()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions());
-        var create = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue, requestId: 7);
+        var create = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { Request = new(7, 1, 7) };
         var first = cluster.Do(cluster.Walk[0], create);
         Decide(cluster, cluster.Walk[1], "2", TagOf(first));
 
@@ -59,7 +59,7 @@ public class DecidedOperationTests
     public void A_request_that_comes_often_is_done_once_under_a_new_leader()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions(), quorum: new QuorumSettings(5, 3, 3));
-        var create = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue, requestId: 7);
+        var create = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { Request = new(7, 1, 7) };
         cluster.Walk[2].Crash();
         Assert.Equal(OperationStatus.Created, cluster.Do(cluster.Walk[0], create).Status);
         Assert.Equal(OperationStatus.Deleted, Decide(cluster, cluster.Walk[0], null, Condition.AnyValue).Status);
@@ -80,7 +80,7 @@ public class DecidedOperationTests
     public void A_repeated_write_ends_when_as_many_disks_have_it_as_wanted()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions(), quorum: new QuorumSettings(3, 1, 3));
-        var create = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue, requestId: 7);
+        var create = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { Request = new(7, 1, 7) };
         cluster.Walk[2].Crash();
         Assert.Equal(OperationStatus.QuorumNotReached, cluster.Do(cluster.Walk[0], create).Status);
 

@@ -61,7 +61,7 @@ public class ForgottenPromiseTests
         node.PutBack(copy);
         node.Start();
         scenario.RunUntil(() => node.Engine is { NotServingReason: null }, "it serves");
-        Assert.Null(RegisterAt(node, Scenario.SomeKey)?.Open);
+        Assert.Null(RegisterAt(node, Scenario.SomeKey)?.Accepted);
         var partition = scenario.Cluster.Settings.Space.PartitionOf(Scenario.SomeKey);
         scenario.RunUntil(() => node.Engine!.HasCompleteCopy(partition), "it has copied what it missed");
 

@@ -21,7 +21,7 @@ internal sealed class RegisterModel(int seed)
     private ulong _lastId;
 
     /// <summary>How many proposals were decided.</summary>
-    internal int Decided => _decided.Count;
+    internal int Committed => _decided.Count;
 
     /// <summary>How often registers were dropped.</summary>
     internal int Dropped { get; private set; }
@@ -91,7 +91,8 @@ internal sealed class RegisterModel(int seed)
         }, () =>
         {
             proposer.Lead = new(ballot, 0);
-            var open = HalfDone.In([[.. _replicas.Select(static replica => replica.Name)]], name => heard.GetValueOrDefault(name));
+            var open =
+                InProgressProposal.Find([[.. _replicas.Select(static replica => replica.Name)]], name => heard.GetValueOrDefault(name));
             Propose(proposer, open?.Change ?? proposer.Known, isNew: open is null);
         }, needed: _random.Next(2) == 0 ? Majority : Count);
     }
@@ -126,7 +127,7 @@ internal sealed class RegisterModel(int seed)
             (proposer.MayGoOn, proposer.Known) = (true, proposer.Known.Merge(change));
             SendToAll(proposer, new(), replica =>
             {
-                (replica.Register, replica.Record) = (replica.Register.Decide(id, []), replica.Record.Merge(replica.Guard(change)));
+                (replica.Register, replica.Record) = (replica.Register.Commit(id, []), replica.Record.Merge(replica.Guard(change)));
                 return null;
             }, () => { });
         });
@@ -159,7 +160,7 @@ internal sealed class RegisterModel(int seed)
             _onTheWay.Add(() =>
             {
                 (replica.Fence, replica.IsReaped) = (replica.Fence.Merge(record), false);
-                if (replica.IsSilent || replica.Register.Open is not null || !replica.Record.Equals(record))
+                if (replica.IsSilent || replica.Register.Accepted is not null || !replica.Record.Equals(record))
                 {
                     return;
                 }
@@ -174,7 +175,8 @@ internal sealed class RegisterModel(int seed)
                 _onTheWay.AddRange(_replicas.Select(gone => (Action)(() =>
                 {
                     gone.IsReaped |= gone.Fence.Equals(record);
-                    if (!gone.IsSilent && gone.Record.Equals(record) && gone.Register is { Open: null } closed && closed.Close() == closed)
+                    if (!gone.IsSilent && gone.Record.Equals(record) && gone.Register is { Accepted: null } closed
+                        && closed.Close() == closed)
                     {
                         _reaped = _reaped.Merge(record);
                         Dropped++;

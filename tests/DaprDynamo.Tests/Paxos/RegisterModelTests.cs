@@ -14,7 +14,7 @@ public class RegisterModelTests
             var model = new RegisterModel(seed);
             model.Run(steps: 400);
             Assert.True(model.Violation is null, $"Seed {seed}: {model.Violation}");
-            (decided, dropped) = (decided + model.Decided, dropped + model.Dropped);
+            (decided, dropped) = (decided + model.Committed, dropped + model.Dropped);
         }
 
         Assert.True(decided > 3_000 && dropped > 50, $"Only {decided} proposals were decided, and {dropped} registers dropped.");

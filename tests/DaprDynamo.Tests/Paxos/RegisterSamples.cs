@@ -23,10 +23,10 @@ internal static class RegisterSamples
         select new Register
         {
             Promised = hasOpen && open.Ballot > promised ? open.Ballot : promised,
-            Decided = decided,
-            Open = hasOpen && open > decided ? ProposalOf(open) : null,
+            Committed = decided,
+            Accepted = hasOpen && open > decided ? ProposalOf(open) : null,
             Epoch = (ulong)epoch,
-            Outcomes = [.. Enumerable.Range(0, (int)((3 * decided.Ballot.Number) + decided.Step)).Select(OutcomeOf)],
+            Receipts = [.. Enumerable.Range(0, (int)((3 * decided.Ballot.Number) + decided.Step)).Select(OutcomeOf)],
         }).ToArbitrary();
 
     internal static Gen<Ballot> Ballots() =>
@@ -50,5 +50,5 @@ internal static class RegisterSamples
         from step in Gen.Choose(1, 3)
         select ballot == Ballot.None ? ProposalId.None : new ProposalId(ballot, (ulong)step);
 
-    private static RequestOutcome OutcomeOf(int number) => new((ulong)number + 100, number % 3 == 0 ? null : new Dot(Writer, (ulong)number));
+    private static Receipt OutcomeOf(int number) => new((ulong)number + 100, number % 3 == 0 ? null : new Dot(Writer, (ulong)number));
 }

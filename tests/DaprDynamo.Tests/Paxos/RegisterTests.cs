@@ -21,7 +21,8 @@ public class RegisterTests
             var proposal = ProposalOf(new ProposalId(ballot, 1));
             Register?[] after =
             [
-                register.Promise(ballot), register.Accept(proposal), register.Decide(proposal.Id, proposal.Outcomes), register.Join(other), register.Close(),
+                register.Promise(ballot), register.Accept(proposal), register.Commit(proposal.Id, proposal.Receipts), register.Join(other),
+                register.Close(),
             ];
             return after.All(next => next is null || next.Promised >= register.Promised) && (register.Promise(ballot) is null) == (ballot < register.Promised);
         }).QuickCheckThrowOnFailure();
@@ -29,7 +30,8 @@ public class RegisterTests
     [Fact]
     public void Only_the_promised_ballot_is_accepted() =>
         Prop.ForAll(Registers(), Ballots().ToArbitrary(), (register, ballot) =>
-            register.Accept(ProposalOf(new ProposalId(ballot, 9))) is null == (ballot != register.Promised || ballot < register.Decided.Ballot)).QuickCheckThrowOnFailure();
+            register.Accept(ProposalOf(new ProposalId(ballot,
+                9))) is null == (ballot != register.Promised || ballot < register.Committed.Ballot)).QuickCheckThrowOnFailure();
 
     [Fact]
     public void Older_proposal_of_the_same_ballot_is_refused()
@@ -45,10 +47,10 @@ public class RegisterTests
     {
         var register = Register.Empty.Promise(First)!.Accept(ProposalOf(new(First, 2)))!;
 
-        Assert.Equal(new(First, 2), register.Decide(new(First, 1), []).Open!.Id);
-        Assert.Null(register.Decide(new(First, 2), []).Open);
-        Assert.Null(register.Decide(new(Second, 1), []).Open);
-        Assert.Equal(new(Second, 1), register.Decide(new(Second, 1), []).Decide(new(First, 1), []).Decided);
+        Assert.Equal(new(First, 2), register.Commit(new(First, 1), []).Accepted!.Id);
+        Assert.Null(register.Commit(new(First, 2), []).Accepted);
+        Assert.Null(register.Commit(new(Second, 1), []).Accepted);
+        Assert.Equal(new(Second, 1), register.Commit(new(Second, 1), []).Commit(new(First, 1), []).Committed);
     }
 
     [Fact]
@@ -85,26 +87,39 @@ public class RegisterTests
         {
             var both = a.Join(b);
             return both.Epoch == a.Epoch
-                && ((Register[])[a, b]).All(one => both.Promised >= one.Promised && both.Decided >= one.Decided
-                    && (one.Open is null || both.Open?.Id >= one.Open.Id || both.Decided >= one.Open.Id)
-                    && one.Outcomes.All(outcome => both.OutcomeOf(outcome.RequestId) == outcome));
+                && ((Register[])[a, b]).All(one => both.Promised >= one.Promised && both.Committed >= one.Committed
+                    && (one.Accepted is null || both.Accepted?.Id >= one.Accepted.Id || both.Committed >= one.Accepted.Id)
+                    && one.Receipts.All(both.Receipts.Contains));
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Only_the_latest_outcomes_are_remembered()
+    public void Register_keeps_only_the_receipts_of_its_newest_commit()
     {
-        var register = Register.Empty;
-        for (var number = 1UL; number <= 30; number++)
-        {
-            ImmutableArray<RequestOutcome> outcomes = [.. Enumerable.Range(0, 50).Select(i => new RequestOutcome((number * 1_000) + (ulong)i, null))];
-            register = register.Decide(new(First, number), outcomes);
-        }
+        Receipt[] receipts = [.. Enumerable.Range(1, 3).Select(id => new Receipt((ulong)id, null) { Fingerprint = 9 })];
+        var older = Register.Empty.Commit(new(First, 1), [receipts[0]]);
+        var newer = older.Commit(new(First, 3), [receipts[2]]);
 
-        Assert.Equal(RequestOutcome.MaxRemembered, register.Outcomes.Length);
-        Assert.Null(register.OutcomeOf(10_049));
-        Assert.NotNull(register.OutcomeOf(11_000));
-        Assert.NotNull(register.OutcomeOf(30_049));
-        Assert.Equal(RequestOutcome.MaxRemembered, register.Join(Register.Empty.Decide(new(Second, 1), [new(1, null)])).Outcomes.Length);
+        Assert.Equal([receipts[2]], newer.Receipts.ToArray());
+        Assert.Equal([receipts[2]], newer.Commit(new(First, 2), [receipts[1]]).Commit(new(First, 4), []).Receipts.ToArray());
+        Assert.Equal([receipts[2]], older.Join(newer).Receipts.ToArray());
+        Assert.Equal([receipts[2]], RegisterCodec.Decode(RegisterCodec.Encode(newer.Join(older))).Receipts.ToArray());
+    }
+
+    [Fact]
+    public void Legacy_list_is_bounded_and_keeps_the_newest_of_both_replicas()
+    {
+        var stale = Register.Empty.Commit(new(First, 1), Legacy(1, LegacyReceipts.MaxCount));
+        var current = stale.Commit(new(First, 2), Legacy(5_000, LegacyReceipts.MaxCount)).Commit(new(First, 3), Legacy(7_000, 1));
+        var missedOne = stale.Commit(new(First, 4), Legacy(7_001, 1));
+
+        Assert.All([current.Join(missedOne), missedOne.Join(current)], joined =>
+        {
+            Assert.Equal(LegacyReceipts.MaxCount, joined.Receipts.Length);
+            Assert.All(Legacy(5_900, 100).AddRange(Legacy(7_000, 2)), receipt => Assert.Contains(receipt, joined.Receipts));
+        });
+
+        static ImmutableArray<Receipt> Legacy(int first, int count) =>
+            [.. Enumerable.Range(first, count).Select(id => new Receipt((ulong)id, null))];
     }
 
     [Fact]
@@ -113,9 +128,11 @@ public class RegisterTests
         {
             var read = RegisterCodec.Decode(RegisterCodec.Encode(register));
             return AreSame(read, register)
-                && (read.Promised, read.Decided, read.Epoch, read.Open?.Id) == (register.Promised, register.Decided, register.Epoch, register.Open?.Id)
-                && read.Outcomes.SequenceEqual(register.Outcomes)
-                && (read.Open?.Change ?? DottedVersionVectorSet.Empty).Equals(register.Open?.Change ?? DottedVersionVectorSet.Empty);
+                && (read.Promised, read.Committed, read.Epoch, read.Accepted?.Id) == (register.Promised, register.Committed, register.Epoch,
+                    register.Accepted?.Id)
+                && read.Receipts.SequenceEqual(register.Receipts)
+                && (read.Accepted?.Change ?? DottedVersionVectorSet.Empty)
+                    .Equals(register.Accepted?.Change ?? DottedVersionVectorSet.Empty);
         }).QuickCheckThrowOnFailure();
 
     [Fact]

@@ -40,11 +40,14 @@ internal static class StoredRegisters
 
     /// <summary>Asks a node for a promise for <see cref="Scenario.SomeKey"/>, as another would.</summary>
     internal static PeerAnswer AskAt(Scenario scenario, SimulatedNode node, Ballot ballot) => scenario.Ask(node, asked => asked.Engine!.HandleAsync(
-        new AskRegister(Scenario.SomeKey, ballot) { Epoch = scenario.Cluster.View.Epoch }, Deadline.Never, CancellationToken.None));
+        new PrepareRequest(Scenario.SomeKey, ballot) { Epoch = scenario.Cluster.View.Epoch }, Deadline.Never, CancellationToken.None));
 
     /// <summary>Writes a value in one order with all others that do so; see <see cref="WriteKey.Decide"/>.</summary>
     internal static OperationResult Decide(Scenario scenario, SimulatedNode at, Key key, string value, Condition condition) =>
         scenario.Do(at, WriteKey.Decide(key, null, Encoding.UTF8.GetBytes(value), condition));
+
+    /// <summary>The condition that a key still has the ETag of a result.</summary>
+    internal static Condition IfMatch(OperationResult result) => Condition.AnyValue with { OneOf = [RecordTag.Of(result.Versions)!.Value] };
 
     /// <summary>Reads a key as a majority has decided it.</summary>
     internal static string[] ReadDecided(Scenario scenario, SimulatedNode at, Key key)

@@ -168,7 +168,7 @@ public class DecidedOperationTests
         var network = scenario.Cluster.Network;
         network.Sending = (from, _, request) =>
         {
-            if (from == node.NodeId && request is DecideProposal)
+            if (from == node.NodeId && request is CommitRequest)
             {
                 network.Conditions.Isolate(new HashSet<string> { node.NodeId });
             }

@@ -5,7 +5,7 @@ using static DaprDynamo.Tests.Storage.StoreSamples;
 namespace DaprDynamo.Tests.Storage;
 
 /// <summary>What every record store does with the records it keeps for absent members.</summary>
-public abstract class HintContract : RegisterContract
+public abstract class HintContract : ReceiptContract
 {
     [Fact]
     public async Task Hints_are_stored_per_owner()

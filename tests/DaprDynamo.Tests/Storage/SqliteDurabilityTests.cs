@@ -162,9 +162,9 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        Execute("PRAGMA user_version = 6");
+        Execute("PRAGMA user_version = 7");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 6", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 7", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -176,7 +176,8 @@ public sealed class SqliteDurabilityTests : IDisposable
         }
 
         // As the release before has it, and something in the way of the upgrade.
-        Execute("DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4; CREATE TABLE registers (a)");
+        Execute(
+            "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4; CREATE TABLE registers (a)");
         await Assert.ThrowsAsync<StoreDamagedException>(() => OpenAsync());
         Execute("DROP TABLE registers");
 
@@ -194,7 +195,9 @@ public sealed class SqliteDurabilityTests : IDisposable
         await using var store = await OpenAsync();
         await store.ChangeAsync(Key("k"), Write("v"), None);
         using var killed = _folder.CopyAfterKill();
-        Execute("DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4", killed.DatabasePath);
+        Execute(
+            "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4",
+            killed.DatabasePath);
 
         await using var upgraded = await OpenAsync(new SqliteStoreOptions { Folder = killed.FullPath });
 

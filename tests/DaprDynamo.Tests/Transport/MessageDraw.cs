@@ -84,13 +84,21 @@ internal sealed class MessageDraw(ulong seed)
     internal IEnumerable<object> LaterMessages() =>
     [
         new CoordinateOperation(new ReadKey(Key(), Quorum()) { IsDecided = true }, Id(), Echo()),
-        new CoordinateOperation(WriteKey.Decide(Key(), Quorum(), Value(), new(Flag()) { OneOf = Some(Tag) }, Number()), Id(), Echo()),
+        new CoordinateOperation(
+            WriteKey.Decide(Key(), Quorum(), Value(), new(Flag()) { OneOf = Some(Tag) }) with { Request = Request() }, Id(), Echo()),
         new CoordinateOperation(WriteKey.Decide(Key(), Quorum(), value: null, Condition.None with { NoneOf = Some(Tag) }), Id(), Echo()),
-        new AskRegister(Key(), Ballot()),
-        new AcceptProposal(Key(), Proposal(), Maybe(Record().Context), Echo()),
-        new DecideProposal(Key(), Proposal(), Echo()),
+        new PrepareRequest(Key(), Ballot()),
+        new AcceptRequest(Key(), Proposal(), Maybe(Record().Context), Echo()),
+        new CommitRequest(Key(), Proposal(), Echo()),
         new RegisterAnswer(Flag(), Ballot()) { Versions = Record(), Register = Register(), IsComplete = Flag() },
         new RecordsPulled(Some(Entry), Flag()) { Registers = Some(() => KeyValuePair.Create(Key(), Register())), DroppedUpTo = Number() },
+        new CoordinateOperation(
+            new ReadKey(Key(), Quorum()) { IsDecided = true, RenewsIf = new(true) { OneOf = Some(Tag) } }, Id(), Echo()),
+        new PrepareRequest(Key(), Ballot()) { RequestIds = Some(Number), OmitsRecord = Flag() },
+        new AcceptRequest(Key(), Proposal() with { Receipts = Some(Receipt) }, Record().Context, Echo()) { SeenValues = Record().Context },
+        new RegisterAnswer(Flag(), Ballot()) { Receipts = Some(Receipt), HasReceipts = Flag() },
+        new PullReceipts(Small(), Number(), Number()),
+        new ReceiptsPulled(Some(() => KeyValuePair.Create(Number(), Receipt())), Flag()),
         new RequestBundle([new ReadReplica(Key()) { Epoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
         new AnswerBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], Some(Small)),
         new ReadChanges(Number(), Small() - 1L, Maybe(Key()), Small()),
@@ -149,9 +157,17 @@ internal sealed class MessageDraw(ulong seed)
     private Ballot Ballot() => new(Number(), Number());
 
     private Proposal Proposal() => new(
-        new(Ballot(), Number()), Record(), Some(() => new RequestOutcome(Number(), Flag() ? new Dot(new Actor(NodeId(), Number(), 1), (ulong)Below(9) + 1) : null)));
+        new(Ballot(), Number()), Record(),
+        Some(() => new Receipt(Number(), Flag() ? new Dot(new Actor(NodeId(), Number(), 1), (ulong)Below(9) + 1) : null)));
 
-    private Register Register() => new() { Promised = Ballot(), Decided = Proposal().Id, Epoch = Number(), Open = Maybe(Proposal()), Outcomes = Proposal().Outcomes };
+    private RequestIdentity Request() => new(Number() | 1, (uint)Below(9), Number()) { GroupId = Number(), AliasId = Number() };
+
+    private Receipt Receipt() => Flag()
+        ? new(Number(), new Dot(new Actor(NodeId(), Number(), 1), (ulong)Below(9) + 1)) { Fingerprint = 7, ExpiresAtMs = Small() }
+        : new(Number(), Write: null) { Fingerprint = (uint)Below(9), IsUnknown = Flag() };
+
+    private Register Register() => new() { Promised = Ballot(), Committed = Proposal()
+        .Id, Epoch = Number(), Accepted = Maybe(Proposal()), Receipts = Proposal().Receipts };
 
     private Tombstone Tombstone() => new(Key(), Record().Delete(Record().Context));
 

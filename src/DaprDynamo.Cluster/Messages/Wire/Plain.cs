@@ -51,12 +51,17 @@ internal static class Plain
     internal static Register Register(ref FieldWalk f, Register? m) => f.Whole(
         m, register => RegisterCodec.Encode(register), bytes => RegisterCodec.Decode(ToKeep(bytes)), mayBeLarge: true);
 
+    /// <summary>In the format of <see cref="ReceiptCodec"/>.</summary>
+    internal static Receipt Receipt(ref FieldWalk f, Receipt m) =>
+        f.Whole(m, ReceiptCodec.Encode, bytes => ReceiptCodec.Decode(bytes.Span));
+
     internal static Ballot Ballot(ref FieldWalk f, int number, Ballot? ballot) =>
         f.Item(number, ballot.GetValueOrDefault(), (ref f, m) => new(f.Number(1, m.Number), f.Fixed(2, m.ProposerId)), isThere: ballot != Core.Paxos.Ballot.None);
 
-    /// <summary>In the format of <see cref="RegisterCodec"/>, which names the actors of many outcomes once.</summary>
+    /// <summary>In the format of <see cref="RegisterCodec"/>, as the accepted proposal of an otherwise empty register.</summary>
     internal static Proposal Proposal(ref FieldWalk f, int number, Proposal? proposal) =>
-        f.Item(number, proposal is null ? null : new Register { Open = proposal }, Register)?.Open ?? throw FieldWalk.Missing("proposal");
+        f.Item(number, proposal is null ? null : new Register { Accepted = proposal }, Register)?.Accepted
+            ?? throw FieldWalk.Missing("proposal");
 
     private static DotRange Range(ref FieldWalk f, DotRange m)
     {

@@ -1,9 +1,10 @@
+using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.PublicApi;
-using Microsoft.Extensions.Primitives;
 using Xunit;
 
 namespace DaprDynamo.Tests.Node.PublicApi;
@@ -12,35 +13,80 @@ public class IdempotencyKeyTests
 {
     private static readonly WriteKey Write = WriteKey.Decide(Key.FromText("cart"), null, "1"u8.ToArray(), Condition.NoValue);
 
-    /// <summary>A client may repeat a request at a node of another release.</summary>
+    /// <summary>A client may retry at a node of another release.</summary>
     [Fact]
-    public void Request_has_the_same_id_in_all_releases() => Assert.Equal(7295108981696416651UL, IdOf("9a0c1f"));
+    public void Identity_is_the_same_in_all_releases() => Assert.Equal(
+        new RequestIdentity(
+            Id: 14390664378241938728, Fingerprint: 2722619479, LegacyId: 7295108981696416651) { AliasId = 6283832994027284898 },
+        Identify("9a0c1f"));
 
-    /// <summary>Nodes that know no ends pass over what a client says of them, and its typed client always says it of replacements.</summary>
     [Fact]
-    public void Replacement_that_keeps_the_end_has_the_id_that_earlier_nodes_give_it()
+    public void Legacy_id_ignores_ttl_keep_like_release_0_2_0()
     {
-        Assert.True(IdempotencyKey.TryRead("a", "PUT", Write, KeyApi.KeepEnd, out var keeping));
-        Assert.True(IdempotencyKey.TryRead("a", "PUT", Write, "60", out var ending));
+        Assert.Equal(Identify("a").LegacyId, Identify("a", ttl: KeyApi.KeepEnd).LegacyId);
+        Assert.NotEqual(Identify("a").LegacyId, Identify("a", ttl: "60").LegacyId);
+    }
 
-        Assert.Equal(IdOf("a"), keeping);
-        Assert.NotEqual(IdOf("a"), ending);
+    [Theory]
+    [InlineData(false, RetryKind.KeyReused)]
+    [InlineData(true, RetryKind.FirstAttempt)]
+    public void Different_write_reuses_its_own_key_but_may_share_that_of_a_batch(bool isShared, RetryKind expected)
+    {
+        var tagged = Condition.None with { OneOf = [new(1, 2)] };
+        WriteKey[] writes =
+        [
+            Write with { Value = "2"u8.ToArray() }, Write with { Expected = Condition.None }, Write with { Expected = tagged },
+            Write with { Expected = Condition.None with { NoneOf = tagged.OneOf } },
+        ];
+        RequestIdentity[] others =
+        [
+            .. writes.Select(write => Identify("a", isShared, write)), Identify("a", isShared, method: "POST"),
+            Identify("a", isShared, ttl: "60"),
+        ];
+
+        Assert.All(others, other => Assert.Equal(expected, KindAfter([Identify("a", isShared)], other)));
     }
 
     [Fact]
-    public void Other_request_with_the_same_key_has_another_id()
+    public void Other_idempotency_key_or_other_key_is_a_first_attempt()
     {
-        var tagged = Condition.None with { OneOf = [new(1, 2)] };
-        ulong[] ids =
-        [
-            IdOf("a"), IdOf("b"), IdOf("a", "POST"), IdOf("a", write: Write with { Value = "2"u8.ToArray() }), IdOf("a", write: Write with { Key = Key.FromText("other") }),
-            IdOf("a", write: Write with { Expected = Condition.None }), IdOf("a", write: Write with { Expected = tagged }),
-            IdOf("a", write: Write with { Expected = Condition.None with { NoneOf = tagged.OneOf } }),
-        ];
+        Assert.Equal(RetryKind.FirstAttempt, KindAfter([Identify("a")], Identify("b")));
+        Assert.Equal(RetryKind.FirstAttempt, KindAfter([Identify("a")], Identify("a", write: Write with { Key = Key.FromText("other") })));
+    }
 
-        Assert.Equal(ids.Length, ids.Distinct().Count());
-        Assert.DoesNotContain(0UL, ids);
-        Assert.Equal(0UL, IdOf(default));
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Write_can_be_retried_alone_or_in_a_batch(bool isFirstShared, bool isRetryShared) =>
+        Assert.Equal(RetryKind.Replay, KindAfter([Identify("a", isFirstShared)], Identify("a", isRetryShared)));
+
+    [Fact]
+    public void Retry_finds_the_receipt_of_a_mixed_cluster() =>
+        Assert.Equal(RetryKind.Replay, KindAfter([Identify("a").ToLegacy()], Identify("a")));
+
+    [Theory]
+    [InlineData("""{"a":1,"b":{"c":[1,2],"d":"é"}}""", """{ "b": {"d":"\u00e9","c":[1,2]}, "\u0061": 1 }""", true)]
+    [InlineData("""["\ud800"]""", """["\ud800"]""", true)]
+    [InlineData("[1,2]", "[2,1]", false)]
+    [InlineData("""{"a":1,"b":2}""", """{"a":2,"b":1}""", false)]
+    [InlineData("[[1],2]", "[[1,2]]", false)]
+    [InlineData("1", "\"1\"", false)]
+    [InlineData("{}", "[]", false)]
+    public void Retry_may_serialize_the_same_value_differently(string first, string retry, bool isSame) => Assert.Equal(
+        isSame ? RetryKind.Replay : RetryKind.KeyReused,
+        KindAfter([Identify("a", write: WriteOf(first))], Identify("a", write: WriteOf(retry))));
+
+    [Fact]
+    public void Identical_writes_of_a_batch_are_distinct_and_a_partial_retry_is_ambiguous()
+    {
+        var alone = Identify("a", isShared: true);
+        RequestIdentity[] three = [.. Enumerable.Range(0, 3).Select(index => IdempotencyKey.IdentifyCopy(alone, index, 3))];
+
+        Assert.Equal(RetryKind.FirstAttempt, KindAfter([three[2]], three[0]));
+        Assert.Equal(RetryKind.Replay, KindAfter([three[2]], three[2]));
+        Assert.Equal(RetryKind.Ambiguous, KindAfter([three[2]], alone));
+        Assert.Equal(RetryKind.Ambiguous, KindAfter([three[2]], IdempotencyKey.IdentifyCopy(alone, 0, 2)));
+        Assert.Equal(RetryKind.Ambiguous, KindAfter([alone], three[1]));
     }
 
     [Theory]
@@ -48,20 +94,24 @@ public class IdempotencyKeyTests
     [InlineData("two words")]
     [InlineData("\u00e9")]
     [InlineData("a", "b")]
-    public void Malformed_keys_are_rejected(params string[] header) => Assert.False(TryRead(header, "PUT", Write, out _));
+    public void Malformed_keys_are_rejected(params string[] header) => Assert.False(IdempotencyKey.IsValid(header));
 
     [Fact]
     public void Longest_key_has_255_characters()
     {
-        Assert.True(TryRead(new string('k', 255), "PUT", Write, out _));
-        Assert.False(TryRead(new string('k', 256), "PUT", Write, out _));
+        Assert.True(IdempotencyKey.IsValid(new string('k', 255)));
+        Assert.False(IdempotencyKey.IsValid(new string('k', 256)));
     }
 
-    private static ulong IdOf(StringValues header, string method = "PUT", WriteKey? write = null)
+    private static WriteKey WriteOf(string json) => Write with { Value = Encoding.UTF8.GetBytes(json) };
+
+    private static RetryKind KindAfter(RequestIdentity[] executed, RequestIdentity request)
     {
-        Assert.True(TryRead(header, method, write ?? Write, out var id));
-        return id;
+        var receipts = executed.SelectMany(one => one.ReceiptsFor(write: null, 0)).ToDictionary(receipt => receipt.RequestId);
+        return request.Classify(id => request.LookupIds.Contains(id) && receipts.TryGetValue(id, out var receipt) ? receipt : null).Kind;
     }
 
-    private static bool TryRead(StringValues header, string method, WriteKey write, out ulong id) => IdempotencyKey.TryRead(header, method, write, timeToLive: null, out id);
+    private static RequestIdentity Identify(
+        string key, bool isShared = false, WriteKey? write = null, string method = "PUT", string? ttl = null) =>
+        IdempotencyKey.Identify(key, isShared, method, write ?? Write, ttl);
 }

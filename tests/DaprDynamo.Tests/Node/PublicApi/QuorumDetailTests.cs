@@ -29,7 +29,8 @@ public class QuorumDetailTests
     [InlineData(false, 1, "Retry it with the same 'Idempotency-Key' to get its outcome.")]
     public void Failed_conditional_write_says_what_to_do(bool hasChangedNothing, ulong requestId, string expected)
     {
-        var detail = QuorumDetail.Of(WriteKey.Decide(SomeKey, null, value: null, Condition.AnyValue, requestId), ResultOf(0, hasChangedNothing), 0);
+        var write = WriteKey.Decide(SomeKey, null, value: null, Condition.AnyValue) with { Request = new(requestId, 1, requestId) };
+        var detail = QuorumDetail.Of(write, ResultOf(0, hasChangedNothing), 0);
         Assert.StartsWith("A majority of the key's 3 replicas could not be reached.", detail, StringComparison.Ordinal);
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);
     }

@@ -20,7 +20,7 @@ public sealed class LogBatchTests
         [Key(new string('k', Core.Ring.Key.MaxSizeBytes))] = KnownKey.Of(Record(new string('x', 5000)) with { Epoch = ulong.MaxValue, ChangedAtMs = -1 }),
     };
 
-    private readonly byte[] _bytes = new byte[LogBatch.SizeBytesOf(Records)];
+    private readonly byte[] _bytes = new byte[LogBatch.SizeBytesOf(ChangesOf(Records))];
     private readonly uint _checksum;
 
     public LogBatchTests() => _checksum = Write(_bytes, Records);
@@ -43,7 +43,7 @@ public sealed class LogBatchTests
             [Key("alone")] = KnownKey.Of(Register("accepted")),
             [Key("gone")] = KnownKey.Of((StoredRegister?)null),
         };
-        var bytes = new byte[LogBatch.SizeBytesOf(keys)];
+        var bytes = new byte[LogBatch.SizeBytesOf(ChangesOf(keys))];
         Write(bytes, keys);
 
         Assert.True(LogBatch.TryRead(bytes, Log, out var batch));
@@ -72,5 +72,8 @@ public sealed class LogBatchTests
         Assert.False(LogBatch.TryRead(flipped, Log, out _));
     });
 
-    private static uint Write(byte[] bytes, Dictionary<Key, KnownKey> keys) => LogBatch.Write(bytes, Log, previousChecksum: 5, new RecordCounts(4, 3, 2), keys);
+    private static uint Write(byte[] bytes, Dictionary<Key, KnownKey> keys) =>
+        LogBatch.Write(bytes, Log, previousChecksum: 5, ChangesOf(keys));
+
+    private static LogChanges ChangesOf(Dictionary<Key, KnownKey> keys) => new(keys, Receipts: [], new RecordCounts(4, 3, 2));
 }

@@ -6,7 +6,7 @@ using static DaprDynamo.Tests.Paxos.RegisterSamples;
 namespace DaprDynamo.Tests.Paxos;
 
 /// <summary>What a new proposer has to take up of those before it.</summary>
-public class HalfDoneTests
+public class InProgressProposalTests
 {
     private static readonly ImmutableArray<ImmutableArray<string>> Three = [["a", "b", "c"]];
     private static readonly ProposalId First = new(new Ballot(1, 1), 1);
@@ -28,10 +28,10 @@ public class HalfDoneTests
     }
 
     [Fact]
-    public void Decided_proposal_ends_those_before_it() => Assert.Null(HalfDone.In(Three, nodeId => nodeId switch
+    public void Decided_proposal_ends_those_before_it() => Assert.Null(InProgressProposal.Find(Three, nodeId => nodeId switch
     {
         "a" => Accepted(First),
-        "b" => Register.Empty.Decide(Second, []),
+        "b" => Register.Empty.Commit(Second, []),
         _ => null,
     }));
 
@@ -39,8 +39,9 @@ public class HalfDoneTests
     public void Majority_of_the_old_owners_is_enough_while_a_key_moves() =>
         Assert.Equal(First, In([["a", "b", "c"], ["b", "c", "d"]], ("a", First), ("b", First), ("c", null), ("d", null)));
 
-    private static ProposalId? In(ImmutableArray<ImmutableArray<string>> groups, params (string NodeId, ProposalId? Open)[] heard) =>
-        HalfDone.In(groups, nodeId => heard.Any(one => one.NodeId == nodeId) ? Accepted(heard.Single(one => one.NodeId == nodeId).Open) : null)?.Id;
+    private static ProposalId? In(ImmutableArray<ImmutableArray<string>> groups, params (string NodeId, ProposalId? Accepted)[] heard) =>
+        InProgressProposal.Find(groups, nodeId => heard.Any(
+            one => one.NodeId == nodeId) ? Accepted(heard.Single(one => one.NodeId == nodeId).Accepted) : null)?.Id;
 
     private static Register Accepted(ProposalId? id) => id is { } open ? Register.Empty.Promise(open.Ballot)!.Accept(ProposalOf(open))! : Register.Empty;
 }

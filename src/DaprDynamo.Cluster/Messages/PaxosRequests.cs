@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Messages;
+
+/// <summary>Paxos phase 1: asks for a promise, the register and the record. Without a ballot it is a read.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Ballot">The ballot; <see cref="Core.Paxos.Ballot.None"/> to promise nothing.</param>
+public sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Urgency.Client, maxMissedSteps: 1, asksForRecords: true)
+{
+    /// <summary>The requests whose receipts to return.</summary>
+    public ImmutableArray<ulong> RequestIds { get; init; } = [];
+
+    /// <summary>Whether a read needs only the receipts. Release 0.2.0 returns the record anyway.</summary>
+    public bool OmitsRecord { get; init; }
+}
+
+/// <summary>Paxos phase 2: asks an acceptor to persist a proposal, without showing it to readers.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Proposal">The proposal.</param>
+/// <param name="Seen">
+/// The causal context against which the proposer evaluated its conditions. Null for a proposal that may already be chosen, and must be
+/// accepted whatever was written since.
+/// </param>
+/// <param name="Echo">The age of the request; see <see cref="ClockEcho"/>.</param>
+public sealed record AcceptRequest(Key Key, Proposal Proposal, VersionVector? Seen, ClockEcho Echo)
+    : DatedRequest(maxMissedSteps: 1, asksForRecords: true)
+{
+    /// <summary>
+    /// The dots of the values that the proposer saw; null for none. An unconditional delete has no dot of its own, so only these reveal
+    /// that the proposer missed one.
+    /// </summary>
+    public VersionVector? SeenValues { get; init; }
+
+    /// <summary>Creates the request for a proposal that is based on a record; null if it may already be chosen.</summary>
+    internal static AcceptRequest Of(
+        Key key, Proposal proposal, DottedVersionVectorSet? basis) => new(key, proposal, basis?.Context, default)
+    {
+        SeenValues = basis is { IsLive: true }
+            ? VersionVector.FromRanges(basis.Siblings.Select(static one => new DotRange(one.Dot)))
+            : null,
+    };
+
+    /// <summary>Whether a replica's record contains a write or a delete that the proposer did not see.</summary>
+    internal bool Misses(DottedVersionVectorSet stored)
+    {
+        if (Seen is null)
+        {
+            return false;
+        }
+
+        return !Seen.Descends(stored.Context) || (SeenValues is not null && stored.HasRemovedAnyOf(SeenValues));
+    }
+}
+
+/// <summary>Reports that a proposal is chosen: the receiver merges its change into the record, and stores its receipts.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Proposal">The proposal.</param>
+/// <param name="Echo">The age of the request; see <see cref="ClockEcho"/>.</param>
+public sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho Echo) : DatedRequest(maxMissedSteps: 1, asksForRecords: true);
+
+/// <summary>Asks for one page of a partition's receipts. Only for a source that has set <see cref="RecordsPulled.HasReceipts"/>.</summary>
+/// <param name="Partition">The partition.</param>
+/// <param name="AfterPosition">The ring position of the previous page's last receipt; 0 for the first page.</param>
+/// <param name="AfterRequestId">Its request id; 0 for the first page.</param>
+public sealed record PullReceipts(int Partition, ulong AfterPosition, ulong AfterRequestId)
+    : PeerRequest(maxMissedSteps: 0, asksForRecords: true);

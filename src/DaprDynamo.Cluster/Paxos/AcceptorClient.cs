@@ -1,0 +1,77 @@
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>Starts the rounds of a proposer. The local acceptor is called directly, the others through the transport.</summary>
+internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, ReplicaClient replicas)
+{
+    /// <summary>Starts phase 1, or a read if the request has no ballot.</summary>
+    /// <param name="context">The key and the deadline.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="takeEpoch">Allocates an actor epoch if the local register has none.</param>
+    internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, Func<ulong>? takeEpoch = null) =>
+        Start(context, CallKind.Read, isVote: request.Ballot != Ballot.None, nodeId => nodeId == node.SelfId
+            ? acceptor.PrepareAsync(request, takeEpoch)
+            : replicas.AskAsync(context.View, nodeId, request, context.Deadline, CancellationToken.None));
+
+    /// <summary>Starts phase 2.</summary>
+    internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
+        Start(context, CallKind.Write, isVote: true, nodeId => nodeId == node.SelfId
+            ? acceptor.AcceptAsync(request with { Echo = node.Clock.At(context.KnownSince) })
+            : SendAsync(context, nodeId, request));
+
+    /// <summary>Starts to commit a chosen proposal.</summary>
+    internal AcceptorRound Commit(RoundContext context, Proposal proposal) =>
+        Start(context, CallKind.Write, isVote: false, nodeId => nodeId == node.SelfId
+            ? acceptor.CommitAsync(new CommitRequest(context.Key, proposal, node.Clock.At(context.KnownSince)))
+            : SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default)));
+
+    /// <summary>Starts to write back the result of a read.</summary>
+    /// <param name="context">The key and the deadline.</param>
+    /// <param name="versions">The record.</param>
+    /// <param name="hasRecord">Whether a replica already stores it.</param>
+    internal AcceptorRound Merge(RoundContext context, DottedVersionVectorSet versions, Func<string, bool> hasRecord)
+    {
+        // A replica that has merged the record counts, whatever else its copy lacks.
+        var merged = new RegisterAnswer(IsGranted: true, Ballot.None) { Versions = versions, IsComplete = true };
+        return Start(context, CallKind.Repair, isVote: false, MergeAsync);
+
+        async Task<PeerAnswer> MergeAsync(string nodeId)
+        {
+            if (hasRecord(nodeId))
+            {
+                return merged;
+            }
+
+            var response = await replicas.MergeAsync(
+                context.View, nodeId, context.Key, versions, MergeCause.Write, context.KnownSince, context.Deadline);
+            return response is ReplicaMerged ? merged : response;
+        }
+    }
+
+    private Task<PeerAnswer> SendAsync(RoundContext context, string nodeId, DatedRequest request) =>
+        replicas.SendAsync(context.View, nodeId, request, context.KnownSince, context.Deadline, CancellationToken.None);
+
+    private AcceptorRound Start(RoundContext context, CallKind kind, bool isVote, Func<string, Task<PeerAnswer>> send) =>
+        new(node, replicas, context.View, context.Key, isVote, nodeId =>
+        {
+            var call = context.Trace?.BeginCall(nodeId, kind);
+            var response = send(nodeId);
+            return call?.EndWithAsync(response) ?? response;
+        });
+}
+
+/// <summary>What all rounds of one attempt share.</summary>
+/// <param name="View">The cluster.</param>
+/// <param name="Key">The key.</param>
+/// <param name="KnownSince">A timestamp from before the attempt read anything; see <see cref="ClockEcho"/>.</param>
+/// <param name="Deadline">When to stop waiting.</param>
+/// <param name="Trace">The trace of the batch's first operation; null for none.</param>
+internal sealed record RoundContext(ClusterView View, Key Key, long KnownSince, Deadline Deadline, OperationTrace? Trace);

@@ -1,0 +1,150 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// Sends one request to all acceptors of a key concurrently, and counts the grants. Fallback nodes take no part, and a suspect acceptor
+/// is not awaited for long. Only one task may wait at a time.
+/// </summary>
+internal sealed class AcceptorRound
+{
+    /// <summary>
+    /// The time limit for collecting promises or accepts. A node that lost its disk starts copying from the others later than this, so it
+    /// relearns every vote of its own that a proposer has counted.
+    /// </summary>
+    internal static readonly TimeSpan MaxTimeToGrant = TimeSpan.FromSeconds(2);
+
+    private readonly NodeContext _node;
+    private readonly ReplicaClient _replicas;
+    private readonly ClusterView _view;
+    private readonly ImmutableArray<string> _oldOwners;
+    private readonly List<(string NodeId, Task<PeerAnswer> Response)> _pending = [];
+    private readonly Dictionary<string, PeerAnswer> _responses = new(StringComparer.Ordinal);
+    private readonly AnswerSignal _responded;
+    private readonly long _sentAt;
+    private readonly Deadline _expiry;
+
+    /// <param name="node">The proposer.</param>
+    /// <param name="replicas">Provides the failure detector.</param>
+    /// <param name="view">The cluster.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="isVote">Whether the acceptors are asked to promise or accept, so that <see cref="MaxTimeToGrant"/> applies.</param>
+    /// <param name="send">Sends the request to one acceptor.</param>
+    internal AcceptorRound(
+        NodeContext node, ReplicaClient replicas, ClusterView view, Key key, bool isVote, Func<string, Task<PeerAnswer>> send)
+    {
+        _node = node;
+        _replicas = replicas;
+        _view = view;
+        _responded = new(node.Waits);
+        _oldOwners = view.Ring.From.PreferenceListOf(view.Settings.Space.PartitionOf(key)).Primaries;
+        _sentAt = node.Time.GetTimestamp();
+        _expiry = isVote ? Deadline.After(MaxTimeToGrant, node.Time) : Deadline.Never;
+        Groups = view.WriteGroupsOf(key);
+        foreach (var nodeId in Groups.SelectMany(static group => group).Distinct(StringComparer.Ordinal))
+        {
+            var response = send(nodeId);
+            _pending.Add((nodeId, response));
+            _responded.Follow(response);
+        }
+    }
+
+    /// <summary>The replica sets that each need a majority: one, or two during a ring change.</summary>
+    internal ImmutableArray<ImmutableArray<string>> Groups { get; }
+
+    /// <summary>The responses so far, including rejections.</summary>
+    internal IEnumerable<RegisterAnswer> Responses => _responses.Values.OfType<RegisterAnswer>();
+
+    /// <summary>The acceptors whose grants count.</summary>
+    internal ImmutableArray<string> Granted => [.. _responses.Keys.Where(HasGranted)];
+
+    /// <summary>The grants that count.</summary>
+    internal IEnumerable<RegisterAnswer> Grants => _responses.Keys.Select(GrantOf).OfType<RegisterAnswer>();
+
+    /// <summary>The highest ballot that a rejecting acceptor has promised; <see cref="Ballot.None"/> if none has rejected.</summary>
+    internal Ballot HighestRejectingBallot =>
+        Responses.Where(static response => !response.IsGranted).Select(static response => response.Promised).DefaultIfEmpty().Max();
+
+    /// <returns>An acceptor's response; null if it has failed or not responded yet.</returns>
+    internal RegisterAnswer? ResponseOf(string nodeId) => _responses.GetValueOrDefault(nodeId) as RegisterAnswer;
+
+    /// <summary>
+    /// Returns an acceptor's grant if it counts, otherwise null. An acceptor with an incomplete copy may have lost earlier votes. A new
+    /// owner counts even so, because the joint quorum also needs a majority of complete old owners.
+    /// </summary>
+    internal RegisterAnswer? GrantOf(string nodeId)
+    {
+        if (ResponseOf(nodeId) is not { IsGranted: true } grant)
+        {
+            return null;
+        }
+
+        var isNewOwner = _view.Ring.IsChanging && !_oldOwners.Contains(nodeId);
+        return grant.IsComplete || isNewOwner ? grant : null;
+    }
+
+    /// <returns>An acceptor's register; null if it has not granted the request, or may have lost earlier votes.</returns>
+    internal Register? RegisterOf(string nodeId) => ResponseOf(nodeId) is { IsGranted: true, IsComplete: true } grant
+        ? grant.Register
+        : null;
+
+    /// <summary>Whether the grants so far are a majority, and reach a write quorum.</summary>
+    internal bool HasQuorum(int needed) => Majority.IsReachedBy(Groups, HasGranted, needed);
+
+    /// <returns>False if a majority has become impossible, or the deadline has passed.</returns>
+    internal Task<bool> WaitForMajorityAsync(Deadline deadline) => WaitForQuorumAsync(needed: 1, deadline);
+
+    /// <returns>False if <see cref="HasQuorum"/> has become impossible, or the deadline has passed.</returns>
+    internal async Task<bool> WaitForQuorumAsync(int needed, Deadline deadline)
+    {
+        deadline = deadline.Or(_expiry);
+        while (true)
+        {
+            await CollectResponsesAsync();
+            if (!_expiry.HasPassed(_node.Time) && HasQuorum(needed))
+            {
+                return true;
+            }
+
+            var isPossible = Majority.IsReachedBy(Groups, nodeId => HasGranted(nodeId) || IsPending(nodeId), needed);
+            if (!isPossible || deadline.HasPassed(_node.Time))
+            {
+                return false;
+            }
+
+            await _responded.WaitAsync(deadline.Or(Deadline.After(FailureDetector.LookInterval, _node.Time)), CancellationToken.None);
+        }
+    }
+
+    /// <summary>Waits for one acceptor's response, without counting it.</summary>
+    internal async Task<PeerAnswer?> ResponseOfAsync(string nodeId) =>
+        _pending.Find(pending => pending.NodeId == nodeId).Response is { } response ? await response : _responses.GetValueOrDefault(nodeId);
+
+    private bool HasGranted(string nodeId) => GrantOf(nodeId) is not null;
+
+    private bool IsPending(string nodeId) => _pending.Exists(pending => pending.NodeId == nodeId);
+
+    private async Task CollectResponsesAsync()
+    {
+        var isLate = _node.Time.GetElapsedTime(_sentAt) >= _replicas.Detector.MaxHedgeDelay;
+        for (var i = _pending.Count - 1; i >= 0; i--)
+        {
+            var (nodeId, response) = _pending[i];
+            if (response.IsCompleted)
+            {
+                _responses[nodeId] = await response;
+                _pending.RemoveAt(i);
+            }
+            else if (isLate && nodeId != _node.SelfId && _replicas.Detector.IsSuspect(nodeId))
+            {
+                _pending.RemoveAt(i);
+            }
+        }
+    }
+}

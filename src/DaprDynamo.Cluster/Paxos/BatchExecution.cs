@@ -1,0 +1,145 @@
+using System.Runtime.InteropServices;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// Takes one batch of a key's operations through the steps that <see cref="Proposer"/> lists, and retries until its deadline.
+/// </summary>
+internal sealed class BatchExecution(
+    NodeContext node, PaxosSession session, BatchResponder responder, ClusterView view, ProposalQueue queue, List<QueuedOperation> batch)
+{
+    /// <summary>How many attempts may fail for a reason other than a competing proposer.</summary>
+    private const int MaxFailures = 3;
+
+    private const double AttemptsToMaxBackoff = 10;
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(50);
+
+    private ProposerState State => queue.State;
+
+    internal async Task RunAsync()
+    {
+        State.OnRingSeen(view.Epoch);
+        if (batch.Exists(static queued => queued.IsRecovery))
+        {
+            State.OnProposalDiscovered();
+        }
+
+        // In arrival order, the clients nearest to this node would win every contended key.
+        queue.Random.Shuffle(CollectionsMarshal.AsSpan(batch));
+        for (var attempt = 1; session.Failures < MaxFailures && view.IsReplica(node.SelfId, queue.Key); attempt++)
+        {
+            batch.RemoveAll(static queued => queued.IsCompleted);
+            var deadline = new Deadline(batch.Count == 0 ? 0 : batch.Max(static queued => queued.Operation.Deadline.Timestamp));
+
+            // No client waits for a recovery. It is retried later, when a replica with a corrupt record may have been repaired.
+            var isStuckRecovery = attempt > MaxFailures && batch.TrueForAll(static queued => queued.IsRecovery);
+            if (deadline.HasPassed(node.Time) || isStuckRecovery)
+            {
+                break;
+            }
+
+            var requestIds = batch.SelectMany(static queued => queued.Write?.Request.LookupIds ?? []).Distinct();
+            await session.BeginAttemptAsync([.. requestIds], deadline, batch[0].Operation.Trace);
+            var isDone = await AttemptAsync();
+            if (isDone)
+            {
+                return;
+            }
+
+            if (State.Leadership is null)
+            {
+                // Random backoff, or two proposers could preempt each other forever.
+                var backoff = MaxBackoff * Math.Min(1, attempt / AttemptsToMaxBackoff) * queue.Random.NextDouble();
+                await Task.Delay(backoff, node.Time, CancellationToken.None);
+            }
+        }
+
+        batch.ForEach(queued => queued.Fail(OperationStatus.QuorumNotReached, node.SelfId));
+    }
+
+    /// <returns>Whether all operations have their results; false if the batch must be retried.</returns>
+    private async Task<bool> AttemptAsync()
+    {
+        var plan = Plan();
+        if (!State.MayHaveProposalInProgress && (!plan.HasWrites || plan.DropsExpiredValues))
+        {
+            var read = await session.ReadAndWriteBackAsync();
+            if (read is null)
+            {
+                return false;
+            }
+
+            plan = Plan();
+            if (!plan.NeedsProposal)
+            {
+                // Like the first attempt, a replayed write is acknowledged only when its write quorum has the record.
+                responder.Respond(plan.Results, plan.ReportsWrites ? session.WriteBack(read) : read);
+                return true;
+            }
+        }
+
+        if (State.Leadership is null || session.NeedsReceiptLookup)
+        {
+            var isReady = State.Leadership is null ? await session.PrepareAsync() : await session.LookUpReceiptsAsync();
+            if (!isReady)
+            {
+                return false;
+            }
+
+            plan = Plan();
+        }
+
+        // Nothing may be left to propose, for example after finding receipts. The next attempt then answers from a read.
+        var shouldPropose = plan.NeedsProposal || State.MayHaveProposalInProgress;
+        return shouldPropose && await ProposeAsync(plan);
+    }
+
+    private async Task<bool> ProposeAsync(ProposalPlan plan)
+    {
+        if (plan.LastCounter > State.Leadership!.MaxCounter)
+        {
+            State.Resign();
+            return false;
+        }
+
+        foreach (var (queued, write) in plan.Effects)
+        {
+            var isWanted = queued.TryMarkProposed(write);
+            if (!isWanted)
+            {
+                return false;
+            }
+        }
+
+        var chosen = await session.AcceptAsync(plan);
+        if (chosen is null)
+        {
+            return false;
+        }
+
+        // Rejected clients need not wait for the commit, and can return with the new ETag before the winner does.
+        responder.Respond(plan.Results.Where(static result => result.Status == OperationStatus.ConditionFailed), chosen.Acceptors);
+        var committed = await session.CommitAsync(chosen.Proposal);
+        if (committed is null)
+        {
+            return false;
+        }
+
+        responder.Respond(plan.Results, committed);
+        return true;
+    }
+
+    private ProposalPlan Plan() => ProposalPlan.Of(
+        batch,
+        new PlanContext(session.Known, node.ClusterTime.Now(session.Known), session.Actor, session.FindReceipt)
+        {
+            LastCounter = State.Leadership?.LastCounter ?? 0,
+            MayCloseGaps = !State.MayHaveProposalInProgress && batch.TrueForAll(static queued => queued.Proposed.Count == 0),
+            WritesLegacyReceipts = !view.AllKnow(Feature.Receipts),
+            NowMs = node.ClusterTime.NowMs,
+        });
+}

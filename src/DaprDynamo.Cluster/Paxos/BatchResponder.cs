@@ -1,0 +1,68 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// Completes the operations of a batch. A write whose quorum is larger than a majority waits for the remaining replicas in the
+/// background, so that it delays neither the other operations nor the key's next batch.
+/// </summary>
+internal sealed class BatchResponder(NodeContext node, BackgroundWork background)
+{
+    /// <param name="results">The planned results.</param>
+    /// <param name="round">The round that made them final.</param>
+    internal void Respond(IEnumerable<PlannedResult> results, AcceptorRound round)
+    {
+        var waiting = new List<(QueuedOperation Queued, OperationResult Result)>();
+        foreach (var planned in results)
+        {
+            var result = planned.Queued.ResultOf(planned.Status, node.SelfId) with
+            {
+                Versions = planned.Versions,
+                Seen = planned.Versions.Context,
+                Answered = round.Granted,
+                Retry = planned.Retry,
+            };
+            if (!result.HasWritten || round.HasQuorum(result.Needed))
+            {
+                planned.Queued.Complete(result);
+            }
+            else
+            {
+                waiting.Add((planned.Queued, result));
+            }
+        }
+
+        if (waiting.Count == 0)
+        {
+            return;
+        }
+
+        var isStarted = background.TryStart(() => RespondLaterAsync(waiting, round));
+        if (!isStarted)
+        {
+            waiting.ForEach(write => ReportMissedQuorum(write.Queued, round));
+        }
+    }
+
+    /// <summary>One task serves all writes, because a round allows only one waiter.</summary>
+    private async Task RespondLaterAsync(List<(QueuedOperation Queued, OperationResult Result)> writes, AcceptorRound round)
+    {
+        foreach (var (queued, result) in writes.OrderBy(static write => write.Result.Needed))
+        {
+            var hasQuorum = await round.WaitForQuorumAsync(result.Needed, queued.Operation.Deadline);
+            if (hasQuorum)
+            {
+                queued.Complete(result with { Answered = round.Granted });
+            }
+            else
+            {
+                ReportMissedQuorum(queued, round);
+            }
+        }
+    }
+
+    private void ReportMissedQuorum(QueuedOperation queued, AcceptorRound round) =>
+        queued.Complete(queued.ResultOf(OperationStatus.QuorumNotReached, node.SelfId) with { Answered = round.Granted });
+}

@@ -1,0 +1,27 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>A ballot that a majority has promised. While it lasts, proposals skip phase 1.</summary>
+/// <param name="RingEpoch">The ring whose replicas promised it.</param>
+/// <param name="LastId">The latest proposal; step 0 before the first.</param>
+/// <param name="ActorEpoch">The actor epoch of this node's dots for the key.</param>
+/// <param name="LastCounter">
+/// The counter of the latest dot. Each ballot number has its own range of counters. This node persists its own promise before it
+/// proposes, and its next ballot is higher, so a dot is never reused, even if only another replica ever saw it.
+/// </param>
+/// <param name="MaxCounter">The end of that range.</param>
+/// <param name="PreparedAt">When phase 1 completed: a timestamp.</param>
+internal sealed record Leadership(
+    ulong RingEpoch, ProposalId LastId, ulong ActorEpoch, ulong LastCounter, ulong MaxCounter, long PreparedAt)
+{
+    /// <summary>Receipts that phase 1 found on fewer than a majority. Proposals include them until one is committed.</summary>
+    internal ImmutableArray<Receipt> InheritedReceipts { get; init; } = [];
+
+    /// <summary>
+    /// Whether receipts from before <see cref="PreparedAt"/> may exist on other replicas only. Until they expire, a lookup must ask a
+    /// majority. All later receipts pass through this node.
+    /// </summary>
+    internal bool MayLackReceipts { get; init; } = true;
+}

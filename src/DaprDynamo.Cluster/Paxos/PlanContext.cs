@@ -1,0 +1,28 @@
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>The state against which a <see cref="ProposalPlan"/> evaluates a batch.</summary>
+/// <param name="Known">The key's record, merged from all replicas that were read.</param>
+/// <param name="Live">The same without expired values; the same object if none has expired.</param>
+/// <param name="Actor">The actor of new dots.</param>
+/// <param name="FindReceipt">Returns the receipt with an id; null if there is none.</param>
+internal sealed record PlanContext(
+    DottedVersionVectorSet Known, DottedVersionVectorSet Live, Actor Actor, Func<ulong, Receipt?> FindReceipt)
+{
+    /// <summary>New dots get higher counters than this.</summary>
+    internal ulong LastCounter { get; init; }
+
+    /// <summary>
+    /// Whether a new dot may cover all lower counters of its actor, which keeps the causal context short. Not while an earlier proposal
+    /// of this batch may be chosen: only the gaps tell its writers whether it was.
+    /// </summary>
+    internal bool MayCloseGaps { get; init; }
+
+    /// <summary>Whether the cluster has a member of release 0.2.0.</summary>
+    internal bool WritesLegacyReceipts { get; init; }
+
+    /// <summary>The cluster time, in milliseconds since 1970.</summary>
+    internal long NowMs { get; init; }
+}

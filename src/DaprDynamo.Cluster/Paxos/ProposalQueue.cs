@@ -1,0 +1,92 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+internal enum EnqueueResult
+{
+    /// <summary>The operation is queued, and the caller must start a worker.</summary>
+    WorkerNeeded,
+
+    /// <summary>The operation is queued for the running worker.</summary>
+    WorkerRunning,
+
+    /// <summary>The queue is full.</summary>
+    Full,
+
+    /// <summary>The queue was evicted. The caller must use a new one.</summary>
+    Evicted,
+}
+
+/// <summary>The linearizable operations that wait for one key. Any thread may enqueue; at most one worker dequeues.</summary>
+/// <param name="key">The key.</param>
+/// <param name="limits">The capacities.</param>
+/// <param name="random">For the worker only.</param>
+internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
+{
+    private readonly Lock _lock = new();
+    private readonly Queue<QueuedOperation> _waiting = new();
+    private bool _hasWorker;
+    private bool _isEvicted;
+    private bool _wasUsed;
+
+    internal Key Key => key;
+
+    internal Random Random => random;
+
+    internal ProposerState State { get; } = new();
+
+    internal EnqueueResult Enqueue(QueuedOperation operation)
+    {
+        lock (_lock)
+        {
+            if (_isEvicted)
+            {
+                return EnqueueResult.Evicted;
+            }
+
+            if (_waiting.Count >= limits.MaxQueued)
+            {
+                return EnqueueResult.Full;
+            }
+
+            var result = _hasWorker ? EnqueueResult.WorkerRunning : EnqueueResult.WorkerNeeded;
+            _waiting.Enqueue(operation);
+            _hasWorker = true;
+            _wasUsed = true;
+            return result;
+        }
+    }
+
+    /// <summary>Dequeues the next operations that have not timed out.</summary>
+    /// <returns>The batch. If it is empty, the worker must exit: the next <see cref="Enqueue"/> asks for a new one.</returns>
+    internal List<QueuedOperation> DequeueBatch()
+    {
+        lock (_lock)
+        {
+            var batch = new List<QueuedOperation>();
+            while (batch.Count < limits.MaxBatch && _waiting.Count > 0)
+            {
+                var next = _waiting.Dequeue();
+                if (!next.IsCompleted)
+                {
+                    batch.Add(next);
+                }
+            }
+
+            _hasWorker = batch.Count > 0;
+            return batch;
+        }
+    }
+
+    /// <summary>Evicts the queue unless it was used since the previous call (second-chance eviction).</summary>
+    internal bool TryEvict()
+    {
+        lock (_lock)
+        {
+            _isEvicted = !_hasWorker && !_wasUsed;
+            _wasUsed = false;
+            return _isEvicted;
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using Microsoft.Extensions.Logging;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// Completes or supersedes the proposals that a failed proposer left in progress, without waiting for the key's next operation. The key's
+/// first live replica starts; each further one waits longer, so that they do not preempt each other.
+/// </summary>
+internal sealed class ProposalRecovery(NodeContext node, Registers registers, Proposer proposer, FailureDetector detector)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DelayPerReplica = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(3);
+
+    // When each key was first seen with an accepted proposal, and when its recovery was last attempted (0 for never).
+    private Dictionary<Key, (long SeenAt, long AttemptedAt)> _pending = [];
+
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        await ScanRegistersAsync(stopping);
+        while (true)
+        {
+            await Task.Delay(PollInterval, node.Time, stopping);
+            foreach (var keys in FindDue().Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
+            {
+                stopping.ThrowIfCancellationRequested();
+                var results = await Task.WhenAll(keys.Select(RecoverAsync));
+
+                // Without a majority, going on would only load the disk with promises.
+                if (!results.Contains(true))
+                {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Returns the keys to recover, least recently attempted first, so that keys without a majority do not starve the others.
+    /// </summary>
+    private List<Key> FindDue()
+    {
+        var now = node.Time.GetTimestamp();
+        var view = node.Members.Current;
+        _pending = registers.InProgress
+            .Where(key => view.IsReplica(node.SelfId, key))
+            .ToDictionary(static key => key, key => _pending.GetValueOrDefault(key, (now, 0)));
+        var due = _pending.Where(pair => node.Time.GetElapsedTime(pair.Value.SeenAt) >= DelayPerReplica * (1 + RankOf(view, pair.Key)));
+        return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
+    }
+
+    private Task<bool> RecoverAsync(Key key)
+    {
+        // Another replica may have recovered it while earlier keys were processed here.
+        if (!registers.IsInProgress(key))
+        {
+            return Task.FromResult(true);
+        }
+
+        _pending[key] = _pending[key] with { AttemptedAt = node.Time.GetTimestamp() };
+        return proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
+    }
+
+    /// <summary>
+    /// Reads all registers once, which adds the proposals accepted before this start to <see cref="Registers.InProgress"/>.
+    /// </summary>
+    private async Task ScanRegistersAsync(CancellationToken stopping)
+    {
+        var throttle = new BackgroundThrottle(node.Time);
+        for (var partition = 0; partition < node.Space.Count; partition++)
+        {
+            Key? after = null;
+            try
+            {
+                while (true)
+                {
+                    var started = node.Time.GetTimestamp();
+                    var page = await registers.ReadPageAsync(partition, after, node.Options.Batches.PageRecords, stopping);
+                    if (page.Count < node.Options.Batches.PageRecords)
+                    {
+                        break;
+                    }
+
+                    after = page[^1].Key;
+                    await throttle.RestAfterAsync(started, stopping);
+                }
+            }
+            catch (StoreException failure)
+            {
+                node.Logger.LogWarning(failure, "Failed to scan partition {Partition} for interrupted conditional writes", partition);
+            }
+        }
+    }
+
+    /// <summary>How many live replicas precede this node in the key's preference list.</summary>
+    private int RankOf(ClusterView view, Key key) =>
+        view.PreferenceListOf(key).Primaries.TakeWhile(nodeId => nodeId != node.SelfId).Count(nodeId => !detector.IsSuspect(nodeId));
+}

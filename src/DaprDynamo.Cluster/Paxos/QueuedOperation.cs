@@ -1,0 +1,77 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>A linearizable operation in its key's queue. It completes once: with its result, or at its deadline.</summary>
+/// <param name="operation">The operation.</param>
+/// <param name="isRecovery">Whether it only exists to complete an in-progress proposal, so that no client waits for it.</param>
+internal sealed class QueuedOperation(RunningOperation operation, bool isRecovery = false)
+{
+    private readonly TaskCompletionSource<OperationResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _lock = new();
+    private readonly List<ProposedWrite> _proposed = [];
+    private bool _mayTakeEffect;
+
+    internal RunningOperation Operation => operation;
+
+    internal bool IsRecovery => isRecovery;
+
+    /// <summary>The write; null for a read.</summary>
+    internal WriteKey? Write => operation.Operation as WriteKey;
+
+    /// <summary>Each form in which the write was proposed. At most one is ever chosen.</summary>
+    internal IReadOnlyList<ProposedWrite> Proposed => _proposed;
+
+    internal Task<OperationResult> Result => _result.Task;
+
+    internal bool IsCompleted => _result.Task.IsCompleted;
+
+    /// <summary>Records that a proposal with this operation is about to be sent. From now on, a failure means an unknown outcome.</summary>
+    /// <param name="write">The write; null for a renewal.</param>
+    /// <returns>False if the client was already told that the operation failed. It must not be proposed then.</returns>
+    internal bool TryMarkProposed(ProposedWrite? write)
+    {
+        lock (_lock)
+        {
+            if (IsCompleted)
+            {
+                return false;
+            }
+
+            _mayTakeEffect = true;
+        }
+
+        if (write is not null)
+        {
+            _proposed.Add(write.Value);
+        }
+
+        return true;
+    }
+
+    /// <summary>Completes the operation with a failure, which says whether it may still take effect.</summary>
+    internal void Fail(OperationStatus status, string coordinatorId)
+    {
+        lock (_lock)
+        {
+            var failure = ResultOf(_mayTakeEffect ? OperationStatus.QuorumNotReached : status, coordinatorId);
+            _result.TrySetResult(failure with { HasChangedNothing = !_mayTakeEffect });
+        }
+    }
+
+    internal void Complete(OperationResult result) => _result.TrySetResult(result);
+
+    /// <summary>Creates a result that carries this operation's quorum.</summary>
+    internal OperationResult ResultOf(OperationStatus status, string coordinatorId) => new(status, coordinatorId)
+    {
+        Needed = Write is null ? operation.ReadQuorum : operation.WriteQuorum,
+        Replicas = operation.PreferenceList.Primaries.Length,
+    };
+}
+
+/// <summary>A write as a proposal contains it.</summary>
+/// <param name="Dot">Its dot.</param>
+/// <param name="ExpiresAtMs">Its expiry, in milliseconds since 1970; 0 for none.</param>
+internal readonly record struct ProposedWrite(Dot Dot, long ExpiresAtMs);

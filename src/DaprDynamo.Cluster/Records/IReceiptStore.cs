@@ -1,0 +1,74 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>The primary key of a stored receipt. Request ids are never 0, so id 0 is a cursor before all receipts of a position.</summary>
+/// <param name="Position">The ring position of the key that the request wrote.</param>
+/// <param name="RequestId">The request.</param>
+public readonly record struct ReceiptKey(ulong Position, ulong RequestId) : IComparable<ReceiptKey>
+{
+    /// <summary>Orders keys by position, then request.</summary>
+    public int CompareTo(ReceiptKey other) => (Position, RequestId).CompareTo((other.Position, other.RequestId));
+
+    /// <summary>Whether the left key comes first.</summary>
+    public static bool operator <(ReceiptKey left, ReceiptKey right) => left.CompareTo(right) < 0;
+
+    /// <summary>Whether the left key comes last.</summary>
+    public static bool operator >(ReceiptKey left, ReceiptKey right) => left.CompareTo(right) > 0;
+
+    /// <summary>Whether the left key does not come last.</summary>
+    public static bool operator <=(ReceiptKey left, ReceiptKey right) => left.CompareTo(right) <= 0;
+
+    /// <summary>Whether the left key does not come first.</summary>
+    public static bool operator >=(ReceiptKey left, ReceiptKey right) => left.CompareTo(right) >= 0;
+}
+
+/// <summary>A receipt as one node stores it.</summary>
+/// <param name="Position">The ring position of the key that the request wrote.</param>
+/// <param name="Receipt">The receipt; <see cref="Receipt.Unknown"/> if its bytes are corrupt.</param>
+/// <param name="StoredAtMs">When this node stored it, in milliseconds by the clock of <see cref="ReceiptRetention"/>.</param>
+public sealed record StoredReceipt(ulong Position, Receipt Receipt, long StoredAtMs)
+{
+    /// <summary>The primary key.</summary>
+    public ReceiptKey Key => new(Position, Receipt.RequestId);
+}
+
+/// <summary>The result of a receipt lookup.</summary>
+/// <param name="Matches">The receipts with the requested ids.</param>
+/// <param name="HasAny">Whether the key has any receipt, requested or not.</param>
+public readonly record struct ReceiptLookup(ImmutableArray<Receipt> Matches, bool HasAny);
+
+/// <summary>
+/// Stores the receipts of idempotent requests, one row each, so that adding one costs the same however many a key has. Receipts outlive
+/// the key's record and register. Thread-safe; calls fail like those of <see cref="IRecordStore"/>.
+/// </summary>
+public interface IReceiptStore
+{
+    /// <summary>Finds the receipts of some requests for a key.</summary>
+    ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken);
+
+    /// <summary>Reads receipts in the order of their keys.</summary>
+    /// <param name="after">The page starts after this key.</param>
+    /// <param name="lastPosition">The last ring position to include.</param>
+    /// <param name="limit">The page size, 1 or more. Only the last page is shorter.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
+        ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken);
+
+    /// <summary>Adds or replaces receipts, and completes when they are durable. See also <see cref="StoredKey.NewReceipts"/>.</summary>
+    ValueTask AddAsync(IReadOnlyList<StoredReceipt> receipts, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Checks one page of receipts, and deletes those that were stored outside a period. It may overlook receipts that are still in the
+    /// write-ahead log.
+    /// </summary>
+    /// <param name="after">The page starts after this key.</param>
+    /// <param name="limit">The page size, 1 or more.</param>
+    /// <param name="retained">The first and last <see cref="StoredReceipt.StoredAtMs"/> to retain.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The cursor for the next page; null after the last page.</returns>
+    ValueTask<ReceiptKey?> DeleteExpiredAsync(
+        ReceiptKey after, int limit, (long FromMs, long ToMs) retained, CancellationToken cancellationToken);
+}

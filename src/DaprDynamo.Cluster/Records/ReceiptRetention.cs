@@ -1,0 +1,81 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using Microsoft.Extensions.Logging;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>
+/// Timestamps receipts and deletes them after the retention period. A wrong clock must not shorten that period, so timestamps advance
+/// with the monotonic clock, and nothing is deleted until the process has run for a whole period. By then, every receipt of an earlier
+/// run is old enough, whatever its timestamp says.
+/// </summary>
+internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, TimeProvider time, ILogger logger)
+{
+    private const int SweepsPerPeriod = 2;
+
+    private readonly long _startedAt = time.GetTimestamp();
+    private readonly long _startedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long NowMs => _startedAtMs + (long)time.GetElapsedTime(_startedAt).TotalMilliseconds;
+
+    internal StoredReceipt Stamp(ulong position, Receipt receipt) => new(position, receipt, NowMs);
+
+    /// <summary>Selects the receipts to store together with a change of a register.</summary>
+    /// <returns>The receipts; null for none.</returns>
+    internal List<StoredReceipt>? ToStoreWith(Key key, Register before, Register after, StoredRecord? recordBefore)
+    {
+        if (after.Receipts == before.Receipts)
+        {
+            return null;
+        }
+
+        var receipts = after.Receipts.Except(before.Receipts);
+
+        // Release 0.2.0 kept receipts in the register only. Move them before they are replaced, unless the key has long been idle.
+        var isLegacyListReplaced = !after.Receipts.All(static receipt => receipt.IsLegacy);
+        var isIdle = recordBefore?.ChangedAtMs < time.GetUtcNow().ToUnixTimeMilliseconds() - (2 * limits.ReceiptRetentionMs);
+        if (isLegacyListReplaced && !isIdle)
+        {
+            receipts = receipts.Concat(before.Receipts.Where(static receipt => receipt.IsLegacy));
+        }
+
+        return [.. receipts.Select(receipt => Stamp(key.Position, receipt))];
+    }
+
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        var period = TimeSpan.FromMilliseconds(limits.ReceiptRetentionMs);
+        var throttle = new BackgroundThrottle(time);
+        await Task.Delay(period, time, stopping);
+        while (true)
+        {
+            try
+            {
+                await SweepAsync(throttle, stopping);
+            }
+            catch (StoreException failure)
+            {
+                logger.LogWarning(failure, "Failed to delete the stored outcomes of old idempotent requests; retrying later");
+            }
+
+            await Task.Delay(period / SweepsPerPeriod, time, stopping);
+        }
+    }
+
+    private async Task SweepAsync(BackgroundThrottle throttle, CancellationToken stopping)
+    {
+        ReceiptKey? cursor = default(ReceiptKey);
+        while (cursor is { } after)
+        {
+            var started = time.GetTimestamp();
+
+            // The upper bound removes receipts of an earlier run whose clock was ahead. It is a day away, so that it cannot hit receipts
+            // that are added while this call waits for a stalled disk.
+            var retained = (NowMs - limits.ReceiptRetentionMs, NowMs + (long)TimeSpan.FromDays(1).TotalMilliseconds);
+            cursor = await store.DeleteExpiredAsync(after, limits.ReceiptsPerPage, retained, stopping);
+            await throttle.RestAfterAsync(started, stopping);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DaprDynamo.Storage.Database;
+
+/// <summary>The receipts, as one connection sees them. Not thread-safe.</summary>
+internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
+{
+    private const string Select = "SELECT position, request, stored_at_ms, seal, receipt FROM receipts";
+    private const string After = "(position, request) > (?1, ?2)";
+
+    private readonly SqliteStatement _any = new(connection, "SELECT 1 FROM receipts WHERE position = ?1 LIMIT 1");
+    private readonly SqliteStatement _find = new(connection, $"{Select} WHERE position = ?1 AND request = ?2");
+    private readonly SqliteStatement _page =
+        new(connection, $"{Select} WHERE {After} AND position <= ?3 ORDER BY position, request LIMIT ?4");
+    private readonly SqliteStatement _put = new(connection, "INSERT OR REPLACE INTO receipts VALUES (?1, ?2, ?3, ?4, ?5)");
+
+    private readonly SqliteStatement _nth = new(
+        connection, $"SELECT position, request FROM receipts WHERE {After} ORDER BY position, request LIMIT 1 OFFSET ?3");
+
+    private readonly SqliteStatement _delete = new(
+        connection, $"DELETE FROM receipts WHERE {After} AND (position, request) <= (?3, ?4) AND stored_at_ms NOT BETWEEN ?5 AND ?6");
+
+    /// <summary>See <see cref="IReceiptStore.FindAsync"/>.</summary>
+    public ReceiptLookup Find(ulong position, ImmutableArray<ulong> requestIds)
+    {
+        if (!HasAny(position))
+        {
+            return new([], HasAny: false);
+        }
+
+        var matches = ImmutableArray.CreateBuilder<Receipt>();
+        foreach (var requestId in requestIds)
+        {
+            using var row = _find.Read(ToColumn(position), ToColumn(requestId));
+            if (row.Read())
+            {
+                matches.Add(Read(row).Receipt);
+            }
+        }
+
+        return new(matches.ToImmutable(), HasAny: true);
+    }
+
+    /// <summary>See <see cref="IReceiptStore.ReadPageAsync"/>.</summary>
+    public List<StoredReceipt> Page(ReceiptKey after, ulong lastPosition, int limit)
+    {
+        var page = new List<StoredReceipt>();
+        using var row = _page.Read(ToColumn(after.Position), ToColumn(after.RequestId), ToColumn(lastPosition), limit);
+        while (row.Read())
+        {
+            page.Add(Read(row));
+        }
+
+        return page;
+    }
+
+    /// <returns>The key of the last receipt of a full page; null if fewer receipts are left.</returns>
+    public ReceiptKey? LastKeyOfPage(ReceiptKey after, int limit)
+    {
+        using var row = _nth.Read(ToColumn(after.Position), ToColumn(after.RequestId), limit - 1);
+        return row.Read() ? new(FromColumn(row.Integer(0)), FromColumn(row.Integer(1))) : null;
+    }
+
+    /// <returns>The size of the receipt, in bytes.</returns>
+    public int Put(StoredReceipt stored)
+    {
+        var bytes = ReceiptCodec.Encode(stored.Receipt);
+        var seal = RowChecksum.OfReceipt(stored.Position, bytes.Span);
+        _put.Run(ToColumn(stored.Position), ToColumn(stored.Receipt.RequestId), stored.StoredAtMs, seal, bytes);
+        return bytes.Length;
+    }
+
+    /// <summary>Deletes the receipts in a range of keys that were stored outside a period.</summary>
+    /// <returns>How many were deleted.</returns>
+    public int DeleteExpired(ReceiptKey after, ReceiptKey last, (long FromMs, long ToMs) retained)
+    {
+        _delete.Run(
+            ToColumn(after.Position), ToColumn(after.RequestId), ToColumn(last.Position), ToColumn(last.RequestId),
+            retained.FromMs, retained.ToMs);
+        return raw.sqlite3_changes(connection.Handle);
+    }
+
+    public void Dispose()
+    {
+        _any.Dispose();
+        _find.Dispose();
+        _page.Dispose();
+        _put.Dispose();
+        _nth.Dispose();
+        _delete.Dispose();
+    }
+
+    private bool HasAny(ulong position)
+    {
+        using var row = _any.Read(ToColumn(position));
+        return row.Read();
+    }
+
+    /// <summary>A corrupt row still proves that its request was executed.</summary>
+    private static StoredReceipt Read(SqliteRows row)
+    {
+        var position = FromColumn(row.Integer(0));
+        var requestId = FromColumn(row.Integer(1));
+        var bytes = row.Bytes(4);
+        Receipt? intact = row.Integer(3) == RowChecksum.OfReceipt(position, bytes) ? ReceiptCodec.Decode(bytes) : null;
+        return new(position, intact?.RequestId == requestId ? intact.Value : Receipt.Unknown(requestId), row.Integer(2));
+    }
+
+    /// <summary>SQLite's integers are signed. Flipping the top bit preserves the unsigned order.</summary>
+    private static long ToColumn(ulong value) => (long)value ^ long.MinValue;
+
+    private static ulong FromColumn(long value) => (ulong)(value ^ long.MinValue);
+}

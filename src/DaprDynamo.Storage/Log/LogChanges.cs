@@ -1,0 +1,21 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Counts;
+using DaprDynamo.Storage.Database;
+
+namespace DaprDynamo.Storage.Log;
+
+/// <summary>Everything that one commit writes, atomically.</summary>
+/// <param name="Keys">The changed records and registers.</param>
+/// <param name="Receipts">The new receipts.</param>
+/// <param name="Counts">The store's counts afterwards.</param>
+internal readonly record struct LogChanges(
+    IReadOnlyDictionary<Key, KnownKey> Keys, IReadOnlyList<StoredReceipt> Receipts, RecordCounts Counts)
+{
+    /// <summary>Writes the changes straight to the database.</summary>
+    public void WriteTo(WriteSession session)
+    {
+        session.PutKeys(Keys, Counts);
+        session.PutReceipts(Receipts);
+    }
+}

@@ -1,0 +1,57 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Memory;
+
+namespace DaprDynamo.Storage;
+
+public sealed partial class MemoryRecordStore
+{
+    // An estimate that includes the index.
+    private const long ReceiptSizeBytes = 256;
+
+    private readonly ReceiptIndex _receipts = new();
+
+    /// <inheritdoc/>
+    public IReceiptStore Receipts => field ??= new ReceiptStore(this);
+
+    private long GrowthBy(IReadOnlyList<StoredReceipt> receipts) =>
+        ReceiptSizeBytes * receipts.Count(receipt => !_receipts.Contains(receipt.Key));
+
+    private bool AddReceipts(IReadOnlyList<StoredReceipt> receipts)
+    {
+        Grow(GrowthBy(receipts));
+        _receipts.Add(receipts);
+        return true;
+    }
+
+    private ReceiptKey? DeleteExpiredReceipts(ReceiptKey after, int limit, (long FromMs, long ToMs) retained)
+    {
+        var page = _receipts.Page(after, ulong.MaxValue, limit);
+        foreach (var expired in page.Where(receipt => receipt.StoredAtMs < retained.FromMs || receipt.StoredAtMs > retained.ToMs))
+        {
+            _receipts.Remove(expired.Key);
+            Grow(-ReceiptSizeBytes);
+        }
+
+        return page.Count < limit ? null : page[^1].Key;
+    }
+
+    /// <summary>Shares the store's lock and size limit.</summary>
+    private sealed class ReceiptStore(MemoryRecordStore store) : IReceiptStore
+    {
+        public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
+            store.Answer(() => store._receipts.Find(key.Position, requestIds), cancellationToken);
+
+        public ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
+            ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>
+            store.Answer<IReadOnlyList<StoredReceipt>>(() => store._receipts.Page(after, lastPosition, limit), cancellationToken);
+
+        public ValueTask AddAsync(IReadOnlyList<StoredReceipt> receipts, CancellationToken cancellationToken) =>
+            new(store.Answer(() => store.AddReceipts(receipts), cancellationToken).AsTask());
+
+        public ValueTask<ReceiptKey?> DeleteExpiredAsync(
+            ReceiptKey after, int limit, (long FromMs, long ToMs) retained, CancellationToken cancellationToken) =>
+            store.Answer(() => store.DeleteExpiredReceipts(after, limit, retained), cancellationToken);
+    }
+}

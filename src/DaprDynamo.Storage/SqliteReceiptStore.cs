@@ -1,0 +1,44 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Database;
+
+namespace DaprDynamo.Storage;
+
+/// <summary>The receipts of a <see cref="SqliteRecordStore"/>. Like records, they go through the write-ahead log and a memtable.</summary>
+internal sealed class SqliteReceiptStore(StoreParts parts) : IReceiptStore
+{
+    public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
+        parts.Readers.AskAsync(session => Find(session, key.Position, requestIds), cancellationToken);
+
+    public ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
+        ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>
+        parts.Readers.AskAsync<IReadOnlyList<StoredReceipt>>(session => Page(session, after, lastPosition, limit), cancellationToken);
+
+    public ValueTask AddAsync(IReadOnlyList<StoredReceipt> receipts, CancellationToken cancellationToken) =>
+        new(parts.Records.WriteAsync(session => session.AddReceipts(receipts), cancellationToken));
+
+    public async ValueTask<ReceiptKey?> DeleteExpiredAsync(
+        ReceiptKey after, int limit, (long FromMs, long ToMs) retained, CancellationToken cancellationToken)
+    {
+        ReceiptKey? next = null;
+        await parts.Database.WriteAsync(session => { next = session.DeleteExpiredReceipts(after, limit, retained); }, cancellationToken)
+            .ConfigureAwait(false);
+        return next;
+    }
+
+    private ReceiptLookup Find(ReadSession session, ulong position, ImmutableArray<ulong> requestIds)
+    {
+        List<ReceiptLookup> found = [.. parts.Log.MemTables.Select(table => table.FindReceipts(position, requestIds))];
+        found.Add(session.Receipts.Find(position, requestIds));
+        var matches = found.SelectMany(static lookup => lookup.Matches).DistinctBy(static receipt => receipt.RequestId);
+        return new([.. matches], found.Exists(static lookup => lookup.HasAny));
+    }
+
+    private List<StoredReceipt> Page(ReadSession session, ReceiptKey after, ulong lastPosition, int limit)
+    {
+        List<StoredReceipt> newestFirst = [.. parts.Log.MemTables.SelectMany(table => table.ReceiptPage(after, lastPosition, limit))];
+        newestFirst.AddRange(session.Receipts.Page(after, lastPosition, limit));
+        return [.. newestFirst.DistinctBy(static receipt => receipt.Key).OrderBy(static receipt => receipt.Key).Take(limit)];
+    }
+}

@@ -1,0 +1,65 @@
+using System.Net;
+using System.Net.Http.Json;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Releases;
+
+/// <summary>Idempotency keys while a cluster of release 0.2.0 is upgraded node by node.</summary>
+[Trait("Check", "Release")]
+public sealed class RetryUpgradeTests
+{
+    [Fact]
+    public async Task Write_from_any_stage_of_an_upgrade_is_replayed_at_every_node()
+    {
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
+        {
+            Program = await ReleasedNode.GetAsync(Release.Of("0.2.0")),
+            MoreArguments = [NodeClusterOptions.PatientRequests],
+        });
+
+        // Several keys, so that old and new nodes are both proposers.
+        var etags = new Dictionary<(int Key, int Stage), string>();
+        for (var stage = 0; stage <= cluster.Nodes.Count; stage++)
+        {
+            foreach (var key in Enumerable.Range(0, 12))
+            {
+                etags[(key, stage)] = await OverwriteAsync(cluster.Nodes[key % cluster.Nodes.Count], key, stage);
+            }
+
+            foreach (var node in cluster.Nodes)
+            {
+                foreach (var (write, etag) in etags)
+                {
+                    Assert.Equal(etag, await OverwriteAsync(node, write.Key, write.Stage));
+                }
+            }
+
+            if (cluster.Nodes.ElementAtOrDefault(stage) is { } next)
+            {
+                await next.StopAsync();
+                next.Program = NodeClusterOptions.CurrentNode;
+                await next.StartAgainAsync();
+                await cluster.WaitUntilTogetherAsync();
+            }
+        }
+
+        async Task<string> OverwriteAsync(NodeProcess node, int key, int stage)
+        {
+            string? etag = null;
+            await Poll.UntilAsync(
+                async () =>
+                {
+                    using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(node.Address, $"/v1/k{key}?overwrite=true"));
+                    request.Content = JsonContent.Create(new { value = stage });
+                    request.Headers.Add("Idempotency-Key", $"stage-{stage}");
+                    using var response = await cluster.Http.SendAsync(request);
+                    etag = response.Headers.ETag?.Tag;
+                    return response.StatusCode == HttpStatusCode.OK;
+                },
+                () => $"The write of k{key} keeps failing.");
+            return etag!;
+        }
+    }
+}

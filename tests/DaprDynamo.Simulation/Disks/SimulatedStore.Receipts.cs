@@ -1,0 +1,35 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Simulation.Disks;
+
+internal sealed partial class SimulatedStore : IReceiptStore
+{
+    public IReceiptStore Receipts => this;
+
+    ValueTask<ReceiptLookup> IReceiptStore.FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
+        Read(() => disk.Durable.Receipts.FindAsync(key, requestIds, CancellationToken.None), cancellationToken);
+
+    ValueTask<IReadOnlyList<StoredReceipt>> IReceiptStore.ReadPageAsync(
+        ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>
+        Read(() => disk.Durable.Receipts.ReadPageAsync(after, lastPosition, limit, CancellationToken.None), cancellationToken);
+
+    async ValueTask IReceiptStore.AddAsync(
+        IReadOnlyList<StoredReceipt> receipts, CancellationToken cancellationToken) => await Change<bool>(
+        async () =>
+        {
+            if (disk.IsFull && receipts.Count > 0)
+            {
+                throw disk.Full();
+            }
+
+            await disk.Durable.Receipts.AddAsync(receipts, CancellationToken.None);
+            return true;
+        },
+        cancellationToken);
+
+    ValueTask<ReceiptKey?> IReceiptStore.DeleteExpiredAsync(
+        ReceiptKey after, int limit, (long FromMs, long ToMs) retained, CancellationToken cancellationToken) =>
+        Change(() => disk.Durable.Receipts.DeleteExpiredAsync(after, limit, retained, CancellationToken.None), cancellationToken);
+}

@@ -1,0 +1,154 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.Tests.Paxos;
+
+/// <summary>Within the idempotency window, a retry gets the original outcome, whatever has happened to the key and its replicas.</summary>
+public class IdempotencyTests
+{
+    private static readonly StorageNodeOptions Engine = new() { DownAfterMs = 2_000, Paxos = new() { ReceiptsPerPage = 3 } };
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Retry_after_1000_writes_is_replayed_by_a_replica_that_missed_it(int missedBy)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (leader, away) = (scenario.Walk[0], scenario.Walk[missedBy]);
+        scenario.DoAll(Enumerable.Range(1, 1_000).Select(id => (leader, (KeyOperation)Write(id, Condition.None))));
+        var swap = Write(5_000, IfMatch(scenario.Get(leader)));
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { away.NodeId });
+        var first = scenario.Do(leader, swap);
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        scenario.Do(leader, Write(5_001, Condition.None));
+        leader.Crash();
+        scenario.Run(TimeSpan.FromSeconds(3));
+
+        // The first write prepares a ballot, so that the retry needs a lookup of its own.
+        scenario.Do(away, Write(5_002, Condition.None));
+        var retry = scenario.Do(away, swap);
+        var retriedOverwrite = scenario.Do(away, Write(1, Condition.None));
+
+        Assert.Equal((OperationStatus.Written, RecordTag.Of(first.Versions)), (retry.Status, RecordTag.Of(retry.Versions)));
+        Assert.Equal(RetryKind.Replay, retriedOverwrite.Retry);
+        Assert.Equal(["5002"], ReadDecided(scenario, away, Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Rejections_do_not_evict_the_receipt_of_the_winner()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.Walk[0];
+        scenario.Do(leader, Write(1, Condition.NoValue));
+        scenario.DoAll(Enumerable.Range(2, 1_100).Select(id => (leader, (KeyOperation)Write(id, Condition.NoValue))));
+
+        Assert.Equal(OperationStatus.Created, scenario.Do(leader, Write(1, Condition.NoValue)).Status);
+    }
+
+    [Fact]
+    public void Receipts_outlive_a_reaped_key_and_are_deleted_after_the_window()
+    {
+        using var scenario =
+            Scenario.Start(Engine with { TombstoneGraceMs = 1_000, Paxos = new() { ReceiptRetentionMs = 60_000 } }, nodes: 3);
+        var leader = scenario.Walk[0];
+        scenario.Run(TimeSpan.FromSeconds(40));
+        scenario.Do(leader, Write(1, Condition.NoValue));
+        scenario.Do(leader, WriteKey.Decide(Scenario.SomeKey, null, value: null, Condition.AnyValue));
+        scenario.Run(TimeSpan.FromSeconds(55));
+        Assert.All(scenario.Walk, node => Assert.Null(RegisterAt(node, Scenario.SomeKey)));
+
+        Assert.Equal(OperationStatus.Created, scenario.Do(leader, Write(1, Condition.NoValue)).Status);
+
+        Assert.Empty(ReadDecided(scenario, leader, Scenario.SomeKey));
+        scenario.Run(TimeSpan.FromSeconds(40));
+        Assert.All(scenario.Walk, node => Assert.Empty(StoredPages.ReceiptsOf(node.Disk.Durable)));
+    }
+
+    [Fact]
+    public void Receipts_move_with_their_partition()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 6);
+        List<SimulatedNode> owners = [.. scenario.Walk.Take(3)];
+        Enumerable.Range(1, 10).ToList().ForEach(id => scenario.Do(owners[0], Write(id, Condition.None)));
+        foreach (var owner in owners)
+        {
+            scenario.Leave(owner);
+            scenario.RunUntil(() => owner.Engine is null or { HasLeft: true }, "it has left");
+            scenario.Destroy(owner);
+        }
+
+        var retries = Enumerable.Range(1, 9).Select(id => scenario.Do(scenario.Walk[0], Write(id, Condition.None))).ToList();
+
+        Assert.All(retries, retry => Assert.Equal(RetryKind.Replay, retry.Retry));
+        Assert.Equal(["10"], ReadDecided(scenario, scenario.Walk[0], Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Receipts_in_a_register_of_release_0_2_0_survive_the_next_writes()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.Walk[0];
+        scenario.Do(leader, Write(1, Condition.None) with { Request = default });
+        scenario.Run(TimeSpan.FromSeconds(1));
+        foreach (var node in scenario.Walk)
+        {
+            Receipt legacy = new(RequestId: 77, Scenario.StoredAt(node).Siblings[0].Dot);
+            Put(node, Scenario.SomeKey, RegisterAt(node, Scenario.SomeKey)! with { Receipts = [legacy] });
+        }
+
+        scenario.Do(leader, Write(2, Condition.None));
+        scenario.Do(leader, Write(3, Condition.None));
+        var retry = scenario.Do(leader, Write(1, Condition.None) with { Request = new(Id: 1, Fingerprint: 1, LegacyId: 77) });
+
+        Assert.Equal((OperationStatus.Written, RetryKind.Replay), (retry.Status, retry.Retry));
+        Assert.Equal([3UL], RegisterAt(leader, Scenario.SomeKey)!.Receipts.Select(receipt => receipt.RequestId));
+    }
+
+    [Fact]
+    public void Register_does_not_grow_and_a_rejection_writes_no_value()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (leader, other) = (scenario.Walk[0], scenario.Walk[1]);
+        var sizes = new List<int>();
+        other.Disk.RegisterChanged += (_, _, after) => sizes.Add(after.Register!.Bytes.Length);
+        Enumerable.Range(1, 100).ToList().ForEach(id => scenario.Do(leader, Write(id, Condition.None)));
+        Assert.InRange(sizes.Max(), 1, 2 * sizes.Take(20).Max());
+        scenario.Do(leader, Write(200, Condition.None) with { Value = new byte[500_000] });
+        scenario.Run(TimeSpan.FromSeconds(1));
+        sizes.Clear();
+
+        Assert.Equal(OperationStatus.ConditionFailed, scenario.Do(leader, Write(201, Condition.NoValue)).Status);
+
+        scenario.Run(TimeSpan.FromSeconds(1));
+        Assert.InRange(sizes.Max(), 1, 1_000);
+    }
+
+    [Fact]
+    public void Replay_reports_the_original_expiry()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.Walk[0];
+        var first = scenario.Do(leader, Acquire(1));
+        scenario.Run(TimeSpan.FromSeconds(4));
+        Assert.Equal(OperationStatus.Created, scenario.Do(leader, Acquire(2)).Status);
+
+        var retry = scenario.Do(leader, Acquire(1));
+
+        Assert.Equal((OperationStatus.Created, first.Versions.ExpiresAtMs), (retry.Status, retry.Versions.ExpiresAtMs));
+
+        WriteKey Acquire(int id) =>
+            Write(id, Condition.NoValue) with { ExpiresAtMs = scenario.Ask(
+                leader, node => Task.FromResult(node.Engine!.TimeMs!.Value)) + 3_000 };
+    }
+
+    private static WriteKey Write(int id, Condition expected) =>
+        WriteKey.Decide(Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with { Request = new((ulong)id, 1, (ulong)id) };
+}

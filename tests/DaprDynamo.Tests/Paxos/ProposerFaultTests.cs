@@ -1,0 +1,137 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.Tests.Paxos;
+
+/// <summary>Linearizable operations after eviction, missed deletes, dead replicas and corruption.</summary>
+public class ProposerFaultTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+    private static readonly Key TheKey = Scenario.SomeKey;
+
+    [Fact]
+    public void Dot_of_an_abandoned_proposal_is_not_reused_after_eviction()
+    {
+        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxIdleQueues = 4 } }, nodes: 3);
+        var (a, b, c) = (scenario.Walk[0], scenario.Walk[1], scenario.Walk[2]);
+        var network = scenario.Cluster.Network;
+        var first = Decide(scenario, a, TheKey, "first", Condition.NoValue);
+        scenario.Run(TimeSpan.FromSeconds(1));
+
+        // Only c accepts a write, and is then disconnected.
+        a.Disk.IsFull = b.Disk.IsFull = true;
+        Assert.Equal(OperationStatus.QuorumNotReached, Decide(scenario, a, TheKey, "abandoned", IfMatch(first)).Status);
+        network.Conditions.Isolate(new HashSet<string> { c.NodeId });
+        a.Disk.IsFull = b.Disk.IsFull = false;
+        scenario.Run(TimeSpan.FromSeconds(5));
+        KeysLedBy(scenario, a).Take(30).ToList().ForEach(key => ReadDecided(scenario, a, key));
+
+        // Only a accepts the next write. Then b and c recover the older one, and a reconnects before its deadline.
+        network.Sending = (from, _, request) =>
+        {
+            if (from == a.NodeId && request is AcceptRequest)
+            {
+                network.Conditions.Isolate(new HashSet<string> { a.NodeId });
+            }
+            else if (request is CommitRequest)
+            {
+                network.Conditions.Isolate(null);
+                network.Sending = null;
+            }
+        };
+        var result = Decide(scenario, a, TheKey, "mine", IfMatch(first));
+        scenario.Run(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(["abandoned"], ReadDecided(scenario, b, TheKey));
+        Assert.NotEqual(OperationStatus.Written, result.Status);
+    }
+
+    [Fact]
+    public void Proposer_prepares_again_when_its_ballot_runs_out_of_dots()
+    {
+        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxBatch = 2, DotsPerBallot = 3 } }, nodes: 3);
+
+        var results = Enumerable.Range(0, 10).Select(i => Decide(scenario, scenario.Walk[0], TheKey, $"{i}", Condition.None)).ToList();
+
+        Assert.Equal(10, results.Select(result => result.Versions.Siblings.Single().Dot).Distinct().Count());
+        Assert.Single(results[^1].Seen.Ranges);
+    }
+
+    [Fact]
+    public void If_match_fails_after_an_unconditional_delete_that_the_proposer_missed()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (leader, other) = (scenario.Walk[0], scenario.Walk[1]);
+        var first = Decide(scenario, leader, TheKey, "first", Condition.NoValue);
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(other).Status);
+        scenario.Cluster.Network.Conditions.Isolate(null);
+
+        Assert.Equal(OperationStatus.ConditionFailed, Decide(scenario, leader, TheKey, "back", IfMatch(first)).Status);
+    }
+
+    [Fact]
+    public void Majority_serves_strong_reads_when_the_write_quorum_is_three()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3, quorum: new QuorumSettings(3, 1, 3));
+        var other = scenario.Walk[1];
+        Decide(scenario, other, TheKey, "first", Condition.NoValue);
+        scenario.Walk[0].Crash();
+        scenario.Run(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(["first"], ReadDecided(scenario, other, TheKey));
+        Assert.Equal(OperationStatus.Written, scenario.Do(other, WriteKey.Decide(TheKey, 2, "2"u8.ToArray(), Condition.None)).Status);
+        Assert.Equal(OperationStatus.QuorumNotReached, Decide(scenario, other, TheKey, "3", Condition.None).Status);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Key_is_served_again_after_most_of_its_registers_are_corrupt(int corrupt)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.Walk[0];
+        var first = Decide(scenario, leader, TheKey, "kept", Condition.None);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        scenario.Walk.TakeLast(corrupt).ToList().ForEach(node => Put(node, TheKey, StoredRegister.Damaged));
+        scenario.Do(leader, new ReadKey(TheKey, null) { IsDecided = true });
+
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(OperationStatus.Written, Decide(scenario, leader, TheKey, "next", IfMatch(first)).Status);
+    }
+
+    [Fact]
+    public void Two_thousand_interrupted_writes_are_recovered_within_ten_seconds()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (leader, other) = (scenario.Walk[0], scenario.Walk[1]);
+        var keys = KeysLedBy(scenario, leader).Take(2_000).ToList();
+        scenario.Cluster.Network.Sending = (from, _, request) =>
+        {
+            if (from == leader.NodeId && request is CommitRequest)
+            {
+                scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
+            }
+        };
+        var began = scenario.Now;
+        scenario.DoAll(keys.Select(key => (leader, (KeyOperation)WriteKey.Decide(key, null, "1"u8.ToArray(), Condition.None))));
+
+        scenario.RunUntil(() => keys.TrueForAll(key => RegisterAt(other, key)?.Accepted is null), "all are recovered");
+
+        Assert.InRange((scenario.Now - began).TotalSeconds, 0, 10);
+        Assert.InRange(keys.Count(key => RegisterAt(other, key)?.Committed.Step > 0), 1_000, 2_000);
+    }
+
+    private static IEnumerable<Key> KeysLedBy(Scenario scenario, SimulatedNode node) => Enumerable.Range(0, int.MaxValue)
+        .Select(i => Key.FromText($"key {i}"))
+        .Where(key => scenario.Cluster.View.PreferenceListOf(key).Primaries[0] == node.NodeId);
+}

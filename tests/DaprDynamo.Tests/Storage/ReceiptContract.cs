@@ -1,0 +1,26 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+using Xunit;
+using static DaprDynamo.Tests.Storage.StoreSamples;
+
+namespace DaprDynamo.Tests.Storage;
+
+/// <summary>What every record store does with receipts.</summary>
+public abstract class ReceiptContract : RegisterContract
+{
+    internal static StoredReceipt ReceiptAt(ulong position, ulong requestId, long storedAtMs = 1) =>
+        new(position, new Receipt(requestId, new Dot(new("node-1", 2, 3), 4)) { Fingerprint = 5, ExpiresAtMs = 6 }, storedAtMs);
+
+    [Fact]
+    public async Task Receipt_is_stored_with_a_register_and_outlives_it()
+    {
+        var stored = ReceiptAt(Key("k").Position, 7);
+        await Store.ChangeRegisterAsync(Key("k"), held => held with { Register = Register("1"), NewReceipts = [stored] }, None);
+        await Store.ChangeRegisterAsync(Key("k"), _ => default, None);
+
+        Assert.Equal(stored.Receipt, Assert.Single((await Store.Receipts.FindAsync(Key("k"), [7, 8], None)).Matches));
+        Assert.True((await Store.Receipts.FindAsync(Key("k"), [8], None)).HasAny);
+        Assert.False((await Store.Receipts.FindAsync(Key("other"), [7], None)).HasAny);
+    }
+}

@@ -1,0 +1,97 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage;
+using DaprDynamo.Storage.Configuration;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+using static DaprDynamo.Tests.Storage.ReceiptContract;
+using static DaprDynamo.Tests.Storage.StoreSamples;
+
+namespace DaprDynamo.Tests.Storage;
+
+/// <summary>Receipts in the write-ahead log and in the database. Closing a store moves them into the database.</summary>
+public sealed class SqliteReceiptTests : IDisposable
+{
+    private static readonly CancellationToken None = CancellationToken.None;
+
+    private readonly StoreFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Pages_merge_database_and_log_in_unsigned_order_after_a_crash()
+    {
+        StoredReceipt[] all = [ReceiptAt(1, 1), ReceiptAt(1, ulong.MaxValue), ReceiptAt(1UL << 63, 5), ReceiptAt(ulong.MaxValue, 2)];
+        await StoreAndCloseAsync(all[1], all[3]);
+        await using var store = await OpenAsync(_folder);
+        await store.Receipts.AddAsync([all[2], all[0]], None);
+        using var killed = _folder.CopyAfterKill();
+
+        await using var recovered = await OpenAsync(killed);
+
+        Assert.Equal(all, await recovered.Receipts.ReadPageAsync(default, ulong.MaxValue, 10, None));
+        Assert.Equal(all[1..3], await recovered.Receipts.ReadPageAsync(all[0].Key, 1UL << 63, 10, None));
+        Assert.Equal(all[..2], await recovered.Receipts.ReadPageAsync(default, ulong.MaxValue, 2, None));
+    }
+
+    [Fact]
+    public async Task Only_receipts_outside_the_retained_period_are_deleted()
+    {
+        await StoreAndCloseAsync([.. Enumerable.Range(1, 9).Select(i => ReceiptAt((ulong)i % 2 << 63, (ulong)i, storedAtMs: i))]);
+        await using var store = await OpenAsync(_folder);
+        ReceiptKey? cursor = default(ReceiptKey);
+        for (var page = 0; page < 5; page++)
+        {
+            cursor = await store.Receipts.DeleteExpiredAsync(cursor!.Value, limit: 2, (FromMs: 4, ToMs: 6), None);
+        }
+
+        Assert.Null(cursor);
+        Assert.Equal([4, 6, 5], (await store.Receipts.ReadPageAsync(default, ulong.MaxValue, 10, None)).Select(row => row.StoredAtMs));
+    }
+
+    [Fact]
+    public async Task Corrupt_receipt_still_proves_that_its_request_was_executed()
+    {
+        await StoreAndCloseAsync(ReceiptAt(Key("k").Position, 7));
+        Execute("UPDATE receipts SET receipt = x'00'");
+        await using var store = await OpenAsync(_folder);
+
+        Assert.Equal(Receipt.Unknown(7), Assert.Single((await store.Receipts.FindAsync(Key("k"), [7], None)).Matches));
+    }
+
+    [Fact]
+    public async Task Store_of_format_5_gains_receipts_and_keeps_its_registers()
+    {
+        await using (var old = await OpenAsync(_folder))
+        {
+            await old.ChangeRegisterAsync(Key("k"), held => held with { Register = Register("1") }, None);
+        }
+
+        Execute("DROP TABLE receipts; PRAGMA user_version = 5");
+        await StoreAndCloseAsync(ReceiptAt(Key("k").Position, 7));
+        await using var store = await OpenAsync(_folder);
+
+        Assert.Equal("1", Text(await store.ReadRegisterAsync(Key("k"), None)));
+        Assert.Single((await store.Receipts.FindAsync(Key("k"), [7], None)).Matches);
+    }
+
+    private static Task<SqliteRecordStore> OpenAsync(StoreFolder folder) => SqliteRecordStore.OpenAsync(
+        new SqliteStoreOptions { Folder = folder.FullPath }, new PartitionSpace(8), TimeProvider.System, NullLogger.Instance, None);
+
+    private async Task StoreAndCloseAsync(params StoredReceipt[] receipts)
+    {
+        await using var store = await OpenAsync(_folder);
+        await store.Receipts.AddAsync(receipts, None);
+    }
+
+    private void Execute(string sql)
+    {
+        using var connection = new SqliteConnection($"Data Source={_folder.DatabasePath};Pooling=False");
+        connection.Open();
+        using var command = connection.CreateCommand();
+        command.CommandText = sql;
+        command.ExecuteNonQuery();
+    }
+}
