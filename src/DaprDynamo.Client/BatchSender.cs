@@ -18,7 +18,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
 
     internal async Task SendAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken)
     {
-        var left = operations.Select(operation => new Part(operation, operation.RequestWith(json))).ToList();
+        var left = PartsOf(operations);
         for (var repeats = 0; left.Count > 0;)
         {
             var (again, isInDoubt) = (new List<Part>(), false);
@@ -30,6 +30,11 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                     if (result.IsLeftOut)
                     {
                         again.Add(part);
+                    }
+                    else if (part is { HasOwnKey: true, Doubt: null } && result.IsBadRequest)
+                    {
+                        // Release 0.2.0 rejects the property. Any other cause is reported by the next attempt.
+                        again.Add(new Part(part.Operation, part.Request with { IdempotencyKey = null }));
                     }
                     else if (part.IsRepeatable && isInDoubtNow && repeats < MaxRepeats)
                     {
@@ -58,6 +63,29 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                 await Task.Delay(Backoff.After(++repeats), time, cancellationToken).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>
+    /// Under the batch's idempotency key, the store tells writes apart by their content only, and would take an identical write for a
+    /// retry. Every further write to a key therefore gets its own idempotency key, which survives splitting and resending.
+    /// </summary>
+    private List<Part> PartsOf(IReadOnlyList<BatchOperation> operations)
+    {
+        var parts = new List<Part>(operations.Count);
+        var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var operation in operations)
+        {
+            var request = operation.RequestWith(json);
+            if (Part.CanRepeat(request) && request.Method != HttpMethod.Get)
+            {
+                var isFirstWrite = writtenKeys.Add(request.Key);
+                request = isFirstWrite ? request : request with { IdempotencyKey = $"{_idempotencyKey}-{parts.Count}" };
+            }
+
+            parts.Add(new(operation, request));
+        }
+
+        return parts;
     }
 
     private async Task<IReadOnlyList<KeyAnswer>> SendAsync(IReadOnlyList<Part> parts, CancellationToken cancellationToken)
@@ -135,10 +163,14 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         internal ReadOnlyMemory<byte> Json { get; } = JsonOf(request);
 
         /// <summary>Whether the store knows it again when it comes twice.</summary>
-        internal bool IsRepeatable => request.IfMatch is not null || request.IsFirst || request.IsOverwrite;
+        internal bool IsRepeatable => CanRepeat(request);
+
+        internal bool HasOwnKey => request.IdempotencyKey is not null;
 
         /// <summary>Why nobody knows what became of it; null when that is not so.</summary>
         internal DaprDynamoException? Doubt { get; set; }
+
+        internal static bool CanRepeat(KeyRequest request) => request.IfMatch is not null || request.IsFirst || request.IsOverwrite;
 
         private static ReadOnlyMemory<byte> JsonOf(KeyRequest request)
         {
@@ -154,6 +186,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                     ("ifNoneMatch", request.IsFirst ? "*" : null),
                     (KeyApi.ConsistencyParameter, request.IsStrong ? KeyApi.StrongConsistency : null),
                     (KeyApi.TimeToLiveParameter, request.TimeToLive),
+                    (KeyApi.IdempotencyKeyProperty, request.IdempotencyKey),
                 ])
                 {
                     if (value is not null)

@@ -47,6 +47,8 @@ internal sealed class KeyAnswer(
     /// <summary>Whether a batch's answer had no room for the values, which can be asked for again.</summary>
     internal bool IsLeftOut => IsProblem(HttpStatusCode.RequestEntityTooLarge, ProblemTypes.AnswerFull);
 
+    internal bool IsBadRequest => IsProblem(HttpStatusCode.BadRequest, ProblemTypes.BadRequest);
+
     /// <summary>Parses a response whose body is already buffered.</summary>
     internal static async Task<KeyAnswer> ReadAsync(
         HttpResponseMessage response, bool isReadOnly, bool followsUnknownAttempt, CancellationToken cancellationToken)

@@ -81,6 +81,30 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
+    public async Task Identical_conditional_creates_succeed_once_across_requests()
+    {
+        var batch = new KeyBatch();
+        List<BatchOperation<CreateResult<int>>> creates = [batch.TryCreate("twins", 1), batch.TryCreate("twins", 1)];
+        Enumerable.Range(0, 998).ToList().ForEach(number => batch.Get<int>($"filler/{number}"));
+        creates.Add(batch.TryCreate("twins", 1));
+
+        await store.Client().BatchAsync(batch);
+
+        Assert.Single(creates, create => create.Result.Created);
+    }
+
+    [Fact]
+    public async Task Operation_is_resent_without_its_own_idempotency_key_to_an_old_node()
+    {
+        var batch = new KeyBatch();
+        var writes = Enumerable.Range(1, 2).Select(number => batch.Overwrite("old node", number)).ToList();
+
+        await store.Client(new WithoutOperationKeys()).BatchAsync(batch);
+
+        Assert.Equal([1, 2], writes.Select(write => write.Result.Value));
+    }
+
+    [Fact]
     public async Task Empty_batch_sends_nothing_and_bad_keys_are_refused_at_once()
     {
         await store.Client(new Unreachable()).BatchAsync(new KeyBatch());
@@ -98,6 +122,22 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
         var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => store.Client(new Unreachable()).BatchAsync(batch));
 
         Assert.Same(failure, read.Failure);
+    }
+
+    /// <summary>Makes the node reject the property as unknown, as release 0.2.0 does.</summary>
+    private sealed class WithoutOperationKeys() : DelegatingHandler(new SocketsHttpHandler())
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (request.Content is { } content)
+            {
+                var body =
+                    (await content.ReadAsStringAsync(cancellationToken)).Replace("idempotencyKey", "unknown", StringComparison.Ordinal);
+                request.Content = new StringContent(body, content.Headers.ContentType);
+            }
+
+            return await base.SendAsync(request, cancellationToken);
+        }
     }
 
     private sealed class Unreachable : HttpMessageHandler
