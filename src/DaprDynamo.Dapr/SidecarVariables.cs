@@ -28,7 +28,8 @@ public static class SidecarVariables
     public const string ApiToken = "DAPR_API_TOKEN";
 
     /// <summary>
-    /// Token that the sidecar sends to the application. Requests that claim to come from the sidecar are rejected without it.
+    /// Token that the sidecar sends to the application. If it is set, a request that claims to come from the sidecar is rejected unless it
+    /// carries this token.
     /// </summary>
     public const string AppApiToken = "APP_API_TOKEN";
 }

@@ -53,8 +53,8 @@ public sealed record NodeOptions : IValidatableObject
     private static readonly StorageNodeOptions EngineDefaults = new();
 
     /// <summary>
-    /// Unique id of this node in its cluster: 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end. With Dapr, it
-    /// must equal the app id, and defaults to it.
+    /// Unique id of this node in its cluster: 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end. With Dapr, the
+    /// id must equal the app id, which is then the default.
     /// </summary>
     public string NodeId { get; init; } = "node-1";
 
@@ -79,10 +79,11 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// Members that a new node contacts to find the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or an app id with Dapr.
-    /// All nodes can use the same list, including their own address. A host name without an id can resolve to several nodes, as with a
-    /// headless service; all of them must respond before a cluster is created. If no cluster exists yet, it is created by the node that is
-    /// first in its own list, or else by the node with the lowest id. If the list is empty, the node creates its own cluster. Keep the seeds
-    /// after the first start: the node needs them if it loses its data or if other members change their addresses.
+    /// All nodes can use the same list, including their own address. A seed without <c>id=</c> can be a host name that resolves to several
+    /// nodes, such as a Kubernetes headless service. All of those nodes must respond before a cluster is created. Keep the seeds after the
+    /// first start: the node needs them if it loses its data or if other members change their addresses. If the list is empty, the node
+    /// creates its own cluster. If no cluster exists yet, a node that lists itself as its first seed creates it. If no node does, the node
+    /// with the lowest id creates it.
     /// </summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
@@ -103,8 +104,8 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// Address at which other nodes reach this node, as <c>http://host:port</c>. If empty, it is the first address that the node listens
-    /// on. If that is a wildcard address, the node uses the local address that routes to the seeds. With Consul and the direct transport, a
-    /// node that listens on a wildcard address requires this setting.
+    /// on. If that is a wildcard address, the node uses the local address that routes to the seeds. Consul discovery has no seeds, so with
+    /// the direct transport you must set this if the node listens on a wildcard address.
     /// </summary>
     public string AdvertisedAddress { get; init; } = "";
 
@@ -129,7 +130,9 @@ public sealed record NodeOptions : IValidatableObject
     /// </summary>
     public bool PeerTlsOnly { get; init; }
 
-    /// <summary>Id of a dead member that this new node replaces. The new node takes over that member's ring tokens.</summary>
+    /// <summary>
+    /// Id of a dead member that this new node replaces. The new node takes over that member's positions on the ring (its tokens).
+    /// </summary>
     public string Replaces { get; init; } = "";
 
     /// <summary>
@@ -139,14 +142,15 @@ public sealed record NodeOptions : IValidatableObject
     public bool LeaveOnShutdown { get; init; }
 
     /// <summary>
-    /// How long leaving may delay the shutdown, in seconds. If leaving takes longer, it resumes when the node next starts.
+    /// With <c>LeaveOnShutdown</c>, how long leaving the cluster may delay the shutdown, in seconds. If leaving takes longer, it resumes
+    /// when the node next starts.
     /// </summary>
     [Range(1, 86_400)]
     public int LeaveTimeoutSeconds { get; init; } = 60;
 
     /// <summary>
-    /// How long a member must be unresponsive, in seconds, before it is considered down. Other members can then join or leave without its
-    /// confirmation.
+    /// How long a member must be unresponsive, in seconds, before it is considered down. Nodes that join or leave then no longer wait for
+    /// that member to confirm the change.
     /// </summary>
     [Range(1, 3600)]
     public int DownAfterSeconds { get; init; } = EngineDefaults.DownAfterMs / 1000;
@@ -176,8 +180,8 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// Set this for the first start after restoring the data directory of a single-node cluster from a backup. The node then writes under a
-    /// new identity, so that new versions are not mistaken for old ones. In a larger cluster, a node detects a restored directory
-    /// automatically and copies the missing data from the other replicas.
+    /// new identity, so that new writes do not reuse the version numbers of writes made after the backup. In a larger cluster, a node
+    /// detects a restored directory automatically and copies the missing data from the other replicas.
     /// </summary>
     public bool RenewGeneration { get; init; }
 
@@ -215,8 +219,8 @@ public sealed record NodeOptions : IValidatableObject
     public int HeartbeatIntervalMs { get; init; } = EngineDefaults.HeartbeatIntervalMs;
 
     /// <summary>
-    /// Timeout for a heartbeat, in milliseconds. A member is suspect after two consecutive timeouts. A disk is considered stalled if it
-    /// completes no operation for four times this timeout (at least four seconds).
+    /// Timeout for a heartbeat, in milliseconds. After two consecutive timeouts, the member is marked as suspect (possibly down). A disk is
+    /// considered stalled if it completes no operation for four times this timeout (at least four seconds).
     /// </summary>
     [Range(10, 60_000)]
     public int HeartbeatTimeoutMs { get; init; } = EngineDefaults.HeartbeatTimeoutMs;
@@ -226,8 +230,8 @@ public sealed record NodeOptions : IValidatableObject
     public long MaxHints { get; init; } = EngineDefaults.MaxHints;
 
     /// <summary>
-    /// Maximum age of a hint, in seconds. Older hints are delivered to another replica instead, and anti-entropy updates the unreachable
-    /// member when it returns.
+    /// Maximum age of a hint, in seconds. If the member that a hint is for is still unreachable after this time, the hint is delivered to
+    /// another replica of the key. When the member returns, it gets the write from the other replicas (anti-entropy).
     /// </summary>
     [Range(1, 31_536_000)]
     public int MaxHintAgeSeconds { get; init; } = (int)(EngineDefaults.MaxHintAgeMs / 1000);
@@ -241,13 +245,13 @@ public sealed record NodeOptions : IValidatableObject
     public int ExchangeIntervalMs { get; init; } = EngineDefaults.ExchangeIntervalMs;
 
     /// <summary>
-    /// Time, in hours, over which the node reads all its data to detect corrupt records. Corrupt records are restored from the other
-    /// replicas.
+    /// Duration of one background scan for corrupt records, in hours. The node spreads the reading of all its data over this time. Corrupt
+    /// records are restored from the other replicas.
     /// </summary>
     [Range(1, 87_600)]
     public int ScrubIntervalHours { get; init; } = (int)(EngineDefaults.ScrubIntervalMs / 3_600_000);
 
-    /// <summary>Minimum time that the tombstone of a deleted key is retained, in seconds.</summary>
+    /// <summary>Minimum time that a tombstone (the marker of a deleted key) is retained, in seconds.</summary>
     [Range(0, 31_536_000)]
     public int TombstoneGraceSeconds { get; init; } = (int)(EngineDefaults.TombstoneGraceMs / 1000);
 
@@ -259,14 +263,15 @@ public sealed record NodeOptions : IValidatableObject
     public int IdempotencyWindowSeconds { get; init; } = (int)(EngineDefaults.Paxos.ReceiptRetentionMs / 1000);
 
     /// <summary>
-    /// Name of a Dapr secret store from which the node reads its tokens at startup. Each secret has the name of its setting, and overrides
-    /// a token that is set elsewhere. If empty, no secret store is used.
+    /// Name of a Dapr secret store from which the node reads its tokens at startup. Name each secret after its setting, such as
+    /// <c>Dynamo:ApiToken</c>. Secrets override values that are set elsewhere. If empty, no secret store is used.
     /// </summary>
     public string SecretStore { get; init; } = "";
 
     /// <summary>
     /// Secret with which nodes authenticate each other. It also protects <c>/admin</c>, <c>/telemetry</c> and <c>/metrics</c>. If empty, no
-    /// authentication is required. Changing it invalidates the clocks that clients have already read.
+    /// authentication is required. If you change the token, the vector clocks from earlier reads become invalid, so clients must read a key
+    /// again before they write it.
     /// </summary>
     public string ClusterToken { get; init => field = Secrets.Trim(value); } = "";
 

@@ -64,7 +64,8 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
     {
         WriteMembers = writer =>
         {
-            writer.WriteString("message", "The key still has the values returned here, because they are newer than the clock.");
+            writer.WriteString(
+                "message", "The values returned here were not deleted, because the read that returned your clock did not see them.");
             states.WriteMembers(writer, key, result.Versions, result.Versions.Context);
         },
     };
@@ -130,7 +131,7 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         var (type, detail) = (isMet, hasValue) switch
         {
             (true, _) => (ProblemTypes.ConditionFailed,
-                "Nothing was changed: the key meets the condition now, but did not when the request was first processed."),
+                "Nothing was changed. The condition was not met when the request was first processed, although the key meets it now."),
             (_, false) => (ProblemTypes.ConditionFailed, "The condition was not met: the key has no value."),
             _ when conditions.NoneMatch?.HasValue == false =>
                 (ProblemTypes.AlreadyExists, "The key already has a value, returned here with its ETag. To replace it, use PUT with 'If-Match' and this ETag."),

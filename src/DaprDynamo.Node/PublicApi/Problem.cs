@@ -68,7 +68,7 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem TimeUnknown { get; } = new(
         503,
         ProblemTypes.NotServing,
-        "Cluster time is not available yet: this node has just started, or the members' clocks disagree. Nothing was changed; "
+        "This node cannot apply a TTL yet: it has just started, or the members' clocks disagree. Nothing was changed; "
         + "try again shortly, or use another node.")
     {
         RetryAfterSeconds = 1,

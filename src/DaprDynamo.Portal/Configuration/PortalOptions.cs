@@ -47,7 +47,8 @@ public sealed record PortalOptions : IValidatableObject
 
     /// <summary>
     /// Token that grants the operator role. Users sign in with it, and programs send it as <c>Authorization: Bearer</c>. If empty, every
-    /// user is an operator. The portal must then listen only on loopback addresses, and serves only the key API through a Dapr sidecar.
+    /// user is an operator. The portal must then listen only on loopback addresses, and requests that arrive through a Dapr sidecar can use
+    /// only the key API (<c>/v1</c>).
     /// </summary>
     public string Token { get; init => field = Secrets.Trim(value); } = "";
 
@@ -63,8 +64,8 @@ public sealed record PortalOptions : IValidatableObject
     public string PathBase { get; init; } = "";
 
     /// <summary>
-    /// Trusted reverse proxies: addresses or networks such as <c>10.0.0.0/8</c>. Only their <c>X-Forwarded-For</c>, <c>-Proto</c>,
-    /// <c>-Host</c> and <c>-Prefix</c> headers are used.
+    /// Trusted reverse proxies: addresses or networks such as <c>10.0.0.0/8</c>. The portal accepts the headers <c>X-Forwarded-For</c>,
+    /// <c>-Proto</c>, <c>-Host</c> and <c>-Prefix</c> only from these proxies.
     /// </summary>
     public IReadOnlyList<string> Proxies { get; init; } = [];
 

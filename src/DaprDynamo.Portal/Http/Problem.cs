@@ -31,7 +31,7 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem ThroughSidecar { get; } = new(
         403,
         ProblemTypes.Forbidden,
-        "The portal rejects this request through a Dapr sidecar, because other machines can reach the sidecar and no token is set. "
+        "This request is not allowed through a Dapr sidecar while the portal has no token, because other machines can reach the sidecar. "
         + "Set Portal:Token.");
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);

@@ -28,7 +28,7 @@ internal static class StaticAssetCheck
         }
         catch (DirectoryNotFoundException missing)
         {
-            throw Failure($"it is running from a build output whose assets are in the missing folder {missing.Message}");
+            throw Failure($"this build loads them from a folder that does not exist: {missing.Message}");
         }
     }
 

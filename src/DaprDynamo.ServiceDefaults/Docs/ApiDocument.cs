@@ -21,7 +21,7 @@ internal static class ApiDocument
 
     private static readonly (string Name, OpenApiHeader Header) Tag = ("ETag", new OpenApiHeader
     {
-        Description = "Identifies the key's current values. Absent if the key has no value, or if a write left siblings",
+        Description = "Identifies the key's current values. Absent if the key has no value, or if it has concurrent values after a write",
         Schema = new OpenApiSchema { Type = JsonSchemaType.String },
     });
 

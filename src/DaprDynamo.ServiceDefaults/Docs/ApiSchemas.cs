@@ -124,7 +124,8 @@ public static class ApiSchemas
                 {
                     Type = JsonSchemaType.Object,
                     Description =
-                "Has 'get', 'create', 'put' or 'delete' with a key, and the options of the equivalent single request"
+                "One operation. Set one of 'get', 'create', 'put' and 'delete' to the key. "
+                + "The other properties are the options of the equivalent single request"
                 }
             })),
         [BatchResults] = Object(
@@ -137,8 +138,8 @@ public static class ApiSchemas
                 {
                     Type = JsonSchemaType.Object,
                     Description =
-                "Has the 'status' of the equivalent single request, and either 'value', 'clock' and 'etag', "
-                + "or an error's 'type' and 'detail'"
+                "One result. 'status' is the HTTP status that the equivalent single request would return. "
+                + "A success has 'value', 'clock' and 'etag' where they apply. An error has 'type' and 'detail'"
                 }
             })),
         [Health] = Object(

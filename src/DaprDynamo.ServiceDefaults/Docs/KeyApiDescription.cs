@@ -118,7 +118,7 @@ public static class KeyApiDescription
                 new("values",
                     "'true' to also return each key's values. A page is then limited to 4 MiB, unless a single key's values are larger"),
                 new("from", "Watches only: the last event id, or a list's 'changesFrom'. If omitted, the watch starts now"),
-                new("Last-Event-ID", "Watches only: the same as 'from', as browsers send it. Takes precedence over 'from'", IsHeader: true),
+                new("Last-Event-ID", "Watches only: the last event id, sent by a reconnecting browser. Overrides 'from'", IsHeader: true),
             ],
             Answers =
             [
@@ -155,7 +155,7 @@ public static class KeyApiDescription
                     "'strong' for a linearizable read, which sees every completed conditional write and overwrite"),
                 new("ttl",
                     "Extends the expiry to at least this many seconds from now. Values without an expiry are unaffected. "
-                    + "Can also be a JSON Pointer (RFC 6901) to the number of seconds in the value"),
+                    + "To take the seconds from the stored value, send a JSON Pointer (RFC 6901) such as '/seconds'"),
                 Wait, IfNoneMatch, IfMatch,
             ],
             Answers =
@@ -196,7 +196,8 @@ public static class KeyApiDescription
             [
                 new(
                     200,
-                    "Written. Values newer than the clock remain as siblings. Repeating the same request changes nothing",
+                    "Written. The clock comes from an earlier read; values that this read did not see remain as siblings. "
+                    + "Repeating the same request changes nothing",
                     ApiSchemas.Done, HasTag: true),
                 new(
                     201,
@@ -208,11 +209,14 @@ public static class KeyApiDescription
         {
             Description = Conditional,
             Parameters = [.. Common, new("clock",
-                "Deletes only the values that this clock covers. "
+                "The clock from an earlier read. Only the values that this read saw are deleted. "
                 + "If omitted, all current values are deleted"), IfMatch, IfNoneMatch, IdempotencyKey],
             Answers =
             [
-                new(200, "Deleted. Values newer than the clock remain, and are returned with their clock", ApiSchemas.Done, HasTag: true),
+                new(
+                    200,
+                    "Deleted. Values that the earlier read did not see remain, and are returned with a new clock",
+                    ApiSchemas.Done, HasTag: true),
                 NoValue, ConditionFailed, KeyReused, DiskFull, .. Everywhere,
             ],
         },

@@ -115,7 +115,7 @@ public sealed class ConnectionLimit
         {
             _logger.LogWarning(
                 "Rejecting connections at {Address}: the limit of {Max} open connections was reached. "
-                + "It is a quarter of the process's open file limit; raise that limit (ulimit -n) to allow more",
+                + "To allow more, raise the process's open file limit (ulimit -n); connections may use a quarter of it",
                 connection.LocalEndPoint, _max);
         }
     }

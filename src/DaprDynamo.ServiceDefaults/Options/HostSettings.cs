@@ -4,9 +4,9 @@ namespace DaprDynamo.ServiceDefaults.Options;
 public static class HostSettings
 {
     /// <summary>
-    /// Additional host names that are accepted in requests without a token, such as <c>db.example;*.db.example</c>. Always accepted:
-    /// <c>localhost</c>, IP addresses, the advertised address, the seeds, and local network names such as <c>node-1</c>. Other names are
-    /// rejected to prevent DNS rebinding attacks.
+    /// Additional host names, such as <c>db.example;*.db.example</c>, that a request without a token may use in its <c>Host</c> header.
+    /// Always accepted: <c>localhost</c>, IP addresses, the advertised address, the seeds, and local network names such as <c>node-1</c>.
+    /// Other names are rejected to prevent DNS rebinding attacks.
     /// </summary>
     public const string AllowedHosts = "AllowedHosts";
 
