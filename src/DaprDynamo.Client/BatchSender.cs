@@ -31,10 +31,11 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                     {
                         again.Add(part);
                     }
-                    else if (part is { HasOwnKey: true, Doubt: null } && result.IsBadRequest)
+                    else if (part is { HasOwnKey: true, IsSentAlone: false } && result.IsBadRequest)
                     {
                         // Release 0.2.0 rejects the property. Any other cause is reported by the next attempt.
-                        again.Add(new Part(part.Operation, part.Request with { IdempotencyKey = null }));
+                        var doubt = part.Doubt ?? (isInDoubtNow ? result.Failure() : null);
+                        again.Add(new Part(part.Operation, part.Request, isSentAlone: true) { Doubt = doubt });
                     }
                     else if (part.IsRepeatable && isInDoubtNow && repeats < MaxRepeats)
                     {
@@ -45,10 +46,10 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                         again.Add(part);
                         isInDoubt = true;
                     }
-                    else if (part.Doubt is { } doubt && isInDoubtNow)
+                    else if (part.Doubt is { } earlier && isInDoubtNow)
                     {
                         // That a later try did nothing says nothing of the one before.
-                        part.Operation.Fail(doubt);
+                        part.Operation.Fail(earlier);
                     }
                     else
                     {
@@ -94,7 +95,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         {
             Address = KeyApi.Path,
             Body = BodyOf(parts),
-            IdempotencyKey = _idempotencyKey,
+            IdempotencyKey = parts is [{ IsSentAlone: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey,
             ChangesNothing = parts.All(static part => part.Request.IsReadOnly),
         };
         try
@@ -121,7 +122,12 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         // What stands around the operations.
         const int FrameSizeBytes = 32;
         var (parts, sizeBytes) = (new List<Part>(), FrameSizeBytes);
-        foreach (var part in all)
+        foreach (var alone in all.Where(static part => part.IsSentAlone))
+        {
+            yield return [alone];
+        }
+
+        foreach (var part in all.Where(static part => !part.IsSentAlone))
         {
             if (parts.Count == KeyApi.MaxBatchOperations || (parts.Count > 0 && sizeBytes + part.Json.Length >= KeyApi.MaxBatchSizeBytes))
             {
@@ -153,14 +159,17 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         return body.WrittenMemory;
     }
 
-    private sealed class Part(BatchOperation operation, KeyRequest request)
+    private sealed class Part(BatchOperation operation, KeyRequest request, bool isSentAlone = false)
     {
         internal BatchOperation Operation => operation;
 
         internal KeyRequest Request => request;
 
         /// <summary>What it says in the batch's body.</summary>
-        internal ReadOnlyMemory<byte> Json { get; } = JsonOf(request);
+        internal ReadOnlyMemory<byte> Json { get; } = JsonOf(isSentAlone ? request with { IdempotencyKey = null } : request);
+
+        /// <summary>Whether its idempotency key goes into the header of its own request, where every release reads it.</summary>
+        internal bool IsSentAlone => isSentAlone;
 
         /// <summary>Whether the store knows it again when it comes twice.</summary>
         internal bool IsRepeatable => CanRepeat(request);

@@ -94,14 +94,14 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Operation_is_resent_without_its_own_idempotency_key_to_an_old_node()
+    public async Task Identical_conditional_creates_succeed_once_on_an_old_node()
     {
         var batch = new KeyBatch();
-        var writes = Enumerable.Range(1, 2).Select(number => batch.Overwrite("old node", number)).ToList();
+        var creates = Enumerable.Range(0, 3).Select(_ => batch.TryCreate("old node", 1)).ToList();
 
         await store.Client(new WithoutOperationKeys()).BatchAsync(batch);
 
-        Assert.Equal([1, 2], writes.Select(write => write.Result.Value));
+        Assert.Single(creates, create => create.Result.Created);
     }
 
     [Fact]
