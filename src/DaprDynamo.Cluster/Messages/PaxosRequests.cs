@@ -35,13 +35,11 @@ public sealed record AcceptRequest(Key Key, Proposal Proposal, VersionVector? Se
     public VersionVector? SeenValues { get; init; }
 
     /// <summary>Creates the request for a proposal that is based on a record; null if it may already be chosen.</summary>
-    internal static AcceptRequest Of(
-        Key key, Proposal proposal, DottedVersionVectorSet? basis) => new(key, proposal, basis?.Context, default)
+    internal static AcceptRequest Of(Key key, Proposal proposal, DottedVersionVectorSet? basis)
     {
-        SeenValues = basis is { IsLive: true }
-            ? VersionVector.FromRanges(basis.Siblings.Select(static one => new DotRange(one.Dot)))
-            : null,
-    };
+        var dots = basis is { IsLive: true } ? basis.Siblings.Select(static sibling => new DotRange(sibling.Dot)) : null;
+        return new(key, proposal, basis?.Context, default) { SeenValues = dots is null ? null : VersionVector.FromRanges(dots) };
+    }
 
     /// <summary>Whether a replica's record contains a write or a delete that the proposer did not see.</summary>
     internal bool Misses(DottedVersionVectorSet stored)

@@ -106,6 +106,7 @@ internal sealed class BatchExecution(
             return false;
         }
 
+        State.OnDotsAssigned(plan.LastCounter);
         foreach (var (queued, write) in plan.Effects)
         {
             var isWanted = queued.TryMarkProposed(write);

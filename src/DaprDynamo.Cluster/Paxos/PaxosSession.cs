@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -92,7 +93,9 @@ internal sealed class PaxosSession(
     {
         var leadership = state.Leadership!;
         var haveOlderExpired = node.Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > node.Options.Paxos.ReceiptRetentionMs;
-        if (!leadership.MayLackReceipts || haveOlderExpired)
+
+        // With a member of release 0.2.0, registers retain receipts for longer than the receipt store does.
+        if (view.AllKnow(Feature.Receipts) && (!leadership.MayLackReceipts || haveOlderExpired))
         {
             var found = await local.Registers.Receipts.FindAsync(key, _receipts.RequestIds, CancellationToken.None);
             _receipts.Add(found.Matches);
@@ -166,7 +169,7 @@ internal sealed class PaxosSession(
     internal Task<ChosenProposal?> AcceptAsync(ProposalPlan plan)
     {
         var isUnchanged = !plan.ReportsWrites && plan.Change.Equals(_storedOnMajority);
-        return AcceptAsync(isUnchanged ? DottedVersionVectorSet.Empty : plan.Change, plan.Receipts, plan.LastCounter, basis: plan.Known);
+        return AcceptAsync(isUnchanged ? DottedVersionVectorSet.Empty : plan.Change, plan.Receipts, basis: plan.Known);
     }
 
     /// <summary>Tells the replicas that a proposal is chosen.</summary>
@@ -192,16 +195,16 @@ internal sealed class PaxosSession(
     /// <summary>The proposal may already be chosen, so it is proposed unchanged, whatever has been written since.</summary>
     private async Task<bool> CompleteAsync(Proposal inProgress)
     {
-        var chosen = await AcceptAsync(inProgress.Change, inProgress.Receipts, lastCounter: 0, basis: null);
+        var chosen = await AcceptAsync(inProgress.Change, inProgress.Receipts, basis: null);
         var committed = chosen is null ? null : await CommitAsync(chosen.Proposal);
         return committed is not null && state.Leadership is not null;
     }
 
     private async Task<ChosenProposal?> AcceptAsync(
-        DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, ulong lastCounter, DottedVersionVectorSet? basis)
+        DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, DottedVersionVectorSet? basis)
     {
         var inherited = state.Leadership!.InheritedReceipts;
-        var proposal = new Proposal(state.OnProposing(lastCounter), change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]);
+        var proposal = new Proposal(state.OnProposing(), change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]);
         var accepts = acceptors.Accept(_context, AcceptRequest.Of(key, proposal, basis));
         var isChosen = await accepts.WaitForMajorityAsync(_context.Deadline);
         if (isChosen)

@@ -40,12 +40,16 @@ internal sealed class ProposerState
     /// <summary>A majority has no receipt of the key, so this node lacks none either.</summary>
     internal void OnNoReceiptsFound() => Leadership = Leadership is null ? null : Leadership with { MayLackReceipts = false };
 
-    /// <summary>Takes the next proposal id, and marks dots as used even if the proposal is never chosen.</summary>
-    /// <param name="lastCounter">The highest counter of the proposal's dots; 0 if it has none.</param>
-    internal ProposalId OnProposing(ulong lastCounter)
+    /// <summary>Marks dots as used before any operation records them, even if they are never proposed or chosen.</summary>
+    /// <param name="lastCounter">The highest counter of the dots; 0 if there are none.</param>
+    internal void OnDotsAssigned(ulong lastCounter) =>
+        Leadership = Leadership! with { LastCounter = Math.Max(Leadership.LastCounter, lastCounter) };
+
+    /// <summary>Takes the next proposal id.</summary>
+    internal ProposalId OnProposing()
     {
         var leadership = Leadership ?? throw new InvalidOperationException("A proposal needs a prepared ballot.");
-        Leadership = leadership with { LastId = leadership.LastId.Next, LastCounter = Math.Max(leadership.LastCounter, lastCounter) };
+        Leadership = leadership with { LastId = leadership.LastId.Next };
         MayHaveProposalInProgress = true;
         return Leadership.LastId;
     }

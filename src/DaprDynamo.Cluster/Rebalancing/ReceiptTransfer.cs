@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -13,6 +14,9 @@ namespace DaprDynamo.Cluster.Rebalancing;
 internal sealed class ReceiptTransfer(NodeContext node, Registers registers, ReplicaClient replicas)
 {
     private static readonly TimeSpan PullTimeout = TimeSpan.FromSeconds(10);
+
+    // The next request of each interrupted copy. A busy partition has hundreds of pages, and might never finish if it had to start over.
+    private readonly ConcurrentDictionary<(ulong Epoch, int Partition, string SourceId, ulong Life), PullReceipts> _resumeWith = [];
 
     /// <summary>Reads one page for a peer.</summary>
     /// <exception cref="StoreException">The receipts cannot be read.</exception>
@@ -37,7 +41,13 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
     internal async Task<bool> PullAsync(
         ClusterView view, string sourceId, int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        var request = new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
+        foreach (var obsolete in _resumeWith.Keys.Where(interrupted => interrupted.Epoch != view.Epoch))
+        {
+            _resumeWith.TryRemove(obsolete, out _);
+        }
+
+        var copy = (view.Epoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.Life ?? 0);
+        var request = _resumeWith.GetValueOrDefault(copy) ?? new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
         while (true)
         {
             var started = node.Time.GetTimestamp();
@@ -58,10 +68,12 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
 
             if (page.IsLast)
             {
+                _resumeWith.TryRemove(copy, out _);
                 return true;
             }
 
             request = request with { AfterPosition = page.Receipts[^1].Key, AfterRequestId = page.Receipts[^1].Value.RequestId };
+            _resumeWith[copy] = request;
             await throttle.RestAfterAsync(started, stopping, node.Foreground.Slowdown);
         }
     }

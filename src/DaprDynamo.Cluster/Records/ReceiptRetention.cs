@@ -24,7 +24,7 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
 
     /// <summary>Selects the receipts to store together with a change of a register.</summary>
     /// <returns>The receipts; null for none.</returns>
-    internal List<StoredReceipt>? ToStoreWith(Key key, Register before, Register after, StoredRecord? recordBefore)
+    internal List<StoredReceipt>? ToStoreWith(Key key, Register before, Register after)
     {
         if (after.Receipts == before.Receipts)
         {
@@ -33,10 +33,9 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
 
         var receipts = after.Receipts.Except(before.Receipts);
 
-        // Release 0.2.0 kept receipts in the register only. Move them before they are replaced, unless the key has long been idle.
+        // Release 0.2.0 kept receipts in the register only. Move them before they are replaced.
         var isLegacyListReplaced = !after.Receipts.All(static receipt => receipt.IsLegacy);
-        var isIdle = recordBefore?.ChangedAtMs < time.GetUtcNow().ToUnixTimeMilliseconds() - (2 * limits.ReceiptRetentionMs);
-        if (isLegacyListReplaced && !isIdle)
+        if (isLegacyListReplaced)
         {
             receipts = receipts.Concat(before.Receipts.Where(static receipt => receipt.IsLegacy));
         }

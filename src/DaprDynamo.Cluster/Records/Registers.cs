@@ -203,7 +203,7 @@ internal sealed class Registers
 
     private StoredKey With(Key key, StoredKey current, Register before, Register after) => ReferenceEquals(before, after)
         ? current
-        : current with { Register = ToStore(after), NewReceipts = Retention.ToStoreWith(key, before, after, current.Record) };
+        : current with { Register = ToStore(after), NewReceipts = Retention.ToStoreWith(key, before, after) };
 
     private void Track(Key key, Register register)
     {

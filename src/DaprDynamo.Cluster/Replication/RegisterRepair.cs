@@ -50,9 +50,14 @@ internal sealed class RegisterRepair(NodeContext node, Registers registers, Repl
         }
 
         var restored = Register.Empty.Promise(fence)!.Join(first.Joined).Join(second.Joined).Close();
+        if (first.IsMajorityCorrupt)
+        {
+            // An accepted proposal may have been superseded on the corrupt replicas, and copying it would make it look chosen. An empty
+            // commit with the fence discards it, here and on every replica that joins this register.
+            restored = restored.Commit(new(fence, Step: 0), receipts: []);
+        }
 
-        // Without a majority, it is unknown whether an accepted proposal was superseded. Copying it would make it look chosen.
-        await registers.ReplaceCorruptAsync(key, first.IsMajorityCorrupt ? restored with { Accepted = null } : restored);
+        await registers.ReplaceCorruptAsync(key, restored);
         Report(key, first.IsMajorityCorrupt);
         return true;
     }

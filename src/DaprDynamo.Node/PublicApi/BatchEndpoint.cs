@@ -61,7 +61,7 @@ internal sealed class BatchEndpoint(
         await answer.WriteAsync(context, parts, results);
     }
 
-    /// <summary>Puts off the ends of values that say themselves how long they last, all together. As with a request of its own, a read that has succeeded stays so.</summary>
+    /// <summary>Puts off the ends of values that say themselves how long they last, all together.</summary>
     private async Task<IReadOnlyList<OperationResult>> PutOffAsync(
         List<AskedOperation> asked, IReadOnlyList<OperationResult> results, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -75,7 +75,7 @@ internal sealed class BatchEndpoint(
         OperationResult[] all = [.. results];
         for (var i = 0; i < later.Count; i++)
         {
-            all[later[i].Index] = again[i].Status == OperationStatus.Found ? again[i] : all[later[i].Index];
+            all[later[i].Index] = TimeToLive.ResultOf(all[later[i].Index], later[i].Read!, again[i]);
         }
 
         return all;

@@ -78,9 +78,8 @@ internal sealed class KeyEndpoints(
             result = await running.Node.ExecuteAsync(operation, deadline, context.RequestAborted);
             if (timeToLive.PutOff(asked, result) is { } putOff)
             {
-                // What is read is told also when its end cannot be put off: the answer says when that is.
                 var again = await running.Node.ExecuteAsync(putOff, deadline, context.RequestAborted);
-                result = again.Status == OperationStatus.Found ? again : result;
+                result = TimeToLive.ResultOf(result, putOff, again);
             }
         }
         catch (Exception failure)

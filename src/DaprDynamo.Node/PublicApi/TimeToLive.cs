@@ -83,6 +83,13 @@ internal sealed class TimeToLive(RunningNode running)
         return seconds == 0 || ReferenceEquals(found.Versions.PutOff(endMs), found.Versions) ? null : read with { PutsOffToMs = endMs };
     }
 
+    /// <summary>
+    /// Selects the response after the second read of <see cref="PutOff"/>. An unconditional read succeeds even if its renewal fails. With
+    /// If-Match, the client relies on the renewal.
+    /// </summary>
+    internal static OperationResult ResultOf(OperationResult found, ReadKey renewal, OperationResult renewed) =>
+        renewed.Status == OperationStatus.Found || renewal.RenewsIf != Condition.None ? renewed : found;
+
     /// <summary>The first step at which a value has lasted long enough.</summary>
     internal static long NextStep(long nowMs, long seconds)
     {

@@ -145,8 +145,11 @@ public class IdempotencyTests
         Assert.Equal((OperationStatus.Created, first.Versions.ExpiresAtMs), (retry.Status, retry.Versions.ExpiresAtMs));
 
         WriteKey Acquire(int id) =>
-            Write(id, Condition.NoValue) with { ExpiresAtMs = scenario.Ask(
-                leader, node => Task.FromResult(node.Engine!.TimeMs!.Value)) + 3_000 };
+            Write(id, Condition.NoValue) with
+            {
+                ExpiresAtMs = scenario.Ask(
+                leader, node => Task.FromResult(node.Engine!.TimeMs!.Value)) + 3_000
+            };
     }
 
     private static WriteKey Write(int id, Condition expected) =>

@@ -110,6 +110,32 @@ public class ProposerFaultTests
     }
 
     [Fact]
+    public void Reset_of_corrupt_registers_does_not_revive_a_superseded_proposal()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.Walk[0];
+        Decide(scenario, leader, TheKey, "kept", Condition.None);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        var stale = RegisterAt(scenario.Walk[2], TheKey)!;
+        Put(scenario.Walk[2], TheKey, stale with
+        {
+            Accepted = ProposalOf(stale.Promised,
+            "superseded") with
+            { Id = stale.Committed.Next }
+        });
+        scenario.Walk.Take(2).ToList().ForEach(node => Put(node, TheKey, StoredRegister.Damaged));
+
+        // One after the other, so that the second repair no longer sees a corrupt majority.
+        scenario.Walk[1].Disk.IsFull = true;
+        scenario.Do(leader, new ReadKey(TheKey, null) { IsDecided = true });
+        scenario.Run(TimeSpan.FromSeconds(3));
+        scenario.Walk[1].Disk.IsFull = false;
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(["kept"], ReadDecided(scenario, leader, TheKey));
+    }
+
+    [Fact]
     public void Two_thousand_interrupted_writes_are_recovered_within_ten_seconds()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

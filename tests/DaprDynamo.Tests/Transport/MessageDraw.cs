@@ -166,8 +166,15 @@ internal sealed class MessageDraw(ulong seed)
         ? new(Number(), new Dot(new Actor(NodeId(), Number(), 1), (ulong)Below(9) + 1)) { Fingerprint = 7, ExpiresAtMs = Small() }
         : new(Number(), Write: null) { Fingerprint = (uint)Below(9), IsUnknown = Flag() };
 
-    private Register Register() => new() { Promised = Ballot(), Committed = Proposal()
-        .Id, Epoch = Number(), Accepted = Maybe(Proposal()), Receipts = Proposal().Receipts };
+    private Register Register() => new()
+    {
+        Promised = Ballot(),
+        Committed = Proposal()
+        .Id,
+        Epoch = Number(),
+        Accepted = Maybe(Proposal()),
+        Receipts = Proposal().Receipts
+    };
 
     private Tombstone Tombstone() => new(Key(), Record().Delete(Record().Context));
 

@@ -17,7 +17,8 @@ public class IdempotencyKeyTests
     [Fact]
     public void Identity_is_the_same_in_all_releases() => Assert.Equal(
         new RequestIdentity(
-            Id: 14390664378241938728, Fingerprint: 2722619479, LegacyId: 7295108981696416651) { AliasId = 6283832994027284898 },
+            Id: 14390664378241938728, Fingerprint: 2722619479, LegacyId: 7295108981696416651)
+        { AliasId = 6283832994027284898 },
         Identify("9a0c1f"));
 
     [Fact]
