@@ -1,4 +1,4 @@
-# For a parent chart that lists this one as a dependency with "condition: daprdynamo.enabled".
+# Lets a parent chart turn this chart off. The parent's dependency must have "condition: daprdynamo.enabled".
 enabled: true
 
 # Prefix of all resource names. If empty, it is RELEASE-daprdynamo, or just RELEASE if the release name contains "daprdynamo".

@@ -38,7 +38,7 @@ internal sealed class Readiness(
         var suspects = view.Present.Where(isSuspect).ToList();
         var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), view.Present.Length);
         return view.Present.Length - suspects.Count >= needed ? null
-            : $"The node cannot reach {string.Join(", ", suspects)}: requests need {needed} members. "
+            : $"The node cannot reach {string.Join(", ", suspects)}, which leaves fewer than the {needed} members that a request needs. "
                 + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution.";
     }
 

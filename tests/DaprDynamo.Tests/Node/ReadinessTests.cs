@@ -12,8 +12,9 @@ public class ReadinessTests
     [Theory]
     [InlineData(3, "", null)]
     [InlineData(3, "node-02", null)]
-    [InlineData(3, "node-02 node-03", "The node cannot reach node-02, node-03: requests need 2 members.")]
-    [InlineData(2, "node-02", "The node cannot reach node-02: requests need 2 members.")]
+    [InlineData(
+        3, "node-02 node-03", "The node cannot reach node-02, node-03, which leaves fewer than the 2 members that a request needs.")]
+    [InlineData(2, "node-02", "The node cannot reach node-02, which leaves fewer than the 2 members that a request needs.")]
     [InlineData(1, "", null)]
     public void Node_that_reaches_too_few_members_is_not_ready(int members, string silent, string? reason)
     {
