@@ -1,7 +1,7 @@
 # Runs five nodes and the portal with their Dapr sidecars: tye run. The Tye project is archived; this file still conforms to its schema.
 #
-# Each service has two ports, and its sidecar calls the first. APP_PORT passes that port to the service, as the Dapr CLI would. --urls sets
-# the port for clients, because Tye would otherwise make the service accept clients on both ports.
+# Each service has two ports. Its sidecar calls the first port. APP_PORT passes that port to the service, as the Dapr CLI would. --urls sets
+# the second port, which is for clients. Without --urls, Tye would make the service accept clients on both ports.
 name: daprdynamo
 extensions:
   - name: dapr

@@ -1,9 +1,9 @@
-# Resiliency policy for calls to nodes: requests from applications and the portal, and the gRPC streams between nodes. For those streams
-# (marked with the dapr-stream metadata), the policy applies only to opening the stream.
+# The resiliency policy for calls to nodes. It covers requests from applications and the portal, and the gRPC streams between nodes. Those
+# streams carry the dapr-stream metadata, so Dapr applies the policy only while it opens a stream.
 #
-# Sidecar retries are disabled, because nodes have their own retry logic. A retrying sidecar delays requests and new connections by seconds
-# when a node is down, and can deliver a write twice. There is deliberately no timeout: each request has its own deadline, and the Dapr 1.17
-# sidecar crashes if a client disconnects during a call that has a timeout policy.
+# Sidecar retries are disabled, because nodes have their own retry logic. When a node is down, sidecar retries delay requests and new
+# connections by seconds. They can also deliver a write twice. The policy deliberately has no timeout, because each request has its own
+# deadline. In addition, the Dapr 1.17 sidecar crashes if a client disconnects during a call that has a timeout policy.
 #
 # Policies are applied by the calling sidecar, so the sidecar of every application that calls nodes also needs this file.
 #

@@ -27,16 +27,16 @@ spec:
         - daprdynamo
       # The Consul agent runs these checks on the same host, so the sidecar and the node can listen on loopback.
       checks:
-        # Consul deregisters the service when its sidecar has been down for a minute, but not when only the node is down. A sidecar
-        # registers only once, at startup. If a node's failure removed the registration, the node could not be found after a restart.
+        # Consul deregisters the service when its sidecar has been down for a minute. If only the node is down, the registration stays. This
+        # matters because a sidecar registers only once, at startup: without the registration, peers could not find the restarted node.
         - name: Dapr sidecar
           checkID: "sidecar:${APP_ID}"
           interval: 5s
           timeout: 5s
           http: http://127.0.0.1:${DAPR_HTTP_PORT}/v1.0/healthz/outbound
           deregisterCriticalServiceAfter: 1m
-        # Checks that the node is listening, not that it is ready: its peers must be able to call it before it can become ready. It is a TCP
-        # check because this port accepts only HTTP/2, which Consul's HTTP checks do not use.
+        # Checks only that the node is listening, because peers must be able to call a node before it can become ready. This is a TCP check
+        # because the port accepts only HTTP/2, and Consul's HTTP checks do not use HTTP/2.
         - name: Node
           checkID: "node:${APP_ID}"
           interval: 5s

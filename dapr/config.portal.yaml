@@ -1,5 +1,5 @@
-# Configuration for the portal's sidecar with Consul. The sidecar looks up nodes, but does not register itself. With the nodes'
-# configuration, it would register under the nodes' Consul tag, and nodes would mistake the portal for another node.
+# Configuration for the portal's sidecar with Consul. The sidecar looks up nodes, but does not register itself. Do not give this sidecar the
+# nodes' configuration: it would register under the nodes' Consul tag, and the nodes would mistake the portal for another node.
 apiVersion: dapr.io/v1alpha1
 kind: Configuration
 metadata:

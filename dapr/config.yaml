@@ -25,16 +25,16 @@ spec:
         - daprdynamo
       # The Consul agent runs these checks on the same host, so the sidecar and the node can listen on loopback.
       checks:
-        # Consul deregisters the service when its sidecar has been down for a minute, but not when only the node is down. A sidecar
-        # registers only once, at startup. If a node's failure removed the registration, the node could not be found after a restart.
+        # Consul deregisters the service when its sidecar has been down for a minute. If only the node is down, the registration stays. This
+        # matters because a sidecar registers only once, at startup: without the registration, peers could not find the restarted node.
         - name: Dapr sidecar
           checkID: "sidecar:${APP_ID}"
           interval: 5s
           timeout: 5s
           http: http://127.0.0.1:${DAPR_HTTP_PORT}/v1.0/healthz/outbound
           deregisterCriticalServiceAfter: 1m
-        # Checks that the node is listening, not that it is ready: its peers must be able to call it before it can become ready. It is a TCP
-        # check because this port accepts only HTTP/2, which Consul's HTTP checks do not use.
+        # Checks only that the node is listening, because peers must be able to call a node before it can become ready. This is a TCP check
+        # because the port accepts only HTTP/2, and Consul's HTTP checks do not use HTTP/2.
         - name: Node
           checkID: "node:${APP_ID}"
           interval: 5s
@@ -48,14 +48,14 @@ spec:
     enabled: true
   # Nodes and the portal may call every route. Applications may call only the key API and the list of nodes. Dapr identifies callers by
   # their certificates, so without mTLS it recognizes no caller and denies every call (defaultAction). To run without mTLS, use
-  # config.consul.yaml. With or without mTLS, Dynamo__ClusterToken protects the connections between nodes and the admin endpoints.
+  # config.consul.yaml. With or without mTLS, Dynamo__ClusterToken protects the admin endpoints and the connections between nodes.
   #
   # Nodes connect to each other with the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. Only the calling app's defaultAction controls
-  # access to this method. Listing the method under operations has no effect. The sidecar of an HTTP app converts the listed names to lower
-  # case but compares gRPC methods case-sensitively, so the name never matches.
+  # access to this method. Listing the method under "operations" has no effect, because the name never matches. The sidecar of an HTTP app
+  # converts the listed names to lower case, but then compares them with gRPC method names case-sensitively.
   #
   # Dapr does not support wildcards in app ids, so add a line for each node whose id is not listed below. trustDomain is the trust domain in
-  # the sidecars' certificates. It is separate from Sentry's --trust-domain option, which keeps its default.
+  # the sidecars' certificates. It is not the same as Sentry's --trust-domain option; leave that option at its default.
   accessControl:
     defaultAction: deny
     trustDomain: public
@@ -78,7 +78,7 @@ spec:
           - name: /v1/**
             httpVerb: ["GET", "HEAD", "POST", "PUT", "DELETE"]
             action: allow
-          # The client discovers the other nodes through this route, and cannot fail over to them without it.
+          # The client discovers the other nodes through this route, so failover works only if the route is allowed.
           - name: /nodes
             httpVerb: ["GET"]
             action: allow

@@ -5,8 +5,9 @@ common:
     - ../components
   # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
-  # No app here uses actors or jobs, so a single space as the address disables the placement and scheduler services. An empty scheduler
-  # address does not work: the CLI replaces it with the default, and sidecars then log an error for every attempt to connect.
+  # No app here uses actors or jobs, so the placement and scheduler services are disabled. To disable a service, set its address to a single
+  # space. An empty scheduler address does not work: the CLI replaces it with the default, and sidecars then log an error for every attempt
+  # to connect.
   placementHostAddress: " "
   schedulerHostAddress: " "
   configFilePath: config.consul.yaml

@@ -3,11 +3,11 @@
 # by its port.
 #
 # A node has two ports. On appPort (HTTP/2 only), it receives calls from other nodes and applications through its sidecar. Clients without
-# Dapr use the port in ASPNETCORE_URLS. Dapr passes the node its appPort and its app id, which is also the node id. The portal also has two
-# ports. Any app can call its appPort, so that port serves only the key API (/v1). The other port serves the web pages.
+# Dapr use the port in ASPNETCORE_URLS. Dapr tells the node which appPort and app ID it has. The app ID is also the node ID. The portal also
+# has two ports. Any app can call the portal's appPort, so that port serves only the key API (/v1). The other port serves the web pages.
 #
 # On shutdown, "dapr run" kills the sidecars first and gives the nodes five seconds to exit, so Dynamo__LeaveOnShutdown has no effect. To
-# retire a node, first make it leave on the portal's Cluster page.
+# retire a node, make it leave the cluster (on the portal's Cluster page) before you stop it.
 #
 # To read tokens from a secret store, add the secrets directory to resourcesPaths. See secrets/secrets.yaml.
 version: 1
@@ -16,8 +16,9 @@ common:
     - ../components
   # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
-  # No app here uses actors or jobs, so a single space as the address disables the placement and scheduler services. An empty scheduler
-  # address does not work: the CLI replaces it with the default, and sidecars then log an error for every attempt to connect.
+  # No app here uses actors or jobs, so the placement and scheduler services are disabled. To disable a service, set its address to a single
+  # space. An empty scheduler address does not work: the CLI replaces it with the default, and sidecars then log an error for every attempt
+  # to connect.
   placementHostAddress: " "
   schedulerHostAddress: " "
   configFilePath: config.mdns.yaml

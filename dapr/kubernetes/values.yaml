@@ -1,7 +1,9 @@
-# Lets a parent chart turn this chart off. The parent's dependency must have "condition: daprdynamo.enabled".
+# Lets a parent chart turn this chart off. In the parent's Chart.yaml, the dependency on this chart must have "condition:
+# daprdynamo.enabled".
 enabled: true
 
-# Prefix of all resource names. If empty, it is RELEASE-daprdynamo, or just RELEASE if the release name contains "daprdynamo".
+# Prefix of all resource names. If empty, the prefix is the Helm release name followed by "-daprdynamo". That suffix is omitted if the
+# release name already contains "daprdynamo".
 fullnameOverride: ""
 
 image:
@@ -13,32 +15,34 @@ image:
   # Existing image pull secrets, such as [{name: my-registry}].
   pullSecrets: []
 
-# The service account of all pods. The nodes and the portal do not call the Kubernetes API, so it needs no roles.
+# The service account of all pods. The nodes and the portal do not call the Kubernetes API, so the account needs no roles.
 serviceAccount:
   create: false
-  # If empty and create is true, the account is named like the other resources. If empty and create is false, pods use the namespace's
-  # default account.
+  # The account's name. If you leave it empty and "create" is true, the account gets the same name as the other resources. If you leave it
+  # empty and "create" is false, the pods use the namespace's default account.
   name: ""
-  # Annotations of the created account, such as a cloud workload identity for a Dapr secret store.
+  # Annotations for the account that the chart creates. For example, set a cloud workload identity so that Dapr can access a secret store.
   annotations: {}
-  # Whether pods get the account's API token. Without it, the sidecars' built-in Kubernetes secret store is disabled.
+  # Whether to mount the account's Kubernetes API token in the pods. If false, Dapr's built-in Kubernetes secret store is disabled.
   automountToken: false
 
 nodes:
   count: 3
   image:
     repository: daprdynamo-node
-  # An upgrade fails if it would stop a ready node while another node is not ready. To skip this check once, set this to the Helm revision
-  # number that the upgrade will create; 0 never skips the check. A boolean would be unsafe, because Helm can carry values over to later
-  # upgrades.
+  # "helm upgrade" refuses to stop a ready node while another node is not ready. To skip this check for one upgrade, set this value to the
+  # Helm revision number that the upgrade will create. With 0, the check always runs. The value is not a boolean because Helm can reuse
+  # values, so "true" could turn off the check for later upgrades too.
   skipUpgradeCheckForRevision: 0
-  # How nodes communicate: Direct, or Dapr (only through their sidecars). Cannot be changed after installation.
+  # How nodes communicate with each other: Direct, or Dapr (all traffic goes through their sidecars). You cannot change this after
+  # installation.
   transport: Direct
   # Settings for all nodes, without the "Dynamo:" prefix, such as {SloppyQuorum: false}. See src/docs/node-settings.md.
   settings: {}
   # Additional environment variables, such as those for Serilog, OpenTelemetry or Kestrel.
   env: []
-  # The failure domain of all nodes. If empty, each node uses its machine's zone (requires Kubernetes 1.35 or later).
+  # The availability zone to assign to every node. If empty, each node uses the zone of the machine it runs on (requires Kubernetes 1.35 or
+  # later).
   zone: ""
   storage:
     size: 8Gi
@@ -48,10 +52,11 @@ nodes:
     requests: {cpu: 250m, memory: 1Gi}
     # The managed heap can use half of the memory limit. There is no CPU limit, so a node can use idle CPU.
     limits: {memory: 1Gi}
-  # Meets the restricted Pod Security Standard. On OpenShift, which assigns user and group ids itself, set fsGroup to null.
+  # These defaults meet the "restricted" Pod Security Standard. On OpenShift, set fsGroup to null, because OpenShift assigns user and group
+  # IDs itself.
   podSecurityContext:
     runAsNonRoot: true
-    # The image's user.
+    # The group ID of the user that the image runs as.
     fsGroup: 1654
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile: {type: RuntimeDefault}
@@ -73,7 +78,8 @@ service:
   annotations: {}
 
 tokens:
-  # An existing secret with the keys cluster-token, api-token and portal-token. If empty, a secret is generated and kept across upgrades.
+  # The name of an existing secret with the keys cluster-token, api-token and portal-token. If empty, the chart generates a secret and keeps
+  # it across upgrades.
   existingSecret: ""
   # Whether clients may read and write keys without sending the API token.
   anonymousClients: false
@@ -85,7 +91,8 @@ portal:
   # Settings for the portal, without the "Portal:" prefix, such as {ReadOnly: true}. See src/docs/portal-settings.md.
   settings: {}
   env: []
-  # An existing persistent volume claim for the audit log and sign-in sessions. If empty, both are lost when the portal restarts.
+  # An existing persistent volume claim for the audit log and sign-in sessions. If empty, the log and the sessions are lost when the portal
+  # restarts.
   existingClaim: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}
@@ -115,5 +122,5 @@ metrics:
 networkPolicy:
   # Whether to create a NetworkPolicy that allows only the nodes and the portal to connect to the peer port.
   enabled: false
-  # Which clients may read and write keys, in the format of a NetworkPolicy's "from". If empty, all clients may.
+  # The clients that may read and write keys, written like the "from" list of a NetworkPolicy. If empty, all clients are allowed.
   clients: []

@@ -1,5 +1,5 @@
 # A secret store for the tokens of the nodes and the portal. To use it, set Dynamo__SecretStore=daprdynamo-secrets and
-# Portal__SecretStore=daprdynamo-secrets, and add this directory to the sidecars' resources (resourcesPaths in dapr.yaml, or
+# Portal__SecretStore=daprdynamo-secrets. Then add this directory to the sidecars' resources (resourcesPaths in dapr.yaml, or
 # --resources-path dapr/secrets).
 #
 # This store is a JSON file, intended for local development. Its path is relative to the directory in which Dapr is started. The portal

@@ -22,9 +22,9 @@ metadata:
 spec:
   replicas: {{ $throughDapr | ternary 1 $.Values.nodes.count }}
   serviceName: {{ $name }}-nodes
-  # A node is ready only once it reaches its peers. After a full restart, OrderedReady would wait forever for the first pod. This field also
-  # cannot be changed after installation. With Parallel, many Kubernetes versions ignore minReadySeconds, so readinessProbe and preStop pace
-  # a rollout instead.
+  # A node becomes ready only once it can reach its peers. After a restart of all nodes, OrderedReady would therefore wait forever for the
+  # first pod. This field cannot be changed after installation. With Parallel, many Kubernetes versions ignore minReadySeconds, so the chart
+  # slows down rollouts with readinessProbe and preStop instead.
   podManagementPolicy: Parallel
   updateStrategy:
     {{- if $throughDapr }}
@@ -126,19 +126,19 @@ spec:
             failureThreshold: 6
           readinessProbe:
             {{- if $throughDapr }}
-            # Checks only liveness: Dapr resolves only ready pods, and a node needs calls from its peers to become ready.
+            # Checks only liveness: Dapr routes calls only to ready pods, but a node needs calls from its peers before it can become ready.
             httpGet: {path: /healthz/live, port: http}
             {{- else }}
             httpGet: {path: /healthz/ready, port: http}
-            # A rollout stops the next node as soon as this pod is ready, so require three successes in a row (ten seconds) first.
+            # A rollout stops the next node as soon as this pod is ready, so the probe must succeed three times in a row (ten seconds).
             successThreshold: 3
             {{- end }}
             periodSeconds: 5
             timeoutSeconds: 3
           lifecycle:
             # Delays the shutdown, so that the node keeps serving until Kubernetes has removed it from the service. The delay also lets
-            # peers reconnect to the node that was restarted before this one, whose old address can stay in DNS for 30 seconds. The sleep
-            # leaves at least 25 seconds of the grace period for the node to stop.
+            # peers reconnect to the node that was restarted before this one. That node's old address can stay in DNS for 30 seconds. The
+            # sleep leaves at least 25 seconds of the grace period for the node to stop.
             preStop:
               sleep: {seconds: {{ min 20 (sub $.Values.nodes.terminationGracePeriodSeconds 25) }}}
           securityContext: {{- include "daprdynamo.containerSecurity" $ | nindent 12 }}
