@@ -7,7 +7,7 @@
 #
 # Policies are applied by the calling sidecar, so the sidecar of every application that calls nodes also needs this file.
 #
-# Dapr does not support wildcards in app ids, so add a line for each node whose id is not listed below.
+# Dapr does not support wildcards in app IDs, so add a line for each node whose ID is not listed below.
 apiVersion: dapr.io/v1alpha1
 kind: Resiliency
 metadata:

@@ -1,5 +1,5 @@
 # For local development. Sidecars find each other by multicast DNS, which needs no other software. Every app may call every other app.
-# Nodes find their cluster through Dynamo__Seeds, which lists the app ids of some nodes.
+# Nodes find their cluster through Dynamo__Seeds, which lists the app IDs of some nodes.
 #
 # Other machines can reach these apps too, because "dapr run" makes sidecars accept calls from other sidecars on all addresses. On an
 # untrusted network, set two tokens. Dynamo__ClusterToken protects the admin endpoints and the connections between nodes. Dynamo__ApiToken

@@ -54,7 +54,7 @@ spec:
   # access to this method. Listing the method under "operations" has no effect, because the name never matches. The sidecar of an HTTP app
   # converts the listed names to lower case, but then compares them with gRPC method names case-sensitively.
   #
-  # Dapr does not support wildcards in app ids, so add a line for each node whose id is not listed below. trustDomain is the trust domain in
+  # Dapr does not support wildcards in app IDs, so add a line for each node whose ID is not listed below. trustDomain is the trust domain in
   # the sidecars' certificates. It is not the same as Sentry's --trust-domain option; leave that option at its default.
   accessControl:
     defaultAction: deny

@@ -1,5 +1,4 @@
-# Lets a parent chart turn this chart off. In the parent's Chart.yaml, the dependency on this chart must have "condition:
-# daprdynamo.enabled".
+# Lets a parent chart turn this chart off. Add "condition: daprdynamo.enabled" to the dependency in the parent's Chart.yaml.
 enabled: true
 
 # Prefix of all resource names. If empty, the prefix is the Helm release name followed by "-daprdynamo". That suffix is omitted if the

@@ -10,8 +10,8 @@ public static class DaprDynamoBuilderExtensions
     private const int MaxNodes = 32;
 
     /// <summary>
-    /// Adds a cluster with three nodes and a portal (the cluster's web UI). Pass the resource to a project's <c>WithReference</c>, and call
-    /// <c>AddDaprDynamoClient</c> from the package DaprDynamo.Client in that project.
+    /// Adds a cluster with three nodes and a portal (the cluster's web UI). To use the cluster from a project, pass this resource to the
+    /// project's <c>WithReference</c>. In that project, add the package DaprDynamo.Client and call <c>AddDaprDynamoClient</c>.
     /// </summary>
     /// <remarks>
     /// Data is kept in memory unless you call <see cref="WithDataVolume"/> or <see cref="WithDataFolder"/>. A published application runs no
@@ -99,7 +99,9 @@ public static class DaprDynamoBuilderExtensions
         return store;
     }
 
-    /// <summary>Sets the token that protects the admin API and the traffic between nodes. The portal receives it automatically.</summary>
+    /// <summary>
+    /// Sets the token that protects the admin API and the traffic between nodes. The portal receives the token automatically.
+    /// </summary>
     /// <param name="store">The cluster.</param>
     /// <param name="token">The parameter that holds the token.</param>
     public static IResourceBuilder<DaprDynamoResource> WithClusterToken(this IResourceBuilder<DaprDynamoResource> store, IResourceBuilder<ParameterResource> token)

@@ -11,7 +11,7 @@ public sealed class DaprDynamoResource(string name) : Resource(name), IResourceW
 
     private readonly List<ExecutableResource> _nodes = [];
 
-    /// <summary>The nodes. The list is empty in publish mode, in which no nodes run.</summary>
+    /// <summary>The nodes. In Aspire's publish mode, no nodes run, so the list is empty.</summary>
     public IReadOnlyList<ExecutableResource> Nodes => _nodes;
 
     /// <summary>The portal; null in publish mode.</summary>
@@ -28,8 +28,8 @@ public sealed class DaprDynamoResource(string name) : Resource(name), IResourceW
 
     /// <summary>
     /// The connection string, with the addresses of all nodes and the API token, such as
-    /// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token="secret"</c>. In publish mode, it is a parameter that you set to the
-    /// connection string of an existing cluster.
+    /// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token="secret"</c>. In Aspire's publish mode, the value comes from a
+    /// parameter. Set that parameter to the connection string of an existing cluster.
     /// </summary>
     public ReferenceExpression ConnectionStringExpression
     {
@@ -71,7 +71,7 @@ public sealed class DaprDynamoResource(string name) : Resource(name), IResourceW
 
     internal void Remove(ExecutableResource node) => _nodes.Remove(node);
 
-    /// <summary>The id of a node in the cluster, which is also what the dashboard calls it.</summary>
+    /// <summary>The ID of a node in the cluster, which is also what the dashboard calls it.</summary>
     internal static string IdOf(ExecutableResource node) => node.Name.ToLowerInvariant();
 
     internal static EndpointReference AddressOf(ExecutableResource node) => node.GetEndpoint(EndpointName);

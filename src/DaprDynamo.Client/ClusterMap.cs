@@ -18,7 +18,7 @@ internal sealed record ClusterMap(string? Tag, string? Formation, ImmutableArray
     /// <summary>Reads what a node has told; null when it is something else, as the page of a proxy would be.</summary>
     /// <param name="tag">The answer's ETag.</param>
     /// <param name="body">Its body.</param>
-    /// <param name="addressOf">Makes an address of a node's id and of the address that the others use.</param>
+    /// <param name="addressOf">Makes an address of a node's ID and of the address that the others use.</param>
     internal static ClusterMap? Read(string? tag, JsonElement? body, Func<string, string, Uri?> addressOf)
     {
         try

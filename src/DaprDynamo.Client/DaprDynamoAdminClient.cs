@@ -29,8 +29,8 @@ public sealed class DaprDynamoAdminClient : IDisposable
     private readonly TimeSpan _timeout;
 
     /// <summary>Creates a client.</summary>
-    /// <param name="handler">The HTTP handler that sends the requests. The client disposes it.</param>
-    /// <param name="clusterToken">The nodes' <c>Dynamo:ClusterToken</c>; null or empty if they have none.</param>
+    /// <param name="handler">The HTTP handler that sends the requests. Disposing the client also disposes the handler.</param>
+    /// <param name="clusterToken">The nodes' <c>Dynamo:ClusterToken</c>; null or empty if the nodes have no cluster token.</param>
     /// <param name="timeout">The timeout of each request; null for 5 seconds.</param>
     public DaprDynamoAdminClient(HttpMessageHandler handler, string? clusterToken = null, TimeSpan? timeout = null)
     {
@@ -96,7 +96,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     /// <summary>Removes a dead member from the cluster. The call returns when the change has started.</summary>
     /// <param name="node">The node that receives the request.</param>
-    /// <param name="memberId">The id of the member to remove.</param>
+    /// <param name="memberId">The ID of the member to remove.</param>
     /// <param name="force">True to remove the member even if it still responds.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     public Task<ChangeResponse> RemoveAsync(NodeAddress node, string memberId, bool force = false, CancellationToken cancellationToken = default) =>
@@ -111,7 +111,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="after">The <see cref="TelemetryResponse.Next"/> of the previous response; 0 for the first request.</param>
-    /// <param name="wait">The maximum time that the node waits for an event if there is none yet.</param>
+    /// <param name="wait">How long the node may wait for an event if it has no new events yet.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     public async Task<TelemetryResponse> ReadEventsAsync(NodeAddress node, long after, TimeSpan wait, CancellationToken cancellationToken = default)
     {

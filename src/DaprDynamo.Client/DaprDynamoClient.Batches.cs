@@ -5,8 +5,8 @@ public sealed partial class DaprDynamoClient
 {
     /// <summary>
     /// Sends multiple operations together, which is much faster than sending a request for each. A batch is not a transaction: each
-    /// operation succeeds or fails independently, and its <see cref="BatchOperation{T}.Result"/> throws if it failed. A batch that exceeds
-    /// the request limits is split into several sequential requests.
+    /// operation succeeds or fails independently, and reading the <see cref="BatchOperation{T}.Result"/> of a failed operation throws an
+    /// exception. A batch that exceeds the request limits is split into several sequential requests.
     /// </summary>
     /// <example>
     /// <code>
@@ -17,12 +17,12 @@ public sealed partial class DaprDynamoClient
     /// Console.WriteLine($"Has a cart: {cart.Result.Exists}. Ordered just now: {order.Result.Created}.");
     /// </code>
     /// </example>
-    /// <param name="batch">The operations. Each one receives its result.</param>
+    /// <param name="batch">The operations. After the call, each operation holds its own result.</param>
     /// <param name="cancellationToken">Cancels the request. Writes may still take effect.</param>
     /// <exception cref="DaprDynamoException">
-    /// One of the batch's requests failed as a whole. Each operation in that request has a <see cref="BatchOperation.Failure"/>, and later
-    /// requests are not sent. <see cref="DaprDynamoException.Outcome"/> applies to the failed request only. Operations of earlier requests
-    /// keep their results.
+    /// An entire HTTP request failed. (A large batch is sent as several requests.) Each operation in that request has a
+    /// <see cref="BatchOperation.Failure"/>, and later requests are not sent. <see cref="DaprDynamoException.Outcome"/> applies to the
+    /// failed request only. Operations of earlier requests keep their results.
     /// </exception>
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {

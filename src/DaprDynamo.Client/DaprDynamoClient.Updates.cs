@@ -10,9 +10,11 @@ public sealed partial class DaprDynamoClient
     /// wrote the key in between, the update starts again. The new value keeps the key's expiry time.
     /// </summary>
     /// <remarks>
-    /// This method needs a majority of the key's replicas, unlike <see cref="MergeAsync"/>. While any node runs release 0.1.0, which has no
-    /// compare-and-swap, this method falls back to <see cref="MergeAsync"/> and logs a warning. To change this behaviour, set
-    /// <see cref="DaprDynamoClientOptions.UpdateMode"/>.
+    /// If a response is lost, the client retries the write with the same idempotency key. The cluster deduplicates retries within its
+    /// idempotency window (ten minutes by default), so the update is not applied twice. Calling this method again starts a new update.
+    /// Unlike <see cref="MergeAsync"/>, this method needs a majority of the key's replicas. Release 0.1.0 has no compare-and-swap. While
+    /// any node runs that release, this method falls back to <see cref="MergeAsync"/> and logs a warning. A merge is not deduplicated. To
+    /// turn off the fallback, set <see cref="DaprDynamoClientOptions.UpdateMode"/>.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="resolve">
@@ -20,14 +22,14 @@ public sealed partial class DaprDynamoClient
     /// times.
     /// </param>
     /// <param name="maxTries">
-    /// The maximum number of write attempts, 1 or more. The delay between attempts grows to one second. The default is enough for dozens of
-    /// clients that update one key concurrently.
+    /// The maximum number of write attempts, 1 or more. The delay between attempts increases, up to one second. The default is enough for
+    /// dozens of clients that update one key concurrently.
     /// </param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
     /// <returns>The value as it was written.</returns>
     /// <exception cref="DaprDynamoException">
-    /// The update failed. <see cref="DaprDynamoException.Outcome"/> says whether it may take effect.
+    /// The update failed. <see cref="DaprDynamoException.Outcome"/> indicates whether the write may have taken effect.
     /// </exception>
     public Task<Versioned<T>> UpdateAsync<T>(
         string key,
@@ -38,9 +40,9 @@ public sealed partial class DaprDynamoClient
         UpdateWithModeAsync(_updateMode, key, resolve, maxTries, quorum, cancellationToken);
 
     /// <summary>
-    /// Updates a key without needing a majority of its replicas: reads the key, calls <paramref name="merge"/>, and replaces the values
-    /// that were read with the result. If another client wrote concurrently, the key keeps both values (siblings), and this method merges
-    /// again. Use this method for sets and shopping carts, not for counters.
+    /// Updates a key without needing a majority of its replicas. This method reads the key, calls <paramref name="merge"/>, and writes the
+    /// result in place of the values that it read. If another client wrote concurrently, the key keeps both values (siblings), and this
+    /// method merges again. Use this method for sets and shopping carts, not for counters.
     /// </summary>
     /// <remarks>
     /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already include the result of an earlier call, so
@@ -62,7 +64,8 @@ public sealed partial class DaprDynamoClient
     /// value that it wrote.
     /// </returns>
     /// <exception cref="DaprDynamoException">
-    /// The first write failed, or siblings remain after <paramref name="maxTries"/> writes: see <see cref="DaprDynamoException.Outcome"/>.
+    /// The first write failed, or the key still has siblings after <paramref name="maxTries"/> writes.
+    /// <see cref="DaprDynamoException.Outcome"/> indicates whether a merged value was stored.
     /// </exception>
     public Task<Versioned<T>> MergeAsync<T>(
         string key,

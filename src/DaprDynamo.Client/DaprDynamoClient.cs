@@ -19,9 +19,10 @@ namespace DaprDynamo.Client;
 /// </para>
 /// <para>
 /// If you set <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and tries another node if
-/// that replica fails. The client retries a linearizable write until the outcome is known or the timeout elapses. An idempotency key
-/// prevents the write from being applied twice. The client retries an unconditional write only if the earlier attempt was certainly not
-/// applied.
+/// that replica fails. The client retries a linearizable write until the outcome is known or the timeout elapses. Each retry carries the
+/// same idempotency key. The cluster deduplicates retries within its idempotency window (ten minutes by default), so the write is not
+/// applied twice. Nodes of release 0.2.0 also limit deduplication to a key's last 1,000 writes. The client retries an unconditional write
+/// only if it is sure that the earlier attempt was not applied.
 /// </para>
 /// <para>
 /// Any request can throw a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,
@@ -38,8 +39,9 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>Creates a client.</summary>
     /// <param name="http">
-    /// The HTTP client that sends the requests. This class does not modify it, so it can be shared. Its timeout applies in addition to
-    /// <see cref="DaprDynamoClientOptions.TimeoutMs"/>. For Dapr, create it with <c>DaprClient.CreateInvokeHttpClient</c>.
+    /// The HTTP client that sends the requests. This class does not modify the HTTP client, so you can share it with other code. The HTTP
+    /// client's own timeout applies in addition to <see cref="DaprDynamoClientOptions.TimeoutMs"/>. For Dapr, create the HTTP client with
+    /// <c>DaprClient.CreateInvokeHttpClient</c>.
     /// </param>
     /// <param name="options">The nodes, the token and the timeout.</param>
     /// <param name="time">The time provider for retry delays; null for the system clock.</param>
@@ -50,7 +52,7 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Creates a client that logs warnings, for example if the cluster rejects the request for its list of nodes, or if an update falls
+    /// Creates a client that logs warnings, for example if the cluster refuses to list its nodes, or if an update falls
     /// back to a non-atomic merge.
     /// </summary>
     /// <param name="http">
@@ -144,8 +146,8 @@ public sealed partial class DaprDynamoClient
         CreateAsync(new KeyRequest(HttpMethod.Post, key, quorum) { TimeToLive = TimeToLive.Of(ttl) }, value, cancellationToken);
 
     /// <summary>
-    /// Replaces the values that an earlier read returned, which <paramref name="clock"/> identifies. Values that this read did not see
-    /// remain as siblings of the new value. The new value never expires.
+    /// Replaces the values that an earlier read returned. <paramref name="clock"/> identifies that read. Any value that the read did not
+    /// return is kept alongside the new value, as a sibling. The new value never expires.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
@@ -169,7 +171,7 @@ public sealed partial class DaprDynamoClient
     public Task<string> PutAsync<T>(string key, T value, string clock, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
         PutAsync(new KeyRequest(HttpMethod.Put, key, quorum) { TimeToLive = TimeToLive.Of(ttl) }, value, clock, cancellationToken);
 
-    /// <summary>Deletes a key's values. A value that is written concurrently survives the delete.</summary>
+    /// <summary>Deletes a key's values. A value that another client writes concurrently is not deleted.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="clock">
     /// The <see cref="Versioned{T}.Clock"/> of the read that returned the values to delete; null to delete all current values.
@@ -184,8 +186,10 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Atomically creates a key unless it already has a value. Of several concurrent callers, at most one succeeds. Use this method for
-    /// unique names. For a lock, use <c>AcquireLockAsync</c>, which also renews and releases the lock.
+    /// Atomically creates a key unless it already has a value. If several callers try concurrently, at most one succeeds. Use this method
+    /// for unique names. For a lock, use <c>AcquireLockAsync</c>, which also renews and releases the lock. If a response is lost, the
+    /// client retries with the same idempotency key. The cluster deduplicates retries within its idempotency window (ten minutes by
+    /// default), so the write is not applied twice.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
@@ -207,8 +211,9 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Replaces a key's values if its ETag still matches (compare-and-swap). Of several callers that pass the same ETag, at most one
-    /// succeeds.
+    /// Replaces a key's values if its ETag still matches (compare-and-swap). If several callers pass the same ETag, at most one succeeds.
+    /// If a response is lost, the client retries with the same idempotency key. The cluster deduplicates retries within its idempotency
+    /// window (ten minutes by default), so the write is not applied twice.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
@@ -233,7 +238,10 @@ public sealed partial class DaprDynamoClient
         return answer.ReplacedOrFound(value, Json);
     }
 
-    /// <summary>Deletes a key if its ETag still matches.</summary>
+    /// <summary>
+    /// Deletes a key if its ETag still matches. If a response is lost, the client retries with the same idempotency key. The cluster
+    /// deduplicates retries within its idempotency window (ten minutes by default), so the delete is not applied twice.
+    /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="etag">
     /// The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> to match any existing value.
@@ -251,8 +259,9 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
-    /// Replaces all of a key's values, or creates the key. The write is linearizable with respect to the key's conditional writes, such as
-    /// <c>TryReplaceAsync</c>.
+    /// Replaces all of a key's values, or creates the key. The write is linearizable: overwrites and conditional writes of a key, such as
+    /// <c>TryReplaceAsync</c>, take effect one at a time. If a response is lost, the client retries with the same idempotency key. The
+    /// cluster deduplicates retries within its idempotency window (ten minutes by default), so the write is not applied twice.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>

@@ -22,8 +22,8 @@ public static class DaprDynamoClientExtensions
     /// resilience and Polly handlers that the application has configured for all HTTP clients.
     /// </para>
     /// <para>
-    /// A second call reconfigures the client, for example in a test host. HTTP handlers are kept, as are the options that the second call
-    /// does not set. If the second call sets a different address, the earlier address and the earlier
+    /// A second call reconfigures the client, for example in a test host. The client keeps its HTTP handlers and any options that the
+    /// second call does not set. If the second call sets a different address, the earlier address and the earlier
     /// <see cref="DaprDynamoClientOptions.BearerToken"/> are discarded.
     /// </para>
     /// </remarks>

@@ -8,32 +8,32 @@ namespace DaprDynamo.Client;
 public sealed record DaprDynamoClientOptions : IValidatableObject
 {
     /// <summary>
-    /// One or more of the cluster's nodes, as URLs (<c>http://host:port</c>) or as Dapr app ids. The client discovers the other nodes,
+    /// One or more of the cluster's nodes, as URLs (<c>http://host:port</c>) or as Dapr app IDs. The client discovers the other nodes,
     /// sends each request to a replica of the key, and fails over if a node fails.
     /// </summary>
     /// <remarks>
-    /// A URL can also point to the portal (the cluster's web UI, which forwards requests to the nodes), or contain a name that the
-    /// application's service discovery resolves. If you specify app ids, the client calls the nodes through the application's Dapr sidecar,
-    /// and assumes that the nodes it discovers are in the namespace of the first app id. For example, the namespace of <c>node-1.store</c>
-    /// is <c>store</c>.
+    /// A URL can also point to the portal (the cluster's web UI, which forwards requests to the nodes), and its host can be a name that the
+    /// application's service discovery resolves. If you specify app IDs, the client calls the nodes through the application's Dapr sidecar.
+    /// The client assumes that all nodes are in the same Dapr namespace as the first app ID. For example, the namespace of
+    /// <c>node-1.store</c> is <c>store</c>.
     /// </remarks>
     public IList<string> Nodes { get; set; } = [];
 
     /// <summary>
-    /// The absolute http or https URL of one node, portal or load balancer that receives every request. There is no failover; for that, use
-    /// <see cref="Nodes"/>.
+    /// The absolute http or https URL of one node, portal or load balancer that receives every request. The client does not fail over to
+    /// other nodes. If you need failover, use <see cref="Nodes"/>.
     /// </summary>
     public Uri? BaseAddress { get; set; }
 
-    /// <summary>The Dapr app id that was passed to <see cref="UseDapr"/>; null if that method was not called.</summary>
+    /// <summary>The Dapr app ID that was passed to <see cref="UseDapr"/>; null if that method was not called.</summary>
     public string? DaprAppId { get; internal set; }
 
     /// <summary>The token to send in the <c>Authorization: Bearer</c> header; null to send none.</summary>
     public string? BearerToken { get; set; }
 
     /// <summary>
-    /// The timeout of one request including all its attempts, in milliseconds, from 1 to 600,000. The default is 10,000. Keep it longer
-    /// than the nodes' own request timeout, so that the client receives their error responses.
+    /// The timeout of one request including all its attempts, in milliseconds, from 1 to 600,000. The default is 10,000. Keep this timeout
+    /// longer than the nodes' own request timeout. Otherwise, the client can time out before a node's error response arrives.
     /// </summary>
     [Range(1, 600_000)]
     public int TimeoutMs { get; set; } = 10_000;
@@ -50,7 +50,7 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// </summary>
     public UpdateMode UpdateMode { get; set; }
 
-    /// <summary>Whether the nodes are called by their app ids, through a sidecar.</summary>
+    /// <summary>Whether the nodes are called by their app IDs, through a sidecar.</summary>
     internal bool IsThroughDapr => DaprAppId is not null || (Nodes.Count > 0 && NodeNames.IsAppId(Nodes[0]));
 
     /// <summary>Whether the client finds further nodes by itself.</summary>
@@ -65,7 +65,7 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// variables <c>DAPR_HTTP_ENDPOINT</c>, <c>DAPR_HTTP_PORT</c> and <c>DAPR_API_TOKEN</c>, as in an application started by <c>dapr
     /// run</c>.
     /// </summary>
-    /// <param name="appId">The app id of the node, or of the portal.</param>
+    /// <param name="appId">The app ID of the node, or of the portal.</param>
     public void UseDapr(string appId)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(appId);
@@ -106,7 +106,7 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     internal bool Names(NodeAddress node) => NamedNodes.Any(named => named.Uri == node.Uri);
 
     /// <summary>Where this client reaches a member; null when it may not. Its token goes nowhere less protected than where it is sent already.</summary>
-    /// <param name="nodeId">The member's id, which is its app id too.</param>
+    /// <param name="nodeId">The member's ID, which is its app ID too.</param>
     /// <param name="address">Where the others reach it.</param>
     internal Uri? AddressOf(string nodeId, string address) =>
         IsThroughDapr ? NodeNames.AddressOfApp(nodeId + NodeNames.NamespaceOf(DaprAppId ?? Nodes[0]))

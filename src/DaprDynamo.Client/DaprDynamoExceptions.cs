@@ -22,12 +22,12 @@ public class DaprDynamoException : Exception
     /// </summary>
     public string? ProblemType { get; init; }
 
-    /// <summary>The trace id with which to find the request in the nodes' logs; null if the response had none.</summary>
+    /// <summary>The trace ID, which you can search for in the nodes' logs; null if the response had no trace ID.</summary>
     public string? TraceId { get; init; }
 
     /// <summary>
-    /// Whether any attempt of the failed call changed data. For a read, this is <see cref="OperationOutcome.NotApplied"/> unless the read
-    /// also extends an expiry.
+    /// Whether the failed call changed data in any of its attempts. For a read, this is <see cref="OperationOutcome.NotApplied"/> unless
+    /// the read also extends an expiry.
     /// </summary>
     public OperationOutcome Outcome
     {
@@ -77,9 +77,8 @@ public sealed class QuorumNotReachedException(string message, int needed, int an
 }
 
 /// <summary>
-/// The request was rejected with status 429 or 503, for example because of overload or a rate limit, or because a majority of the key's
-/// replicas is unreachable. It is safe to retry later if <see cref="DaprDynamoException.Outcome"/> is
-/// <see cref="OperationOutcome.NotApplied"/>.
+/// The request was rejected with status 429 or 503. Typical causes are overload, a rate limit, or too few reachable replicas to form a
+/// majority. It is safe to retry later if <see cref="DaprDynamoException.Outcome"/> is <see cref="OperationOutcome.NotApplied"/>.
 /// </summary>
 public sealed class DaprDynamoOverloadedException(string message, HttpStatusCode status, TimeSpan? retryAfter) : DaprDynamoException(message, status)
 {
@@ -94,6 +93,8 @@ public sealed class DaprDynamoOverloadedException(string message, HttpStatusCode
 public sealed class DaprDynamoUnavailableException(string message, HttpStatusCode? status = null, Exception? cause = null)
     : DaprDynamoException(message, status, cause)
 {
-    /// <summary>Whether the request certainly reached no node. If true, nothing was changed, and it is safe to retry.</summary>
+    /// <summary>
+    /// Whether the client is sure that the request did not reach any node. If true, nothing was changed, and it is safe to retry.
+    /// </summary>
     public bool WasNeverSent { get; init; }
 }

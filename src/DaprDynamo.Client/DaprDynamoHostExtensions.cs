@@ -25,7 +25,8 @@ public static class DaprDynamoHostExtensions
     /// <remarks>
     /// <para>
     /// The settings <c>TimeoutMs</c>, <c>UpdateMode</c>, <c>BearerToken</c> and <c>DisableHealthChecks</c> are read from the configuration
-    /// section <c>Aspire:DaprDynamo:Client:{connectionName}</c>, with <c>Aspire:DaprDynamo:Client</c> as the fallback.
+    /// section <c>Aspire:DaprDynamo:Client:{connectionName}</c>. A setting that is missing there is read from
+    /// <c>Aspire:DaprDynamo:Client</c>.
     /// </para>
     /// <para>
     /// A second call reconfigures the client, which then uses the address and the token from the second call's connection string.

@@ -5,8 +5,8 @@ namespace DaprDynamo.Client;
 
 /// <summary>
 /// A set of operations to send together with <see cref="DaprDynamoClient.BatchAsync"/>. Each method adds an operation that behaves like the
-/// corresponding method of <see cref="DaprDynamoClient"/>, and returns an object that receives the result. The operations run independently
-/// and in no particular order, even if they use the same key.
+/// corresponding method of <see cref="DaprDynamoClient"/>. Once the batch has been sent, the returned object holds the operation's result.
+/// The operations run independently and in no particular order, even if they use the same key.
 /// </summary>
 public sealed class KeyBatch
 {
@@ -39,7 +39,7 @@ public sealed class KeyBatch
         key);
 
     /// <summary>
-    /// Adds a write that replaces the values of an earlier read, which <paramref name="clock"/> identifies. See
+    /// Adds a write that replaces the values that an earlier read returned. <paramref name="clock"/> identifies that read. See
     /// <see cref="DaprDynamoClient.PutAsync{T}(string, T, string, int?, CancellationToken)"/>.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>

@@ -5,8 +5,8 @@ public enum UpdateMode
 {
     /// <summary>
     /// Normally behaves like <see cref="Atomic"/>. While any node runs release 0.1.0, which has no conditional writes, the update falls
-    /// back to <see cref="Merge"/> and logs a warning. The update never falls back because a majority is unreachable, nor after a write
-    /// whose outcome is unknown.
+    /// back to <see cref="Merge"/> and logs a warning. If a majority of the replicas is unreachable, the update fails instead of falling
+    /// back. The update also does not fall back once it has sent a write whose outcome is unknown.
     /// </summary>
     PreferAtomic,
 

@@ -6,16 +6,16 @@ namespace DaprDynamo.Client;
 /// The key's values: empty if the key has no value, and more than one if concurrent writes have not been merged.
 /// </param>
 /// <param name="Clock">
-/// An opaque version (a vector clock) that identifies these values; null if there is none. Pass it to <c>PutAsync</c> or <c>DeleteAsync</c>
-/// to replace or delete exactly these values.
+/// An opaque version (a vector clock) that identifies these values; null if no version is available. Pass the clock to <c>PutAsync</c> or
+/// <c>DeleteAsync</c> to replace or delete exactly these values.
 /// </param>
-/// <param name="Coordinator">The id of the node that coordinated the request; null if the response did not include it.</param>
+/// <param name="Coordinator">The ID of the node that coordinated the request; null if the response did not include it.</param>
 public sealed record Versioned<T>(IReadOnlyList<T> Siblings, string? Clock, string? Coordinator)
 {
     /// <summary>
     /// The ETag of these values, including its quotation marks, for conditional writes such as
-    /// <see cref="DaprDynamoClient.TryReplaceAsync"/>. Null if the key has no value, or if this is the result of an unconditional write
-    /// after which the key has several values.
+    /// <see cref="DaprDynamoClient.TryReplaceAsync"/>. Null if the key has no value. Also null in the result of an unconditional write that
+    /// left the key with several values.
     /// </summary>
     public string? ETag { get; init; }
 

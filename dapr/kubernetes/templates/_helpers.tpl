@@ -3,7 +3,7 @@
 Read such values as (.Values.serviceAccount).name, and repeat their default here.
 */}}
 
-{{/* The prefix of all names. Node ids, app ids and pod names are derived from it, and are limited to 63 characters. */}}
+{{/* The prefix of all names. Node IDs, app IDs and pod names are derived from it, and are limited to 63 characters. */}}
 {{- define "daprdynamo.fullname" -}}
 {{- $name := .Values.fullnameOverride | default (contains .Chart.Name .Release.Name | ternary .Release.Name (printf "%s-%s" .Release.Name .Chart.Name)) -}}
 {{- $name | lower | replace "." "-" | trunc 40 | trimSuffix "-" -}}

@@ -21,7 +21,7 @@ spec:
       {{- end }}
 {{- if $throughDapr }}
 ---
-# Lets applications call any node under one app id. A regular app id addresses only a single node.
+# Lets applications call any node under one app ID. A regular app ID addresses only a single node.
 apiVersion: dapr.io/v1alpha1
 kind: HTTPEndpoint
 metadata:

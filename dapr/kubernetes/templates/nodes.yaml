@@ -1,4 +1,4 @@
-{{- /* With the Dapr transport, each node needs its own app id, and therefore its own StatefulSet. */}}
+{{- /* With the Dapr transport, each node needs its own app ID, and therefore its own StatefulSet. */}}
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $throughDapr := eq .Values.nodes.transport "Dapr" }}
 {{- $labels := dict "root" . "component" "node" }}

@@ -26,8 +26,8 @@ public static class DaprDynamoCachingExtensions
     /// the exception and continue without the entry.
     /// </para>
     /// <para>
-    /// Entries expire according to the cluster's clock. If an entry has both a sliding and an absolute expiration, however, the absolute
-    /// expiration is checked against the application's clock.
+    /// Entries expire according to the cluster's clock. There is one exception: if an entry has both a sliding and an absolute expiration,
+    /// the absolute expiration uses the application's clock.
     /// </para>
     /// </remarks>
     /// <param name="services">The application's services.</param>
@@ -50,14 +50,14 @@ public static class DaprDynamoCachingExtensions
     /// <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
     /// </summary>
     /// <remarks>
-    /// Anyone who can read the store can forge cookies with these keys, so encrypt them with <c>ProtectKeysWithCertificate</c>. If a
+    /// Anyone who can read the store can forge cookies with these keys, so encrypt the keys with <c>ProtectKeysWithCertificate</c>. If a
     /// majority of the replicas is unreachable, the application still reads existing data-protection keys from the nodes that respond, but
-    /// cannot add a new one.
+    /// cannot add a new key.
     /// </remarks>
     /// <param name="builder">The builder returned by <c>AddDataProtection</c>.</param>
     /// <param name="storeKey">
-    /// The key in the cluster under which the data-protection keys are stored. Applications with different names can use the same store key
-    /// and still do not accept each other's cookies.
+    /// The key in the cluster under which the data-protection keys are stored. Applications with different names can safely share this key,
+    /// because they do not accept each other's cookies.
     /// </param>
     /// <param name="clientKey">The service key of a keyed client; null for the default client.</param>
     public static IDataProtectionBuilder PersistKeysToDaprDynamo(this IDataProtectionBuilder builder, string storeKey = "data-protection-keys", string? clientKey = null)

@@ -11,7 +11,7 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     /// <remarks>
     /// The lock is not reentrant, and waiters are not served in order. Acquiring and renewing the lock need a majority of its key's
-    /// replicas. <see cref="LockLease"/> describes the assumptions behind mutual exclusion.
+    /// replicas. <see cref="LockLease"/> describes the conditions under which the lock is exclusive.
     /// </remarks>
     /// <example>
     /// <code>
@@ -19,14 +19,14 @@ public sealed partial class DaprDynamoClient
     /// await WriteReportAsync(lease.CancellationToken);
     /// </code>
     /// </example>
-    /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Do not write to it in any other way.</param>
+    /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Use this key only for the lock.</param>
     /// <param name="ttl">
-    /// The time to live (TTL), after which the lock expires if it is not renewed, for example because its holder has crashed: five seconds
-    /// to one day, rounded up to whole seconds. A longer TTL lets the lease survive longer outages.
+    /// The time to live (TTL), from five seconds to one day, rounded up to whole seconds. If the lock is not renewed within this time, for
+    /// example because its holder has crashed, the lock expires. A longer TTL lets the lease survive longer outages.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the wait. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has returned
-    /// a lease, this token has no effect.
+    /// Cancels the wait. After cancellation, the call can take up to three more seconds, because it releases a lock that it may already
+    /// have acquired. Once the method has returned a lease, this token has no effect.
     /// </param>
     /// <returns>The lease. Dispose it to release the lock.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
@@ -39,14 +39,14 @@ public sealed partial class DaprDynamoClient
         CreateAcquisition(name, ttl).AcquireAsync(cancellationToken);
 
     /// <summary>Acquires a distributed lock if it is free, without waiting. See <see cref="AcquireLockAsync"/>.</summary>
-    /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Do not write to it in any other way.</param>
+    /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Use this key only for the lock.</param>
     /// <param name="ttl">
-    /// The time to live (TTL), after which the lock expires if it is not renewed, for example because its holder has crashed: five seconds
-    /// to one day, rounded up to whole seconds.
+    /// The time to live (TTL), from five seconds to one day, rounded up to whole seconds. If the lock is not renewed within this time, for
+    /// example because its holder has crashed, the lock expires.
     /// </param>
     /// <param name="cancellationToken">
-    /// Cancels the call. A canceled call can take up to three more seconds to undo an acquisition in progress. Once the method has returned
-    /// a lease, this token has no effect.
+    /// Cancels the call. After cancellation, the call can take up to three more seconds, because it releases a lock that it may already
+    /// have acquired. Once the method has returned a lease, this token has no effect.
     /// </param>
     /// <returns>The lease, which releases the lock when it is disposed; null if the lock is already held.</returns>
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>

@@ -9,9 +9,10 @@ namespace DaprDynamo.Client;
 /// dispose it. This class is thread-safe.
 /// </summary>
 /// <remarks>
-/// Mutual exclusion assumes that the holder keeps running, that it stops its work when <see cref="CancellationToken"/> is cancelled, and
-/// that clock error is bounded. A process that is paused beyond the TTL can resume its work while another client holds the lock. The lease
-/// has no fencing token with which to reject such late work, so protect your data with conditional writes.
+/// The lock is exclusive under three conditions: the holder is not paused, the holder stops its work when <see cref="CancellationToken"/>
+/// is cancelled, and the clocks are reasonably accurate. A process that is paused for longer than the TTL can resume its work while another
+/// client holds the lock. The lease has no fencing token (an increasing number that would let another system reject such late work), so
+/// protect your data with conditional writes.
 /// </remarks>
 public sealed class LockLease : IAsyncDisposable
 {
@@ -59,13 +60,13 @@ public sealed class LockLease : IAsyncDisposable
     /// <remarks>
     /// Each successful acquisition or renewal keeps the lease valid for 90% of the TTL, minus two seconds: for example, 25 seconds for a
     /// TTL of 30 seconds. This time is measured on a monotonic clock, from the moment the request was first sent. The token's callbacks run
-    /// on the thread pool, and their exceptions are logged.
+    /// on the thread pool, and any exception that they throw is logged.
     /// </remarks>
     public CancellationToken CancellationToken => _holder.Token;
 
     /// <summary>
-    /// Whether the lease is still valid; once false, it stays false. This property checks the current time on each call, so it is accurate
-    /// even if the timer behind <see cref="CancellationToken"/> is late, for example after a pause of the process.
+    /// Whether the lease is still valid; once false, it stays false. This property checks the current time on each call. It is therefore
+    /// accurate even if <see cref="CancellationToken"/> is cancelled late, for example because the process was paused.
     /// </summary>
     public bool IsHeld
     {
@@ -79,9 +80,9 @@ public sealed class LockLease : IAsyncDisposable
     }
 
     /// <summary>
-    /// Cancels <see cref="CancellationToken"/>, and then releases the lock unless another client holds it by now. Takes at most five
-    /// seconds and never throws: if the release fails, a warning is logged and the lock expires after its TTL. Further calls wait for the
-    /// first call to complete.
+    /// Cancels <see cref="CancellationToken"/>, and then releases the lock unless another client has since acquired it. This method takes
+    /// at most five seconds and never throws: if the release fails, a warning is logged and the lock expires after its TTL. Further calls
+    /// wait for the first call to complete.
     /// </summary>
     public ValueTask DisposeAsync() => new(_release.Value);
 

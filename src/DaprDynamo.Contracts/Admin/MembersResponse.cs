@@ -3,16 +3,18 @@ namespace DaprDynamo.Contracts.Admin;
 /// <summary>The cluster's members, as seen by one node: the response of <c>GET /admin/members</c>.</summary>
 public sealed record MembersResponse
 {
-    /// <summary>The members, ordered by id, including those that have left.</summary>
+    /// <summary>The members, ordered by ID, including those that have left.</summary>
     public required IReadOnlyList<MemberResponse> Members { get; init; }
 
     /// <summary>
-    /// The cluster's unique id, which differs even between clusters with the same name; null while the responding node belongs to no
+    /// The cluster's unique ID, which differs even between clusters with the same name; null while the responding node belongs to no
     /// cluster.
     /// </summary>
     public string? Formation { get; init; }
 
-    /// <summary>A hash of the membership information. Two nodes have the same digest exactly if they have the same information.</summary>
+    /// <summary>
+    /// A hash of the membership information. Two nodes have the same digest if, and only if, they have the same information.
+    /// </summary>
     public required string ViewDigest { get; init; }
 
     /// <summary>
@@ -28,8 +30,8 @@ public sealed record MembersResponse
     public string? NotReadyReason { get; init; }
 
     /// <summary>
-    /// What the responding node's ring change, such as a join, a leave or a rebalance, is waiting for; null if no change is waiting. The
-    /// change can be in progress or only planned.
+    /// Why the responding node's ring change is waiting; null if no change is waiting. A ring change is, for example, a join, a leave or a
+    /// rebalance. The waiting change may be in progress, or may not have started yet.
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 }
@@ -37,7 +39,7 @@ public sealed record MembersResponse
 /// <summary>A member of the cluster.</summary>
 public sealed record MemberResponse
 {
-    /// <summary>The member's id.</summary>
+    /// <summary>The member's ID.</summary>
     public required string NodeId { get; init; }
 
     /// <summary>The URL at which other nodes reach the member.</summary>
@@ -55,7 +57,7 @@ public sealed record MemberResponse
     /// <summary>Whether the member was removed by another node, as opposed to leaving on its own.</summary>
     public required bool IsRemoved { get; init; }
 
-    /// <summary>The id of the dead member that this member replaced; null if it replaced none.</summary>
+    /// <summary>The ID of the dead member that this member replaced; null if it replaced none.</summary>
     public string? Replaces { get; init; }
 
     /// <summary>
@@ -70,8 +72,8 @@ public sealed record MemberResponse
     public required MemberHealth Health { get; init; }
 
     /// <summary>
-    /// Whether the member has joined, has copied its data from the live peers, and can serve requests. Null if the member does not respond,
-    /// or if the member or the responding node runs a release before 0.3.0.
+    /// Whether the member has joined, has copied its data from the running peers, and can serve requests. Null if the member does not
+    /// respond, or if the member or the responding node runs a release before 0.3.0.
     /// </summary>
     public bool? IsReady { get; init; }
 
@@ -85,8 +87,8 @@ public sealed record MemberResponse
     public TransferResponse? Transfer { get; init; }
 
     /// <summary>
-    /// The partitions in which the member may lack data; null if there are none. The member became a replica of these partitions while most
-    /// of their replicas were down, so it could not copy from all of them.
+    /// The partitions in which the member may lack data; null if there are none. When the member became a replica of these partitions, most
+    /// of the existing replicas were down. The member could not copy the data that only those replicas have.
     /// </summary>
     public IncompleteCopiesResponse? IncompleteCopies { get; init; }
 }

@@ -22,8 +22,8 @@ public static class NodeDefaults
     public const int WriteQuorum = 2;
 
     /// <summary>
-    /// The number that is added to a node's first client port to get its peer port. Other nodes, or the node's Dapr sidecar, connect to the
-    /// peer port.
+    /// The offset of a node's peer port: the peer port is the node's first client port plus this number. Other nodes, or the node's Dapr
+    /// sidecar, connect to the peer port.
     /// </summary>
     public const int PeerPortDistance = 1000;
 }

@@ -10,8 +10,8 @@ public sealed record OkToStopResponse
     public required string NodeId { get; init; }
 
     /// <summary>
-    /// Whether the node can stop safely: without it, every key must still have enough reachable replicas for a read quorum, a write quorum
-    /// and a majority.
+    /// Whether the node can stop safely. With this node stopped, every key must still have enough reachable replicas for a read quorum, a
+    /// write quorum and a majority.
     /// </summary>
     public required SafetyResponse Stop { get; init; }
 
@@ -31,10 +31,10 @@ public sealed record SafetyResponse
     /// </summary>
     public required IReadOnlyList<int> PartitionsAtRisk { get; init; }
 
-    /// <summary>One message for each reason why the action is not known to be safe. Empty if the verdict is safe.</summary>
+    /// <summary>The reasons why the verdict is unsafe or unknown, one message per reason. Empty if the verdict is safe.</summary>
     public required IReadOnlyList<string> Reasons { get; init; }
 
-    /// <summary>Whether the cluster is too small for the action, so that waiting cannot make it safe.</summary>
+    /// <summary>Whether the cluster is too small for the action. If true, waiting will not make the action safe.</summary>
     public bool NeedsMoreNodes { get; init; }
 }
 

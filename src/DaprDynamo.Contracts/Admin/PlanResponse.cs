@@ -21,8 +21,8 @@ public sealed record PlanResponse
     public required int MovedReplicas { get; init; }
 
     /// <summary>
-    /// The minimum number of partition replicas that any plan would have to copy. A rebalance can consist of several ring changes, so its
-    /// minimum is the number needed to go directly from the current ring to the final ring.
+    /// The minimum number of partition replicas that any plan would have to copy. A rebalance can consist of several ring changes. Its
+    /// minimum is calculated as if the current ring changed to the final ring in one step.
     /// </summary>
     public required double UnavoidableReplicas { get; init; }
 
@@ -35,15 +35,15 @@ public sealed record PlanResponse
     /// <summary>How evenly the partitions would be distributed after the change.</summary>
     public required RingBalanceResponse BalanceAfter { get; init; }
 
-    /// <summary>The members, ordered by id.</summary>
+    /// <summary>The members, ordered by ID.</summary>
     public required IReadOnlyList<PlannedMemberResponse> Members { get; init; }
 
-    /// <summary>For each partition, the ids of the members that would store it, starting with the primary.</summary>
+    /// <summary>For each partition, the IDs of the members that would store it, starting with the primary.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceListsAfter { get; init; }
 }
 
 /// <summary>A member's share of the partitions before and after a change.</summary>
-/// <param name="NodeId">The member's id.</param>
+/// <param name="NodeId">The member's ID.</param>
 /// <param name="PrimariesBefore">The number of partitions for which the member is the primary now.</param>
 /// <param name="PrimariesAfter">The number of partitions for which it would be the primary.</param>
 /// <param name="ReplicasBefore">The number of partitions that it stores now.</param>

@@ -20,7 +20,7 @@ public sealed record RingResponse
     /// <summary>W: the default number of replicas that must have a write on disk before it is acknowledged.</summary>
     public required int WriteQuorum { get; init; }
 
-    /// <summary>A hash of the ring. Two nodes have the same digest exactly if they see the same ring.</summary>
+    /// <summary>A hash of the ring. Two nodes have the same digest if, and only if, they see the same ring.</summary>
     public required string Digest { get; init; }
 
     /// <summary>
@@ -32,13 +32,15 @@ public sealed record RingResponse
     /// <summary>Whether a ring change is in progress. If so, this response describes the ring that currently serves reads.</summary>
     public required bool IsChanging { get; init; }
 
-    /// <summary>The members, ordered by id.</summary>
+    /// <summary>The members, ordered by ID.</summary>
     public required IReadOnlyList<RingMemberResponse> Members { get; init; }
 
-    /// <summary>For each partition, the ids of the members that store it, starting with the primary.</summary>
+    /// <summary>For each partition, the IDs of the members that store it, starting with the primary.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceLists { get; init; }
 
-    /// <summary>The preference lists as they will be when the current ring change has finished; null if no change is in progress.</summary>
+    /// <summary>
+    /// The members that will store each partition when the current ring change has finished; null if no change is in progress.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<string>>? PreferenceListsAfter { get; init; }
 
     /// <summary>How evenly the partitions are spread.</summary>
@@ -49,7 +51,7 @@ public sealed record RingResponse
 }
 
 /// <summary>A member's share of the ring.</summary>
-/// <param name="NodeId">The member's id.</param>
+/// <param name="NodeId">The member's ID.</param>
 /// <param name="Address">The URL at which other nodes reach the member.</param>
 /// <param name="Zone">The member's failure domain, such as a rack or an availability zone.</param>
 /// <param name="Tokens">The member's ring positions: the first partition of each range that it owns.</param>
@@ -58,7 +60,7 @@ public sealed record RingResponse
 public sealed record RingMemberResponse(
     string NodeId, string Address, string Zone, IReadOnlyList<int> Tokens, int Primaries, int ReplicaPartitions);
 
-/// <summary>The ratio of the highest load of any member to the mean load. A perfectly balanced ring has the ratio 1.</summary>
+/// <summary>The ratio of the busiest member's load to the average load of all members. A perfectly balanced ring has the ratio 1.</summary>
 /// <param name="PrimariesMaxToMean">The ratio for the number of primary partitions per member.</param>
 /// <param name="ReplicasMaxToMean">The ratio for the number of stored partitions per member.</param>
 public sealed record RingBalanceResponse(double PrimariesMaxToMean, double ReplicasMaxToMean);

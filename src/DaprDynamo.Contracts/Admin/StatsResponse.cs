@@ -3,7 +3,7 @@ namespace DaprDynamo.Contracts.Admin;
 /// <summary>A node's statistics since it started: the response of <c>GET /admin/stats</c>.</summary>
 public sealed record StatsResponse
 {
-    /// <summary>The node's id.</summary>
+    /// <summary>The node's ID.</summary>
     public required string NodeId { get; init; }
 
     /// <summary>The DaprDynamo version that the node runs.</summary>
@@ -81,13 +81,14 @@ public sealed record LatencyBucketResponse(double UpToMs, long Count);
 /// </param>
 /// <param name="Forwards">The number of writes forwarded to a replica of the key.</param>
 /// <param name="FallbackWrites">
-/// The number of records sent to a fallback, a member that accepts writes in place of an unreachable replica.
+/// The number of records sent to a fallback. A fallback is a member that accepts writes in place of an unreachable replica.
 /// </param>
 /// <param name="FallbackCoordinations">
 /// The number of writes that this node coordinated as a fallback because none of the key's replicas was reachable.
 /// </param>
 /// <param name="StraysHandedOver">
-/// The number of records that this node handed over to the members that now store the key, because this node held the only up-to-date copy.
+/// The number of records that this node sent to a key's current replicas. The node does this when it is not a replica of the key, but holds
+/// the only up-to-date copy.
 /// </param>
 /// <param name="PeerBatches">
 /// The number of batches sent to other nodes. All requests that are queued for one node are sent as one batch.
@@ -114,9 +115,9 @@ public sealed record ReplicationStatsResponse(
 }
 
 /// <summary>
-/// Statistics of a node's hints. A hint is a write that the node holds for an unreachable member until it can be delivered.
+/// Statistics of a node's hints. A hint is a write that the node holds for an unreachable member until that member is reachable again.
 /// </summary>
-/// <param name="Pending">The number of undelivered hints, by the id of the target member.</param>
+/// <param name="Pending">The number of undelivered hints, by the ID of the target member.</param>
 /// <param name="Max">The maximum number of hints that the node stores.</param>
 /// <param name="Delivered">The number of hints delivered to their target members since the node started.</param>
 /// <param name="PassedOn">The number of hints that exceeded their maximum age and were sent to another replica of the key instead.</param>
@@ -125,8 +126,10 @@ public sealed record ReplicationStatsResponse(
 public sealed record HintStatsResponse(
     IReadOnlyDictionary<string, long> Pending, long Max, long Delivered, long PassedOn, long DeliveriesFailed, int MaxInFlight);
 
-/// <summary>Statistics of a node's anti-entropy exchanges.</summary>
-/// <param name="Trees">The number of partitions whose Merkle tree is up to date.</param>
+/// <summary>
+/// Statistics of a node's anti-entropy exchanges. In an exchange, two nodes compare their data and repair any differences.
+/// </summary>
+/// <param name="Trees">The number of partitions whose Merkle tree (a tree of hashes, used to compare data) is up to date.</param>
 /// <param name="Exchanges">The number of exchanges that this node has initiated since it started.</param>
 /// <param name="PartitionsCompared">The number of partitions compared in those exchanges.</param>
 /// <param name="PartitionsDifferent">The number of compared partitions that differed.</param>
@@ -135,21 +138,21 @@ public sealed record AntiEntropyStatsResponse(
     int Trees, long Exchanges, long PartitionsCompared, long PartitionsDifferent, IReadOnlyList<ExchangeResponse> Latest);
 
 /// <summary>One anti-entropy exchange.</summary>
-/// <param name="Peer">The peer's node id.</param>
+/// <param name="Peer">The peer's node ID.</param>
 /// <param name="EndedAt">When the exchange ended.</param>
 /// <param name="TookMs">The duration of the exchange, in milliseconds.</param>
 /// <param name="Compared">The number of partitions compared.</param>
 /// <param name="Different">The number of partitions that differed.</param>
-/// <param name="Repaired">The number of records sent, in either direction, to update the stale side.</param>
+/// <param name="Repaired">The number of records sent, in either direction, to update the node that had stale data.</param>
 /// <param name="Complete">False if some Merkle trees were still being built, or if the peer stopped responding during the exchange.</param>
 public sealed record ExchangeResponse(string Peer, DateTimeOffset EndedAt, double TookMs, int Compared, int Different, int Repaired, bool Complete);
 
-/// <summary>Statistics of a node's tombstones. A tombstone marks a deleted key until it is reaped (removed).</summary>
+/// <summary>Statistics of a node's tombstones. A tombstone marks a deleted key. Removing a tombstone is called reaping.</summary>
 /// <param name="Waiting">
-/// The number of tombstones that cannot be reaped yet, by reason: <c>grace</c> (the grace period has not passed, or another replica is
-/// responsible for reaping), <c>memberAway</c> (a member is unreachable), <c>replicaDiffers</c> (a replica has a different record),
-/// <c>hintPending</c> (a hint for the key is undelivered), <c>memberBusy</c> (a member cannot handle more tombstones right now), and
-/// <c>inFlight</c> (all members have confirmed, but older messages may still be in flight).
+/// The number of tombstones that cannot be reaped yet, grouped by reason. The reasons are: <c>grace</c> (the grace period has not passed,
+/// or another replica is responsible for reaping), <c>memberAway</c> (a member is unreachable), <c>replicaDiffers</c> (a replica has a
+/// different record), <c>hintPending</c> (a hint for the key is undelivered), <c>memberBusy</c> (a member cannot handle more tombstones
+/// right now), and <c>inFlight</c> (all members have confirmed the delete, but older messages may still be in flight).
 /// </param>
 /// <param name="Reaped">The number of tombstones reaped since the node started.</param>
 public sealed record TombstoneStatsResponse(IReadOnlyDictionary<string, int> Waiting, long Reaped);

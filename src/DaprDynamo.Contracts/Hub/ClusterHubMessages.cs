@@ -25,7 +25,8 @@ public interface IClusterHubClient
     Task RingChanged(RingMessage message);
 
     /// <summary>
-    /// Sent to the group <c>traces</c> at most four times per second. It contains the requests that were traced since the previous message.
+    /// Sent to the group <c>traces</c> at most four times per second. The message contains the requests that were traced since the previous
+    /// message.
     /// </summary>
     /// <param name="messages">The most recent requests, oldest first.</param>
     /// <param name="missed">The number of requests that were omitted because the message was full or the client was too slow.</param>
@@ -66,14 +67,14 @@ public static class ClusterHubGroups
 public sealed record RingMessage(RingResponse? Ring, MembersResponse? Members, IReadOnlyList<NodeMessage> Nodes, string? Trouble);
 
 /// <summary>A node that the portal monitors.</summary>
-/// <param name="NodeId">The node's id.</param>
+/// <param name="NodeId">The node's ID.</param>
 /// <param name="Feed">The state of the portal's connection to the node: <c>Connecting</c>, <c>Live</c> or <c>Lost</c>.</param>
 /// <param name="FeedSince">When the connection entered this state.</param>
 /// <param name="Trouble">Why the node does not respond, or why the portal cannot read its events; null if there is no problem.</param>
 public sealed record NodeMessage(string NodeId, string Feed, DateTimeOffset FeedSince, string? Trouble);
 
 /// <summary>The trace of a client request.</summary>
-/// <param name="Id">The trace's id. A later message with the same id has more detail and replaces the earlier one.</param>
+/// <param name="Id">The trace's ID. A later message with the same ID has more detail and replaces the earlier message.</param>
 /// <param name="NodeId">The node that received the request from the client.</param>
 /// <param name="Request">The event that the receiving node recorded.</param>
 /// <param name="CoordinatorId">The node to which the request was forwarded; null if it was not forwarded.</param>

@@ -6,7 +6,7 @@ using System.Text.Json.Serialization.Metadata;
 namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
-/// JSON settings for requests to nodes and for their responses. They allow the deepest nesting that a stored value can have.
+/// JSON settings for requests to nodes and for their responses. The settings allow JSON to be nested as deeply as a stored value can be.
 /// </summary>
 public static class ApiJson
 {

@@ -17,12 +17,13 @@ public static class KeyApi
 
     /// <summary>
     /// The maximum size of a value, in bytes of JSON without insignificant white space. If the value is a base64 data URL, the limit
-    /// applies to the decoded bytes instead. The data URL can be wrapped in up to 1 KiB of other JSON.
+    /// applies to the decoded bytes instead. In addition to the data URL, the value can contain up to 1 KiB of other JSON.
     /// </summary>
     public const int MaxValueSizeBytes = 1024 * 1024;
 
     /// <summary>
-    /// The maximum size of a request body, in bytes. It allows for the largest value, some white space and a large vector clock.
+    /// The maximum size of a request body, in bytes. The limit leaves room for the largest value, some white space and a large vector
+    /// clock.
     /// </summary>
     public const int MaxBodySizeBytes = (2 * MaxValueSizeBytes) + (32 * 1024);
 
@@ -64,14 +65,14 @@ public static class KeyApi
     public const string OverwriteParameter = "overwrite";
 
     /// <summary>
-    /// The query parameter that sets a value's time to live (TTL): a number of seconds, or <see cref="KeepEnd"/>. On a read, it extends an
-    /// existing expiry to at least that many seconds from now. On a read, the parameter can also be a JSON pointer (RFC 6901), such as
+    /// The query parameter that sets a value's time to live (TTL): a number of seconds, or <see cref="KeepEnd"/>. On a read, the parameter
+    /// extends an existing expiry to at least that many seconds from now. A read can also pass a JSON pointer (RFC 6901), such as
     /// <c>/seconds</c>. The node then takes the number of seconds from that location in the stored value.
     /// </summary>
     public const string TimeToLiveParameter = "ttl";
 
     /// <summary>
-    /// The value of <see cref="TimeToLiveParameter"/> that makes the new value keep the expiry time of the value that it replaces.
+    /// Pass this as <see cref="TimeToLiveParameter"/> to replace a key's value without changing the key's expiry time.
     /// </summary>
     public const string KeepEnd = "keep";
 
@@ -79,7 +80,7 @@ public static class KeyApi
     public const long MaxTimeToLiveSeconds = 10L * 365 * 24 * 60 * 60;
 
     /// <summary>
-    /// The response header with the number of seconds until the key's last value expires. It is absent if any value never expires.
+    /// The response header with the number of seconds until the key's last value expires. The header is omitted if any value never expires.
     /// </summary>
     public const string ExpiresInHeader = "X-Dynamo-Expires-In";
 
@@ -100,19 +101,19 @@ public static class KeyApi
     /// <summary>The maximum value of <see cref="WaitParameter"/>. Most sidecars and proxies time out after 60 seconds.</summary>
     public const int MaxWaitSeconds = 50;
 
-    /// <summary>The query parameter with the event id from which a watch resumes.</summary>
+    /// <summary>The query parameter with the event ID from which a watch resumes.</summary>
     public const string FromParameter = "from";
 
     /// <summary>
-    /// The request header with the event id from which a watch resumes. It takes precedence over <see cref="FromParameter"/>, because a
-    /// browser reconnects with the original URL and sends its latest event id in this header.
+    /// The request header with the event ID from which a watch resumes. It takes precedence over <see cref="FromParameter"/>, because a
+    /// browser reconnects with the original URL and sends its latest event ID in this header.
     /// </summary>
     public const string LastEventIdHeader = "Last-Event-ID";
 
-    /// <summary>The response header with the id of the node that coordinated the request.</summary>
+    /// <summary>The response header with the ID of the node that coordinated the request.</summary>
     public const string CoordinatorHeader = "X-Dynamo-Coordinator";
 
-    /// <summary>The response header with the comma-separated ids of the replicas that counted towards the quorum.</summary>
+    /// <summary>The response header with the comma-separated IDs of the replicas that counted towards the quorum.</summary>
     public const string ReplicasHeader = "X-Dynamo-Replicas";
 
     /// <summary>The query parameter that selects the keys with a given prefix.</summary>
@@ -137,7 +138,7 @@ public static class KeyApi
     public const int MaxPageLimit = 1000;
 
     /// <summary>
-    /// The maximum size of a page of keys that includes their values, in bytes. A key whose values exceed this size is returned on its own
+    /// The maximum size of one page, in bytes, when a list includes the values. A key whose values exceed this size is returned on its own
     /// page.
     /// </summary>
     public const int MaxPageSizeBytes = 4 * 1024 * 1024;

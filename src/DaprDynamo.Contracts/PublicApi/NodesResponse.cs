@@ -7,10 +7,10 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// </summary>
 public sealed record NodesResponse
 {
-    /// <summary>The cluster's unique id, which differs even between clusters with the same name.</summary>
+    /// <summary>The cluster's unique ID, which differs even between clusters with the same name.</summary>
     public required string Formation { get; init; }
 
-    /// <summary>The members, ordered by id.</summary>
+    /// <summary>The members, ordered by ID.</summary>
     public required IReadOnlyList<NodeResponse> Nodes { get; init; }
 
     /// <summary>For each partition, its replicas in order of preference, as zero-based indexes into <see cref="Nodes"/>.</summary>
@@ -18,6 +18,6 @@ public sealed record NodesResponse
 }
 
 /// <summary>A node of the cluster.</summary>
-/// <param name="NodeId">The node's id. With Dapr, this is also its app id.</param>
+/// <param name="NodeId">The node's ID. With Dapr, this is also its app ID.</param>
 /// <param name="Address">The URL at which other nodes reach the node. Clients on another network may be unable to reach it.</param>
 public sealed record NodeResponse(string NodeId, string Address);

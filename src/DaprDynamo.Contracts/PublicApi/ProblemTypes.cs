@@ -26,7 +26,7 @@ public static class ProblemTypes
     /// <summary>400: the body is not valid JSON, or does not have the expected structure.</summary>
     public const string BadJson = Prefix + "bad-json";
 
-    /// <summary>400 or another client error: the request is invalid for a reason that has no type of its own.</summary>
+    /// <summary>400 or another client error: the request is invalid, and no more specific problem type applies.</summary>
     public const string BadRequest = Prefix + "bad-request";
 
     /// <summary>401: the token is missing or wrong.</summary>
@@ -57,7 +57,7 @@ public static class ProblemTypes
     public const string ConditionFailed = Prefix + "condition-failed";
 
     /// <summary>
-    /// 410: a watch cannot resume, because the nodes no longer retain all changes since the event id. List the keys again.
+    /// 410: a watch cannot resume, because the nodes no longer retain all changes since the event ID. List the keys again.
     /// </summary>
     public const string ChangesForgotten = Prefix + "changes-forgotten";
 

@@ -5,8 +5,8 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Contracts.Telemetry;
 
 /// <summary>
-/// Writes <see cref="RequestEvent.Status"/> as the closest status that exists in release 0.1.0, because clients of that release throw an
-/// exception on a status that they do not know. This type is public only so that source-generated serializers can create it.
+/// Writes <see cref="RequestEvent.Status"/> as the closest status that exists in release 0.1.0. Clients of that release throw an exception
+/// if they read an unknown status. This type is public only so that source-generated serializers can create it.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReleasedStatusConverter : TolerantEnumConverter<RequestStatus>

@@ -4,17 +4,19 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Contracts.Telemetry;
 
 /// <summary>A call that a node made to one member while it handled a request.</summary>
-/// <param name="NodeId">The id of the member that was called.</param>
+/// <param name="NodeId">The ID of the member that was called.</param>
 /// <param name="Kind">The purpose of the call.</param>
-/// <param name="ServesId">The replica for which the member acted as a fallback; null if the member is itself a replica.</param>
+/// <param name="ServesId">
+/// The ID of the unreachable replica that the member substituted for; null if the member is itself a replica.
+/// </param>
 /// <param name="IsHedge">Whether the call was a hedge: an extra call that was made because another member was slow to respond.</param>
 /// <param name="StartMs">When the call started, in milliseconds after the start of the request.</param>
 /// <param name="DurationMs">The duration of the call, in milliseconds; null if it was still in flight when the event was recorded.</param>
 /// <param name="Outcome">The outcome of the call; null if it was still in flight.</param>
 /// <param name="Siblings">The number of values that the member returned; null unless the call is a read.</param>
 /// <param name="Versions">
-/// The member's causal context for the key (the writes that it has seen), as readable text that is truncated if it is long; null unless the
-/// call is a read.
+/// The writes to the key that the member has seen (its causal context), as readable text. Long text is truncated. Null unless the call is a
+/// read.
 /// </param>
 public sealed record RequestCall(
     string NodeId, RequestCallKind Kind, string? ServesId, bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null);

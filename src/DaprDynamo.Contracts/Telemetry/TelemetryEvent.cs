@@ -29,7 +29,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     // Set only during deserialization: JSON may have "status" and "detailedStatus" in either order.
     private string? _receivedDetailedStatus;
 
-    /// <summary>The W3C trace id, shared by all nodes that handled the request; null if there is none.</summary>
+    /// <summary>The W3C trace ID, shared by all nodes that handled the request; null if there is none.</summary>
     public string? TraceId { get; init; }
 
     /// <summary><c>get</c>, <c>create</c>, <c>put</c> or <c>delete</c>.</summary>
@@ -67,7 +67,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// </summary>
     public double? QuorumMs { get; init; }
 
-    /// <summary>The id of the node that coordinated the request.</summary>
+    /// <summary>The ID of the node that coordinated the request.</summary>
     public required string Coordinator { get; init; }
 
     /// <summary>Whether another node forwarded the request to this node.</summary>
@@ -79,7 +79,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// <summary>How many replicas the key has.</summary>
     public required int Replicas { get; init; }
 
-    /// <summary>The ids of the members that had responded by the time the response was sent to the client.</summary>
+    /// <summary>The IDs of the members that had responded by the time the response was sent to the client.</summary>
     public required IReadOnlyList<string> Answered { get; init; }
 
     /// <summary>The number of values that the key had after the request.</summary>
@@ -89,9 +89,9 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     public required IReadOnlyList<RequestCall> Calls { get; init; }
 
     /// <summary>
-    /// Whether <see cref="Calls"/> was recorded. It is false, and the list is empty, if the request was rejected before processing or was
-    /// not sampled. Under heavy load, a node traces only a sample of the requests. It still reports a failed or slow request outside that
-    /// sample, but without its calls.
+    /// Whether <see cref="Calls"/> was recorded. If false, the list is empty. The calls are not recorded if the node rejected the request
+    /// before processing it, or did not sample the request. Under heavy load, a node traces only a sample of the requests. Failed or slow
+    /// requests are reported even if they were not sampled, but without their calls.
     /// </summary>
     public bool HasCallsNoted { get; init; } = true;
 
@@ -105,24 +105,24 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
 }
 
 /// <summary>A member's state changed, for example during a join or a leave.</summary>
-/// <param name="NodeId">The member's id.</param>
+/// <param name="NodeId">The member's ID.</param>
 /// <param name="State">The member's new state, as in <c>/admin/members</c>.</param>
 /// <param name="Phase">The phase of the member's ring change.</param>
 /// <param name="IsRemoved">Whether the member was removed by another node, as opposed to leaving on its own.</param>
 public sealed record MemberEvent(string NodeId, MemberState State, ChangePhase Phase, bool IsRemoved) : TelemetryEvent;
 
 /// <summary>A member stopped responding to the node, or started responding again.</summary>
-/// <param name="NodeId">The member's id.</param>
+/// <param name="NodeId">The member's ID.</param>
 /// <param name="IsSuspect">True if the member stopped responding.</param>
 public sealed record HealthEvent(string NodeId, bool IsSuspect) : TelemetryEvent;
 
 /// <summary>The number of hints that the node holds for a member changed.</summary>
-/// <param name="OwnerId">The id of the member for which the hints are held.</param>
+/// <param name="OwnerId">The ID of the member for which the hints are held.</param>
 /// <param name="Pending">The new number of hints.</param>
 public sealed record HintsEvent(string OwnerId, long Pending) : TelemetryEvent;
 
 /// <summary>A member made progress in copying partitions, or finished copying.</summary>
-/// <param name="NodeId">The member's id.</param>
+/// <param name="NodeId">The member's ID.</param>
 /// <param name="PartitionsDone">The number of partitions copied so far.</param>
 /// <param name="PartitionsTotal">The total number of partitions to copy; 0 if the member is no longer copying.</param>
 /// <param name="SizeBytesDone">The number of bytes copied so far.</param>

@@ -6,10 +6,10 @@ namespace DaprDynamo.Contracts.Telemetry;
 /// </summary>
 public sealed record TelemetryResponse
 {
-    /// <summary>The node's id.</summary>
+    /// <summary>The node's ID.</summary>
     public required string NodeId { get; init; }
 
-    /// <summary>An id that changes each time the node starts. When it changes, the events' sequence numbers start again at 1.</summary>
+    /// <summary>An ID that changes each time the node starts. When it changes, the events' sequence numbers start again at 1.</summary>
     public required string Session { get; init; }
 
     /// <summary>
