@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
 
@@ -13,45 +12,22 @@ public sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Urgenc
     /// <summary>The requests whose receipts to return.</summary>
     public ImmutableArray<ulong> RequestIds { get; init; } = [];
 
-    /// <summary>Whether a read needs only the receipts. Release 0.2.0 returns the record anyway.</summary>
-    public bool OmitsRecord { get; init; }
+    /// <summary>
+    /// For a read: the record is returned only if this basis misses something in it. Null to return it always, as release 0.2.0 does.
+    /// </summary>
+    public ProposalBasis? Basis { get; init; }
 }
 
 /// <summary>Paxos phase 2: asks an acceptor to persist a proposal, without showing it to readers.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Proposal">The proposal.</param>
-/// <param name="Seen">
-/// The causal context against which the proposer evaluated its conditions. Null for a proposal that may already be chosen, and must be
-/// accepted whatever was written since.
+/// <param name="Basis">
+/// What the proposer evaluated its conditions against. Null for a proposal that may already be chosen, and must be accepted whatever was
+/// written since.
 /// </param>
 /// <param name="Echo">The age of the request; see <see cref="ClockEcho"/>.</param>
-public sealed record AcceptRequest(Key Key, Proposal Proposal, VersionVector? Seen, ClockEcho Echo)
-    : DatedRequest(maxMissedSteps: 1, asksForRecords: true)
-{
-    /// <summary>
-    /// The dots of the values that the proposer saw; null for none. An unconditional delete has no dot of its own, so only these reveal
-    /// that the proposer missed one.
-    /// </summary>
-    public VersionVector? SeenValues { get; init; }
-
-    /// <summary>Creates the request for a proposal that is based on a record; null if it may already be chosen.</summary>
-    internal static AcceptRequest Of(Key key, Proposal proposal, DottedVersionVectorSet? basis)
-    {
-        var dots = basis is { IsLive: true } ? basis.Siblings.Select(static sibling => new DotRange(sibling.Dot)) : null;
-        return new(key, proposal, basis?.Context, default) { SeenValues = dots is null ? null : VersionVector.FromRanges(dots) };
-    }
-
-    /// <summary>Whether a replica's record contains a write or a delete that the proposer did not see.</summary>
-    internal bool Misses(DottedVersionVectorSet stored)
-    {
-        if (Seen is null)
-        {
-            return false;
-        }
-
-        return !Seen.Descends(stored.Context) || (SeenValues is not null && stored.HasRemovedAnyOf(SeenValues));
-    }
-}
+public sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho Echo)
+    : DatedRequest(maxMissedSteps: 1, asksForRecords: true);
 
 /// <summary>Reports that a proposal is chosen: the receiver merges its change into the record, and stores its receipts.</summary>
 /// <param name="Key">The key.</param>

@@ -96,13 +96,16 @@ public abstract record PeerRequest
             ?? Kind(ref f, 20, m as PrepareRequest, (ref f, m) => new(f.Key(1, m?.Key), Plain.Ballot(ref f, 2, m?.Ballot))
             {
                 RequestIds = f.Item(3, m?.RequestIds ?? [], Plain.Hashes, absent: [], isThere: m is { RequestIds.IsEmpty: false }),
-                OmitsRecord = f.Flag(4, m?.OmitsRecord),
+                Basis = ProposalBasis.Of(f.OptionalContext(4, m?.Basis?.Context), f.OptionalContext(5, m?.Basis?.Values)),
             })
             ?? Kind(ref f, 21, m as AcceptRequest, (ref f, m) =>
-                new(f.Key(1, m?.Key), Plain.Proposal(ref f, 2, m?.Proposal), f.OptionalContext(3, m?.Seen), f.Echo(4, m?.Echo))
-                {
-                    SeenValues = f.OptionalContext(5, m?.SeenValues),
-                })
+            {
+                var key = f.Key(1, m?.Key);
+                var proposal = Plain.Proposal(ref f, 2, m?.Proposal);
+                var context = f.OptionalContext(3, m?.Basis?.Context);
+                var echo = f.Echo(4, m?.Echo);
+                return new(key, proposal, ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.Values)), echo);
+            })
             ?? Kind(ref f, 22, m as CommitRequest, (ref f, m) => new(
                 f.Key(1, m?.Key), Plain.Proposal(ref f, 2, m?.Proposal), f.Echo(3, m?.Echo)))
 

@@ -46,7 +46,7 @@ internal sealed class Acceptor(NodeContext node, LocalReplica local)
 
             // A tombstone that is being reaped may already be gone from the record.
             var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(local.Fences.TombstoneOf(request.Key));
-            if (request.Misses(stored))
+            if (request.Basis?.Misses(stored) == true)
             {
                 response = new RegisterAnswer(IsGranted: false, before.Promised) { Versions = stored };
                 return before;
@@ -81,8 +81,9 @@ internal sealed class Acceptor(NodeContext node, LocalReplica local)
     private async Task<RegisterAnswer> ReadAsync(PrepareRequest request)
     {
         var register = await local.Registers.ReadAsync(request.Key, CancellationToken.None);
-        var record = request.OmitsRecord ? null : await local.Records.ReadAsync(request.Key, CancellationToken.None);
-        return ResponseWith(isGranted: true, register, record);
+        var record = await local.Records.ReadAsync(request.Key, CancellationToken.None);
+        var isNeeded = request.Basis is null || (record is not null && request.Basis.Misses(record.Versions));
+        return ResponseWith(isGranted: true, register, isNeeded ? record : null);
     }
 
     private async Task<RegisterAnswer> PromiseAsync(PrepareRequest request, Func<ulong>? takeEpoch)

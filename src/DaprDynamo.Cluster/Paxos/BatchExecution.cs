@@ -82,16 +82,14 @@ internal sealed class BatchExecution(
             }
         }
 
-        if (State.Leadership is null || session.NeedsReceiptLookup)
+        var hasConditions = batch.Exists(static queued => queued.HasCondition);
+        var isReady = State.Leadership is null ? await session.PrepareAsync() : await session.CatchUpAsync(hasConditions);
+        if (!isReady)
         {
-            var isReady = State.Leadership is null ? await session.PrepareAsync() : await session.LookUpReceiptsAsync();
-            if (!isReady)
-            {
-                return false;
-            }
-
-            plan = Plan();
+            return false;
         }
+
+        plan = Plan();
 
         // Nothing may be left to propose, for example after finding receipts. The next attempt then answers from a read.
         var shouldPropose = plan.NeedsProposal || State.MayHaveProposalInProgress;

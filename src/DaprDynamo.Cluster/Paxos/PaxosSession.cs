@@ -28,6 +28,7 @@ internal sealed class PaxosSession(
     private readonly KnownReceipts _receipts = new();
     private RoundContext _context = new(view, key, KnownSince: 0, Deadline.Never, Trace: null);
     private bool _hasLookedUpReceipts;
+    private bool _hasReadMajority;
     private DottedVersionVectorSet? _storedOnMajority;
 
     // A tombstone that is being reaped: acceptors still check proposals against it, but the local record no longer merges it.
@@ -41,8 +42,6 @@ internal sealed class PaxosSession(
 
     internal Actor Actor => new(node.SelfId, local.Records.Generation, state.Leadership?.ActorEpoch ?? 0);
 
-    internal bool NeedsReceiptLookup => !_hasLookedUpReceipts && !_receipts.RequestIds.IsEmpty;
-
     internal Receipt? FindReceipt(ulong requestId) => _receipts.Find(requestId);
 
     /// <summary>Starts from the local record. What an earlier attempt has read is discarded, because replicas reject old data.</summary>
@@ -50,6 +49,7 @@ internal sealed class PaxosSession(
     {
         _context = new(view, key, node.Time.GetTimestamp(), deadline, trace);
         _receipts.RequestIds = requestIds;
+        _hasReadMajority = false;
         var stored = await local.Records.ReadAsync(key, CancellationToken.None);
         Known = (stored?.Versions ?? DottedVersionVectorSet.Empty).Merge(_reapedTombstone);
     }
@@ -87,30 +87,30 @@ internal sealed class PaxosSession(
     /// <summary>Sends <see cref="Known"/> to the replicas that did not report it in a read.</summary>
     internal AcceptorRound WriteBack(AcceptorRound read) => acceptors.Merge(_context, Known, nodeId => HasKnown(read, nodeId));
 
-    /// <summary>Finds the receipts of the batch's requests when phase 1, which would return them, is skipped.</summary>
-    /// <returns>False if too few replicas responded.</returns>
-    internal async Task<bool> LookUpReceiptsAsync()
+    /// <summary>
+    /// When phase 1 is skipped, obtains what it would have returned: the receipts of the batch's requests and, for conditions, proof that
+    /// a majority stores nothing newer than <see cref="Known"/>. The check in phase 2 is too late for conditions: a proposal that even one
+    /// acceptor has accepted can be recovered.
+    /// </summary>
+    /// <param name="hasConditions">Whether any operation of the batch has a condition.</param>
+    /// <returns>False if too few replicas responded, or the local record was behind.</returns>
+    internal async Task<bool> CatchUpAsync(bool hasConditions)
     {
-        var leadership = state.Leadership!;
-        var haveOlderExpired = node.Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > node.Options.Paxos.ReceiptRetentionMs;
+        var needsMajority = hasConditions && !_hasReadMajority;
+        var needsReceipts = !_hasLookedUpReceipts && !_receipts.RequestIds.IsEmpty;
+        if (needsMajority || (needsReceipts && !HasAllReceipts()))
+        {
+            return await CheckBasisAsync();
+        }
 
-        // With a member of release 0.2.0, registers retain receipts for longer than the receipt store does.
-        if (view.AllKnow(Feature.Receipts) && (!leadership.MayLackReceipts || haveOlderExpired))
+        if (needsReceipts)
         {
             var found = await local.Registers.Receipts.FindAsync(key, _receipts.RequestIds, CancellationToken.None);
             _receipts.Add(found.Matches);
             _hasLookedUpReceipts = true;
-            return true;
         }
 
-        var lookup = acceptors.Prepare(_context, new(key, Ballot.None) { RequestIds = _receipts.RequestIds, OmitsRecord = true });
-        var hasMajority = await WaitForMajorityAsync(lookup);
-        if (hasMajority)
-        {
-            LearnReceipts(lookup);
-        }
-
-        return hasMajority;
+        return true;
     }
 
     /// <summary>Runs phase 1, then completes any proposal that an earlier proposer left in progress.</summary>
@@ -169,7 +169,7 @@ internal sealed class PaxosSession(
     internal Task<ChosenProposal?> AcceptAsync(ProposalPlan plan)
     {
         var isUnchanged = !plan.ReportsWrites && plan.Change.Equals(_storedOnMajority);
-        return AcceptAsync(isUnchanged ? DottedVersionVectorSet.Empty : plan.Change, plan.Receipts, basis: plan.Known);
+        return AcceptAsync(isUnchanged ? DottedVersionVectorSet.Empty : plan.Change, plan.Receipts, ProposalBasis.Of(plan.Known));
     }
 
     /// <summary>Tells the replicas that a proposal is chosen.</summary>
@@ -201,11 +201,11 @@ internal sealed class PaxosSession(
     }
 
     private async Task<ChosenProposal?> AcceptAsync(
-        DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, DottedVersionVectorSet? basis)
+        DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, ProposalBasis? basis)
     {
         var inherited = state.Leadership!.InheritedReceipts;
         var proposal = new Proposal(state.OnProposing(), change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]);
-        var accepts = acceptors.Accept(_context, AcceptRequest.Of(key, proposal, basis));
+        var accepts = acceptors.Accept(_context, new(key, proposal, basis, Echo: default));
         var isChosen = await accepts.WaitForMajorityAsync(_context.Deadline);
         if (isChosen)
         {
@@ -213,17 +213,54 @@ internal sealed class PaxosSession(
         }
 
         // Acceptors also reject a proposal that misses an unconditional write or delete. After merging that, the ballot is still good.
-        var missed = accepts.Responses.Aggregate(DottedVersionVectorSet.Empty, static (all, response) => all.Merge(response.Versions));
-        _reapedTombstone = missed.IsTombstone ? _reapedTombstone.Merge(missed) : _reapedTombstone;
         var rival = accepts.HighestRejectingBallot;
         state.OnRivalSeen(rival);
-        var hasCaughtUp = rival <= proposal.Id.Ballot && !missed.IsEmpty && await MergeLocallyAsync(missed);
+        var hasCaughtUp = rival <= proposal.Id.Ballot && await MergeMissedAsync(accepts);
         if (!hasCaughtUp)
         {
             state.Resign();
         }
 
         return null;
+    }
+
+    /// <summary>A read of a majority that transfers the record only from replicas that are ahead.</summary>
+    private async Task<bool> CheckBasisAsync()
+    {
+        var basis = ProposalBasis.Of(Known);
+        var check = acceptors.Prepare(_context, new(key, Ballot.None) { RequestIds = _receipts.RequestIds, Basis = basis });
+        var hasMajority = await WaitForMajorityAsync(check);
+        if (!hasMajority)
+        {
+            return false;
+        }
+
+        LearnReceipts(check);
+        if (!check.Grants.Any(grant => basis.Misses(grant.Versions)))
+        {
+            return true;
+        }
+
+        var hasCaughtUp = await MergeMissedAsync(check);
+        Failures += hasCaughtUp ? 0 : 1;
+        return false;
+    }
+
+    /// <summary>Stores the records that acceptors returned, so that the next attempt starts from them.</summary>
+    /// <returns>False if there were none, or they could not be stored.</returns>
+    private async Task<bool> MergeMissedAsync(AcceptorRound round)
+    {
+        var missed = round.Responses.Aggregate(DottedVersionVectorSet.Empty, static (all, response) => all.Merge(response.Versions));
+        _reapedTombstone = missed.IsTombstone ? _reapedTombstone.Merge(missed) : _reapedTombstone;
+        return !missed.IsEmpty && await MergeLocallyAsync(missed);
+    }
+
+    /// <summary>With a member of release 0.2.0, registers retain receipts for longer than the local receipt store does.</summary>
+    private bool HasAllReceipts()
+    {
+        var leadership = state.Leadership!;
+        var haveOlderExpired = node.Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > node.Options.Paxos.ReceiptRetentionMs;
+        return view.AllKnow(Feature.Receipts) && (!leadership.MayLackReceipts || haveOlderExpired);
     }
 
     /// <summary>
@@ -263,6 +300,7 @@ internal sealed class PaxosSession(
     private Register Learn(AcceptorRound round)
     {
         Known = round.Grants.Aggregate(Known, static (all, grant) => all.Merge(grant.Versions));
+        _hasReadMajority = true;
         LearnReceipts(round);
         return round.Grants.Aggregate(Register.Empty, static (all, grant) => all.Join(grant.Register));
     }

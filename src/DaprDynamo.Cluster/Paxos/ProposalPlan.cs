@@ -187,7 +187,7 @@ internal sealed class ProposalPlan
             context, write.Value is { } value ? [new Sibling(written.Dot, value) { ExpiresAtMs = written.ExpiresAtMs }] : []);
 
     private static OperationStatus StatusOfRejection(WriteKey write) =>
-        write is { Value: null, Expected: { HasValue: null, OneOf.IsEmpty: true, NoneOf.IsEmpty: true } }
+        write is { Value: null, Expected.IsAlwaysMet: true }
             ? OperationStatus.NotFound
             : OperationStatus.ConditionFailed;
 }

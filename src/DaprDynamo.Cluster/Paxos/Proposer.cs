@@ -20,6 +20,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <item>Commit: the replicas merge the record and store the receipts. Then the writers get their responses.</item>
 /// </list>
 /// As in Multi-Paxos, the ballot is reused until it is lost or the ring changes, so later writes usually run steps 3 and 4 only.
+/// Before it evaluates a condition, the proposer then checks with a majority that it has missed no unconditional write or delete.
 /// </summary>
 internal sealed class Proposer(
     NodeContext node, EpochTracker views, LocalReplica local, AcceptorClient acceptors, EpochSource epochs, BackgroundWork background,

@@ -21,6 +21,8 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     /// <summary>The write; null for a read.</summary>
     internal WriteKey? Write => operation.Operation as WriteKey;
 
+    internal bool HasCondition => !(Write?.Expected ?? ((ReadKey)operation.Operation).RenewsIf).IsAlwaysMet;
+
     /// <summary>Each form in which the write was proposed. At most one is ever chosen.</summary>
     internal IReadOnlyList<ProposedWrite> Proposed => _proposed;
 

@@ -21,6 +21,9 @@ public sealed record Condition(bool? HasValue)
     /// <summary>The key must not have just the values that one of these tags names.</summary>
     public ImmutableArray<RecordTag> NoneOf { get; init; } = [];
 
+    /// <summary>Whether every record meets the condition.</summary>
+    public bool IsAlwaysMet => HasValue is null && OneOf.IsEmpty && NoneOf.IsEmpty;
+
     /// <summary>Whether the record is what the client expects.</summary>
     public bool IsMetBy(DottedVersionVectorSet record)
     {

@@ -106,7 +106,7 @@ internal sealed class MistakenNode(StorageNode node, SimulatedDisk disk, Planted
                 ? held with { Register = new(RegisterCodec.Encode(RegisterCodec.Decode(register.Bytes) with { Promised = accept.Proposal.Id.Ballot, Accepted = null })) }
                 : held,
             CancellationToken.None));
-        return node.HandleAsync(accept with { Seen = null }, deadline, cancellationToken);
+        return node.HandleAsync(accept with { Basis = null }, deadline, cancellationToken);
     }
 
     private async Task<PeerAnswer> ShowAsync(AcceptRequest accept, Deadline deadline, RegisterAnswer answer)

@@ -78,6 +78,29 @@ public class ProposerFaultTests
         Assert.Equal(OperationStatus.ConditionFailed, Decide(scenario, leader, TheKey, "back", IfMatch(first)).Status);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Write_that_missed_a_delete_is_not_recovered_after_its_proposer_is_cut_off(int replicas)
+    {
+        var majority = (replicas / 2) + 1;
+        using var scenario = Scenario.Start(Engine, nodes: replicas, quorum: new QuorumSettings(replicas, majority, majority));
+        var (leader, other) = (scenario.Walk[0], scenario.Walk[^1]);
+        var network = scenario.Cluster.Network;
+        var first = Decide(scenario, leader, TheKey, "first", Condition.NoValue);
+        var minority = scenario.Walk.Take(majority - 1).Select(static node => node.NodeId).ToHashSet();
+        network.Conditions.Isolate(minority);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(other).Status);
+
+        Assert.Equal(OperationStatus.QuorumNotReached, Decide(scenario, leader, TheKey, "back", IfMatch(first)).Status);
+
+        // Without the last replica, a recovery cannot prove that a majority rejected the write.
+        other.Crash();
+        network.Conditions.Isolate(null);
+        scenario.Run(TimeSpan.FromSeconds(20));
+        Assert.Empty(ReadDecided(scenario, leader, TheKey));
+    }
+
     [Fact]
     public void Majority_serves_strong_reads_when_the_write_quorum_is_three()
     {
