@@ -10,7 +10,7 @@ namespace DaprDynamo.Client;
 /// <param name="mayFallBack">Whether a cluster without conditional writes is reported by a null result instead of an exception.</param>
 internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, TimeProvider time, bool mayFallBack)
 {
-    private const string Alternatives = $"If the update need not be atomic, call {nameof(DaprDynamoClient.MergeAsync)}, or set "
+    private const string Alternatives = $"If the update does not have to be atomic, call {nameof(DaprDynamoClient.MergeAsync)}, or set "
         + $"{nameof(DaprDynamoClientOptions)}.{nameof(DaprDynamoClientOptions.UpdateMode)} to {nameof(UpdateMode.Merge)}.";
 
     private readonly string[] _handledProblems = mayFallBack ? [ProblemTypes.NotSupportedYet] : [];
@@ -59,7 +59,8 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
     }
 
     private static DaprDynamoException NotSupported(DaprDynamoException? cause) =>
-        new($"A node runs a release without conditional writes. Upgrade all nodes. {Alternatives}", cause?.Status, cause)
+        new($"A node runs an older release that does not support conditional writes. Upgrade all nodes. {Alternatives}",
+            cause?.Status, cause)
         {
             ProblemType = ProblemTypes.NotSupportedYet,
             TraceId = cause?.TraceId,
@@ -86,8 +87,8 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
         if (write.Tag is null && write.Read<T>(update.Json).Exists)
         {
             throw new DaprDynamoUnavailableException(
-                $"The key '{update.Key}' now exists, but the responding node runs an older release and cannot report whether this update "
-                + "created it. Read the key before you retry.")
+                $"The key '{update.Key}' now exists, but it is unknown whether this update created it, because the responding node runs an "
+                + "older release. Read the key before you retry.")
             {
                 Outcome = OperationOutcome.Unknown,
             };

@@ -35,17 +35,20 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
         log();
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "GET /nodes at {Node} was rejected with status {Status}, so the client cannot discover other "
-        + "nodes to fail over to. Check the token, and allow the path in the proxy or in Dapr's access control. {Reason}")]
+    [LoggerMessage(1, LogLevel.Warning,
+        "GET /nodes at {Node} was rejected with status {Status}, so the client cannot discover other nodes for failover. "
+        + "Check the token, and make sure that any proxy or Dapr access control policy allows /nodes. {Reason}")]
     private static partial void LogDiscoveryRefused(ILogger logger, string node, int status, string reason);
 
-    [LoggerMessage(2, LogLevel.Warning, "A node runs a release without conditional writes, so UpdateAsync falls back to MergeAsync, "
+    [LoggerMessage(2, LogLevel.Warning,
+        "A node runs an older release that does not support conditional writes, so UpdateAsync falls back to MergeAsync, "
         + "which is not atomic. Upgrade all nodes. To make UpdateAsync fail instead, set UpdateMode to Atomic.")]
     private static partial void LogUpdateFellBack(ILogger logger);
 
     [LoggerMessage(3, LogLevel.Warning, "Waiting for changes failed and is being retried: {Reason}")]
     private static partial void LogWatchRetries(ILogger logger, string reason);
 
-    [LoggerMessage(4, LogLevel.Warning, "Data-protection keys were read without a majority, so the newest key may be missing: {Reason}")]
+    [LoggerMessage(4, LogLevel.Warning,
+        "Data-protection keys could not be read from a majority of the replicas, so the newest key may be missing: {Reason}")]
     private static partial void LogKeyRingFellBack(ILogger logger, string reason);
 }

@@ -56,7 +56,7 @@ public static class DaprDynamoClientExtensions
         if (key is not null && services.Has<DaprDynamoClient>(key))
         {
             throw new InvalidOperationException(
-                $"A DaprDynamoClient is already registered under the key '{key}'. Use another key for another cluster.");
+                $"A DaprDynamoClient is already registered under the key '{key}'. Register each cluster's client under a different key.");
         }
 
         var optionsName = key ?? Options.DefaultName;

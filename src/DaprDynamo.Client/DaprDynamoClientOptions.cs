@@ -87,7 +87,7 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
 
         foreach (var text in Nodes.Where(static text => NodeNames.Parse(text) is null))
         {
-            yield return new ValidationResult($"'{text}' is neither an http or https URL nor a Dapr app id.", [nameof(Nodes)]);
+            yield return new ValidationResult($"'{text}' is neither an http or https URL nor a Dapr app ID.", [nameof(Nodes)]);
         }
 
         if (!Enum.IsDefined(UpdateMode))
@@ -98,7 +98,8 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
 
         if (Nodes.Select(NodeNames.IsAppId).Distinct().Count() > 1)
         {
-            yield return new ValidationResult("Nodes cannot mix URLs and Dapr app ids. Use only one kind.", [nameof(Nodes)]);
+            yield return new ValidationResult("Nodes cannot mix URLs and Dapr app IDs. Use either only URLs or only app IDs.",
+                [nameof(Nodes)]);
         }
     }
 

@@ -201,13 +201,13 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var isTimeout = result.Failure is null or OperationCanceledException || result.Failure.InnerException is OperationCanceledException;
         var timeoutMs = result.Failure is HttpRequestException ? (int)http.Timeout.TotalMilliseconds : options.TimeoutMs;
         var connectTimeout = isUndelivered ? result.Failure?.InnerException as TimeoutException : null;
-        var reason = connectTimeout is not null ? $"and cannot be reached: {connectTimeout.Message}"
-            : isTimeout ? $"within {timeoutMs} ms."
-            : status is not null ? $"but a proxy or sidecar did. {result.Failure!.Message}"
-            : isUndelivered ? $"and cannot be reached: {result.Failure!.Message}"
-            : $"and the connection was lost: {result.Failure!.Message}";
+        var reason = connectTimeout is not null ? $"could not be reached: {connectTimeout.Message}"
+            : isTimeout ? $"did not respond within {timeoutMs} ms."
+            : status is not null ? $"did not respond; a proxy or sidecar returned an error instead. {result.Failure!.Message}"
+            : isUndelivered ? $"could not be reached: {result.Failure!.Message}"
+            : $"did not respond before the connection was lost: {result.Failure!.Message}";
         var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes (starting with {order[0].Name})";
-        return new DaprDynamoUnavailableException($"{nodes} did not respond {reason}", status, result.Failure)
+        return new DaprDynamoUnavailableException($"{nodes} {reason}", status, result.Failure)
         {
             WasNeverSent = wasNeverSent,
             Outcome = isReadOnly || wasNeverSent ? OperationOutcome.NotApplied : OperationOutcome.Unknown,

@@ -63,7 +63,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         ArgumentNullException.ThrowIfNull(etag);
         return etag == EntityTagHeaderValue.Any.Tag ? EntityTagHeaderValue.Any
             : EntityTagHeaderValue.TryParse(etag, out var tag) ? tag
-            : throw new ArgumentException("The ETag is invalid. Pass it as it was read, including the quotation marks.", nameof(etag));
+            : throw new ArgumentException(
+                "The ETag is invalid. Pass the ETag exactly as the read returned it, including the quotation marks.", nameof(etag));
     }
 
     /// <summary>The body of a write. The user's options are for the value; what stands around it is the store's.</summary>

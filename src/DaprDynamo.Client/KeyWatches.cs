@@ -125,7 +125,8 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
         if (response.Content.Headers.ContentType?.MediaType is { } type && type != Requests.StreamMediaType)
         {
             response.Dispose();
-            throw new DaprDynamoUnavailableException($"Expected a stream of changes, but received '{type}'.", response.StatusCode)
+            throw new DaprDynamoUnavailableException($"Expected a stream of changes, but the response has the content type '{type}'.",
+                response.StatusCode)
             {
                 Outcome = OperationOutcome.NotApplied,
             };

@@ -142,7 +142,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         if (members.Formation is null && membership is { Replaces: not null, Discovery.IsAlone: true })
         {
             // The node would create a cluster of its own. Only the store can tell: a member needs no seeds, and may keep the setting.
-            throw new MembershipOptionsException("'Dynamo:Replaces' needs 'Dynamo:Seeds' or Consul discovery to find the cluster.");
+            throw new MembershipOptionsException(
+                "'Dynamo:Replaces' is set, but the node has no way to find the cluster. Set 'Dynamo:Seeds', or use Consul discovery.");
         }
 
         var ledger = await TransferLedger.OpenAsync(store, cancellationToken);

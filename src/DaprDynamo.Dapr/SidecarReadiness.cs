@@ -88,7 +88,8 @@ public sealed class SidecarReadiness(DaprSettings settings, DaprClient dapr, str
 
             var metadata = await dapr.GetMetadataAsync(either.Token).ConfigureAwait(false);
             return metadata.Id is { Length: > 0 } id && id != appId
-                ? $"The sidecar at {settings.HttpEndpoint} belongs to the Dapr app {id}, not to {appId}. Set the ports of this node's own sidecar."
+                ? $"The sidecar at {settings.HttpEndpoint} belongs to the Dapr app {id}, not to {appId}. "
+                    + "Set DAPR_HTTP_PORT and DAPR_GRPC_PORT to the ports of this node's own sidecar."
                 : null;
         }
         catch (DaprException refusal) when (refusal.InnerException is RpcException { StatusCode: StatusCode.Unauthenticated })
@@ -97,11 +98,12 @@ public sealed class SidecarReadiness(DaprSettings settings, DaprClient dapr, str
         }
         catch (DaprException failure)
         {
-            return $"The Dapr sidecar at {settings.HttpEndpoint} did not return its app id. Check DAPR_GRPC_PORT. {(failure.InnerException as RpcException)?.Status.Detail}";
+            return $"The Dapr sidecar at {settings.HttpEndpoint} did not return its app ID. Check DAPR_GRPC_PORT. "
+                + $"{(failure.InnerException as RpcException)?.Status.Detail}";
         }
         catch (OperationCanceledException) when (!stopping.IsCancellationRequested)
         {
-            return $"The Dapr sidecar at {settings.HttpEndpoint} timed out.";
+            return $"The request to the Dapr sidecar at {settings.HttpEndpoint} timed out.";
         }
     }
 }

@@ -15,7 +15,7 @@ public static class SidecarVariables
     /// <summary>Port of the sidecar's gRPC API; 50001 by default.</summary>
     public const string GrpcPort = "DAPR_GRPC_PORT";
 
-    /// <summary>The Dapr app id, set by <c>dapr run</c>. With the Dapr transport, it is also the node id.</summary>
+    /// <summary>The Dapr app ID, set by <c>dapr run</c>. With the Dapr transport, it is also the node ID.</summary>
     public const string AppId = "APP_ID";
 
     /// <summary>

@@ -36,7 +36,8 @@ internal sealed class FolderLock : IDisposable
         catch (Exception error) when (error is UnauthorizedAccessException or DirectoryNotFoundException or PathTooLongException)
         {
             throw new StoreDamagedException(
-                $"Cannot use the data directory '{folder}': {error.Message} Check that the node's user owns it.", error);
+                $"Cannot use the data directory '{folder}': {error.Message} Check that the account that runs the node owns the directory.",
+                error);
         }
         catch (IOException error) when (File.Exists(Path.Combine(folder, FileName)))
         {

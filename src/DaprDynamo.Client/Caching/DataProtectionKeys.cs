@@ -109,7 +109,7 @@ internal sealed class DataProtectionKeys(DaprDynamoClient client, string storeKe
             ? [.. values.SelectMany(static value => value.EnumerateArray()).Select(static key => key.GetString()!)
                 .Distinct(StringComparer.Ordinal)]
             : throw new DaprDynamoException(
-                $"The key '{storeKey}' does not contain data-protection keys. Pass another storeKey to PersistKeysToDaprDynamo.");
+                $"The key '{storeKey}' does not contain data-protection keys. Pass a different storeKey to PersistKeysToDaprDynamo.");
     }
 
     private static ReadOnlyMemory<byte> BodyOf(IReadOnlyList<string> keys)

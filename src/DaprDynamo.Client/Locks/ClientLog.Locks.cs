@@ -14,7 +14,7 @@ internal sealed partial class ClientLog
     internal void LockLost(string name, string reason) => LogLockLost(logger, name, reason);
 
     internal void ReleaseFailed(string name, Exception failure) =>
-        LogReleaseFailed(logger, name, failure is OperationCanceledException ? "The store did not respond in time." : failure.Message);
+        LogReleaseFailed(logger, name, failure is OperationCanceledException ? "The cluster did not respond in time." : failure.Message);
 
     internal void LeaseCallbackFailed(string name, Exception failure) => LogLeaseCallbackFailed(logger, name, failure);
 

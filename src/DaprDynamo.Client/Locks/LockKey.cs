@@ -135,7 +135,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     }
 
     private DaprDynamoException NotALock(string reason) =>
-        new($"The key '{name}' is not a lock: its value {reason}. Use another name for the lock, or delete the key.")
+        new($"The key '{name}' is not a lock: its value {reason}. Use a different name for the lock, or delete the key.")
         {
             ProblemType = ProblemTypes.AlreadyExists,
             Outcome = OperationOutcome.NotApplied,

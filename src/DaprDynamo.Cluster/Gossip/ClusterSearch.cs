@@ -183,7 +183,8 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
         if (earlier is { IsPresent: true } && earlier.Address != node.Members.Address && statuses[node.SelfId] is null && await AnswersAsync(earlier))
         {
             return Warn(
-                $"Another node named {node.SelfId} is already running at {earlier.Address}. Stop it, or set a different Dynamo:NodeId.");
+                $"Another node named {node.SelfId} is already running at {earlier.Address}. "
+                + "Stop that node, or give this node a different Dynamo:NodeId.");
         }
 
         if (view.Present.Length >= MemberGossip.MaxMembers && earlier is null)
@@ -233,7 +234,7 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
     private static string ShortOf(List<string> refusals, string? mostTelling) =>
         refusals.Count < 2
             ? string.Concat(refusals)
-            : $"{mostTelling ?? refusals[0]} This is one of {refusals.Count} reasons why the node is waiting.";
+            : $"{mostTelling ?? refusals[0]} There are {refusals.Count} reasons why the node is waiting; only this one is shown.";
 
     private string Wait(string sentence, bool isTold = false)
     {

@@ -83,7 +83,7 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
             {
                 return IsSelf(request.Self)
                     ? new ClusterNotFound(Self, Others, Reason: null)
-                    : new PeerFailure(PeerFailureKind.Refused, $"Both nodes have the id {table.SelfId}. Node ids must be unique.");
+                    : new PeerFailure(PeerFailureKind.Refused, $"Both nodes have the ID {table.SelfId}. Node IDs must be unique.");
             }
 
             Meet(request.Self, request.Others, hasAnswered: false);
@@ -160,14 +160,15 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
     }
 
     private string? ReasonAgainstSelf() => ReasonAgainst(Self) ?? (!_isFirst && (_missesSeeds || Others.Any(node => node.MissesSeeds))
-        ? "Some seeds have not responded. Without them, only a node that lists itself as its first seed can create the cluster."
+        ? "Some seeds have not responded. Until they respond, a node can create the cluster only if it is the first entry in its own seed "
+            + "list."
         : null);
 
     private string? ReasonAgainst(UnjoinedNode candidate) =>
         _votedFor is { } vote && vote.NodeId != candidate.NodeId && time.GetElapsedTime(vote.At) < VoteLifetime
-            ? $"{table.SelfId} has voted for {vote.NodeId} to create the cluster."
+            ? $"{table.SelfId} has already agreed that {vote.NodeId} will create the cluster."
         : _isCandidate && candidate.NodeId != table.SelfId ? $"{table.SelfId} is about to create the cluster itself."
-        : _rounds < RoundsBeforeForming ? $"{table.SelfId} has only just started searching for an existing cluster."
+        : _rounds < RoundsBeforeForming ? $"{table.SelfId} has just started and is still searching for an existing cluster."
         : Chosen is var chosen && chosen.NodeId != candidate.NodeId ? $"{chosen.NodeId} will create the cluster."
         : null;
 

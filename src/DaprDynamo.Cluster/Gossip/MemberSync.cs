@@ -31,11 +31,11 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         {
             node.Alerts.Warn(
                 $"cluster of {request.SenderId}",
-                $"{request.SenderId} belongs to a different cluster with the same name (its cluster id is {request.Formation}, "
+                $"{request.SenderId} belongs to a different cluster with the same name (its cluster ID is {request.Formation}, "
                 + $"not {formation}). One of the two nodes probably started empty and without seeds. "
-                + "Find out which cluster holds your data before you empty a data directory.");
+                + "Before you delete either node's data directory, find out which cluster holds your data.");
             return new PeerFailure(PeerFailureKind.Refused,
-                $"This is a different cluster with the same name: its cluster id is {formation}, not {request.Formation}.");
+                $"This is a different cluster with the same name: its cluster ID is {formation}, not {request.Formation}.");
         }
 
         node.Alerts.Resolve($"cluster of {request.SenderId}");
@@ -129,13 +129,14 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
             // First of all: as soon as the node knows what it is said to keep, it is asked for it.
             await ledger.BeginRefillAnewAsync();
             node.Logger.LogWarning(
-                "{NodeId} was offline while a removed member's data was redistributed; copying all its data again from the other replicas",
+                "{NodeId} was offline while a removed member's data was redistributed. "
+                + "The node is copying all its data again from the other replicas",
                 node.SelfId);
         }
 
         if (IsForestalledBy(node.Members.Current, records))
         {
-            node.Logger.LogInformation("{NodeId} cancelled its ring change, because another one started first", node.SelfId);
+            node.Logger.LogInformation("{NodeId} cancelled its ring change, because another ring change started first", node.SelfId);
             await node.Members.ChangeAsync(now => IsForestalledBy(now, records) ? [.. records, RingPlans.GiveUp(now.Members[node.SelfId])] : records);
         }
         else

@@ -138,8 +138,9 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
                 else if (!isKnown)
                 {
                     node.Logger.LogInformation(
-                        "{NodeId} cannot check whether its data directory was restored from a backup, because too few members respond; "
-                        + "as a precaution, it versions new writes under a new id (storage generation)",
+                        "{NodeId} cannot check whether its data directory was restored from a backup, because too few members are "
+                        + "responding. As a precaution, the node starts a new storage generation, so that new writes cannot reuse old "
+                        + "version numbers",
                         node.SelfId);
                     await RenewGenerationAsync();
                 }
@@ -169,7 +170,8 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
         }
         catch (StoreException failure)
         {
-            node.Logger.LogWarning(failure, "{NodeId} failed to save its new storage generation, and is using it anyway", node.SelfId);
+            node.Logger.LogWarning(failure,
+                "{NodeId} failed to save its new storage generation to disk, but continues with the new generation", node.SelfId);
         }
     }
 
@@ -271,7 +273,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
     }
 
     private void Warn() => node.Logger.LogWarning(
-        "The data directory of {NodeId} is an old copy, such as a restored backup: other members have seen a newer one. "
+        "The data directory of {NodeId} is an old copy, such as a restored backup. Other members have seen newer data from this node. "
         + "The node is starting a new storage generation and copying its data from the other replicas",
         node.SelfId);
 }

@@ -69,7 +69,8 @@ internal sealed class StaleRecords(NodeContext node, LocalReplica local, Replica
         if (isHeld.Count(held => held == false) is > 0 and var kept)
         {
             node.Logger.LogWarning(
-                "{Partitions} partitions have no complete copy on another replica, so their restored records are kept. "
+                "The node keeps the records from the restored backup in {Partitions} partitions, because no other replica has a complete "
+                + "copy of those partitions. "
                 + "Deleted values may reappear",
                 kept);
         }

@@ -38,7 +38,7 @@ internal sealed class Readiness(
         var suspects = view.Present.Where(isSuspect).ToList();
         var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), view.Present.Length);
         return view.Present.Length - suspects.Count >= needed ? null
-            : $"The node cannot reach {string.Join(", ", suspects)}, which leaves fewer than the {needed} members that a request needs. "
+            : $"The node cannot reach {string.Join(", ", suspects)}. A request needs {needed} members, and fewer are reachable. "
                 + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution.";
     }
 
@@ -54,7 +54,7 @@ internal sealed class Readiness(
             { State: MemberState.Pending } or { Phase: not ChangePhase.None, Tokens.IsEmpty: true } =>
                 "The node is joining the ring and copying its partitions.",
             _ => transfer.CountPartitionsToRefill(view) is > 0 and var left
-                ? $"The node lost its data and has {left} partitions left to copy from the other replicas."
+                ? $"The node lost its data and must still copy {left} partitions from the other replicas."
                 : null,
         };
     }

@@ -133,7 +133,7 @@ internal sealed class StopCheck(
 
         uncompared.Add(nodeId);
         return new(Safety.Unknown, isRecent
-            ? $"Some records could not be copied to {nodeId}: either they are corrupt, or that node is rejecting writes."
+            ? $"Some records could not be copied to {nodeId}. Either the records are corrupt, or that node is rejecting writes."
             : $"{node.SelfId} is still comparing its data with {nodeId}. Repeat the check every few seconds.");
     }
 

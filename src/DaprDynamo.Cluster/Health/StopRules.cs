@@ -24,14 +24,15 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     {
         null => new(Safety.Unsafe, $"{nodeId} is not responding."),
         { Health: null } => new(
-            Safety.Unknown, $"{nodeId} runs a release older than 0.3.0, which cannot report whether its data is complete."),
+            Safety.Unknown, $"{nodeId} runs a release older than 0.3.0, so it cannot report whether its data is complete."),
         { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
         { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
         { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it from the other replicas."),
         { Status.IncompletePartitions: > 0 } => new(
             Safety.Unsafe, $"{nodeId} has incomplete copies of some partitions. See /admin/members."),
         { Health.IsReady: false } => new(Safety.Unsafe, $"{nodeId} is not ready."),
-        _ when response.Status.ViewDigest != view.Digest => new(Safety.Unknown, $"{nodeId} has a different member list."),
+        _ when response.Status.ViewDigest != view.Digest =>
+            new(Safety.Unknown, $"The member list of {nodeId} differs from this node's list."),
         _ => new(Safety.Safe),
     };
 
@@ -50,7 +51,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
 
         if (own.State == MemberState.Left)
         {
-            return new(Safety.Unsafe, [], [$"{selfId} has left, but the other members have not confirmed it yet."]);
+            return new(Safety.Unsafe, [], [$"{selfId} has left, but the other members have not confirmed its departure yet."]);
         }
 
         if (notServingReason is not null)
@@ -124,7 +125,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     {
         if (candidates.Length < needed)
         {
-            var reason = $"The cluster cannot spare a node: requests need {needed} nodes, and {candidates.Length} would remain.";
+            var reason = $"Too few nodes would remain: requests need {needed} nodes, and only {candidates.Length} would be available.";
             return [new(Safety.Unsafe, partition, reason, NeedsMoreNodes: true)];
         }
 

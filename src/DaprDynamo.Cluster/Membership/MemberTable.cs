@@ -68,7 +68,7 @@ internal sealed class MemberTable : IMembership
         if (saved is not null && saved.SelfId != options.NodeId)
         {
             throw new StoreMismatchException(
-                $"The data directory belongs to {saved.SelfId}, but this node's id is {options.NodeId}. "
+                $"The data directory belongs to {saved.SelfId}, but this node's ID is {options.NodeId}. "
                 + $"Set Dynamo:NodeId to {saved.SelfId}, or use a different directory.");
         }
 

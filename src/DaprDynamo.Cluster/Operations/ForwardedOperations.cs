@@ -55,7 +55,8 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
             {
                 // Not as stale: the sender would send it again, and it may have been carried out.
                 return Task.FromResult<PeerAnswer>(new PeerFailure(
-                    PeerFailureKind.Failed, "The operation arrived too late to determine whether it was already executed."));
+                    PeerFailureKind.Failed, "The forwarded operation arrived so late that the node can no longer check whether it has "
+                        + "already executed the operation."));
             }
 
             _underWay.Add(request.Id, mine);

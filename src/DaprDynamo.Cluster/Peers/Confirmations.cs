@@ -79,7 +79,7 @@ internal sealed class Confirmations(NodeContext node, ReplicaClient replicas, Ep
     internal string? KeepersOutOfReach(ClusterView view) =>
         view.Ring.Moves.Partitions.Select(partition => view.Ring.From.PreferenceListOf(partition).Primaries).FirstOrDefault(keepers => !keepers.IsEmpty && keepers.All(IsDown)) is { IsDefault: false } silent
             ? $"All replicas of some partitions are down ({string.Join(", ", silent)}). "
-                + "Start one of them, or force their removal if they are permanently lost."
+                + "Start one of these nodes. If they are permanently lost, force their removal."
             : null;
 
     /// <summary>

@@ -54,7 +54,7 @@ internal sealed class ChangeLeader(
             node.Logger.LogInformation(
                 "{Member}: {Step}",
                 led.NodeId,
-                isHopeless ? "ring change aborted, because members that it depends on are down"
+                isHopeless ? "ring change aborted, because members that the change needs are down"
                 : next.Phase == ChangePhase.Switched && !down.IsEmpty
                     ? $"reads switched to the new owners; the members that are down ({string.Join(", ", down)}) "
                         + "must copy their data again when they return"
@@ -83,7 +83,7 @@ internal sealed class ChangeLeader(
             ? "More than half of the members failed to save the ring change. Their disks may be full."
             : !led.IsForced && confirmations.KeepersOutOfReach(view) is { } silent ? silent
             : copying is not null ? $"{copying} is still copying its partitions."
-            : led.NodeId == node.SelfId && isSelfCopying ? "The node is still sending records that other replicas lack."
+            : led.NodeId == node.SelfId && isSelfCopying ? "The node is still sending records that are missing on other replicas."
             : null;
     }
 

@@ -49,29 +49,32 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
 
         if (proposed.State == MemberState.Pending && FirstInLine(view) is { } first && first != proposed.NodeId)
         {
-            return $"{first} must join first.";
+            return $"Nodes join one at a time, and {first} must join first.";
         }
 
         if (proposed.State == MemberState.Pending && view.Present.Remove(proposed.NodeId) is { IsEmpty: false } others
             && others.All(nodeId => view.Members[nodeId].Knows > proposed.Knows))
         {
             // What they keep it could neither take over nor read.
-            return $"{proposed.NodeId} runs an older release than every member of the cluster. Upgrade it before it joins.";
+            return $"{proposed.NodeId} runs an older release than every member of the cluster. Upgrade the node before it joins.";
         }
 
         if (proposed.IsRemoved && !request.IsForced && proposed.NodeId != table.SelfId && !detector.IsSuspect(proposed.NodeId))
         {
-            return $"{proposed.NodeId} is still responding to {table.SelfId}. Make it leave the cluster instead, or force its removal.";
+            return $"{proposed.NodeId} is still responding to {table.SelfId}, and only a dead node can be removed. "
+                + "Use 'leave' instead, or force the removal.";
         }
 
         // The record says for ever whose place a member took; only while it joins is that still to come.
         if (proposed is { State: MemberState.Pending, Replaces: { } dead } && (dead == table.SelfId || !detector.IsSuspect(dead)))
         {
-            return $"{dead} cannot be replaced, because it is still running (as seen by {table.SelfId}).";
+            return $"{dead} cannot be replaced, because {table.SelfId} reports that it is still running.";
         }
 
         var predicted = view.With([proposed]).Ring.To.Digest;
-        return predicted == request.PredictedDigest ? null : $"{table.SelfId} expects different partition owners after this change.";
+        return predicted == request.PredictedDigest
+            ? null
+            : $"{table.SelfId} disagrees about which nodes would own the partitions after this change.";
     }
 
     /// <summary>The newcomer that goes first: the lowest id of those that answer and may join.</summary>
@@ -93,7 +96,7 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
             var epoch = table.Current.Epoch;
             if (_promisedTo is not null && _promisedTo != leaderId && _promisedAtEpoch == epoch && time.GetElapsedTime(_promisedAt) < Duration)
             {
-                return $"{_promisedTo} is already starting a ring change (as seen by {table.SelfId}).";
+                return $"{table.SelfId} reports that {_promisedTo} is already starting a ring change.";
             }
 
             (_promisedTo, _promisedAt, _promisedAtEpoch) = (leaderId, time.GetTimestamp(), epoch);

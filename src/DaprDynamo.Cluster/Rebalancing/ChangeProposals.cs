@@ -34,7 +34,7 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
         if (!proposed.IsRemoved && planned.Ring.Moves.Gainers.FirstOrDefault(confirmations.IsDown) is { } downId)
         {
             // It would be given up at once, and begun again, and no other change would ever get its turn.
-            return $"{downId} would receive data in this change, but is down. Start or remove it first.";
+            return $"{downId} is down, but this change would move data to it. Start or remove that node first.";
         }
 
         if (!isForced && confirmations.KeepersOutOfReach(planned) is { } silent)
@@ -77,7 +77,7 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
     /// </summary>
     private string? NeededBy(ClusterView view, string leaverId) => Confirmations.Voters(view).FirstOrDefault(nodeId => nodeId != leaverId
         && !confirmations.IsDown(nodeId) && (!confirmations.HasSettled(nodeId, view.Epoch) || replicas.Statuses[nodeId]!.AwaitedOwners.Contains(leaverId))) is { } waiting
-            ? $"{waiting} must first copy data from {leaverId}."
+            ? $"{leaverId} cannot leave yet, because {waiting} must first copy data from it."
             : null;
 
     private string? ReasonIn(ClusterView planned, List<string> asked, PeerAnswer[] answers, bool isForced, long started)

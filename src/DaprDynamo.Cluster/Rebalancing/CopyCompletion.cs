@@ -36,8 +36,8 @@ internal sealed class CopyCompletion(NodeContext node, TransferLedger ledger, Re
             var awaited = ledger.AwaitedIn(view, node.SelfId) is { IsEmpty: false } owners ? string.Join(" or ", owners) : "all members";
             node.Alerts.Warn(
                 Alert,
-                $"{node.SelfId} may be missing older writes in {left} partitions, because some replicas were down when it copied them. "
-                + $"It is waiting for {awaited}. Remove any member that is permanently lost.");
+                $"{node.SelfId} may be missing older writes in {left} partitions, because some replicas were down when it copied those "
+                + $"partitions. The node is waiting for {awaited} to return. Remove any member that is permanently lost.");
         }
         else
         {

@@ -39,7 +39,7 @@ internal sealed class OrphanedRecords(
                 }
                 catch (StoreException failure)
                 {
-                    node.Logger.LogWarning(failure, "Failed to drop records that moved to other nodes; retrying");
+                    node.Logger.LogWarning(failure, "Failed to delete local copies of records that now belong to other nodes; retrying");
                 }
             }
 
@@ -66,7 +66,8 @@ internal sealed class OrphanedRecords(
 
         if (count > 0)
         {
-            node.Logger.LogInformation("{NodeId} dropped {Records} records that moved to other nodes", node.SelfId, count);
+            node.Logger.LogInformation("{NodeId} deleted its copies of {Records} records that now belong to other nodes", node.SelfId,
+                count);
         }
 
         return isAllGone;

@@ -98,7 +98,7 @@ internal sealed class RingChanges(
 
         if (nodeId == node.SelfId)
         {
-            return $"{nodeId} cannot remove itself. Make it leave the cluster instead.";
+            return $"{nodeId} cannot remove itself. Use 'leave' instead.";
         }
 
         if (dead is { IsRemoved: true, Phase: not ChangePhase.None })
@@ -111,7 +111,7 @@ internal sealed class RingChanges(
 
         if (!isForced && !replicas.Detector.IsSuspect(nodeId))
         {
-            return $"{nodeId} is still responding. Make it leave the cluster instead, or force its removal.";
+            return $"{nodeId} is still responding, and only a dead node can be removed. Use 'leave' instead, or force the removal.";
         }
 
         var settings = view.Settings;
@@ -213,13 +213,13 @@ internal sealed class RingChanges(
 
         if (leases.FirstInLine(view) is { } first && first != node.SelfId)
         {
-            return $"{first} must join first.";
+            return $"Nodes join one at a time, and {first} must join first.";
         }
 
         MemberRecord? dead = null;
         if (node.Members.Options.Replaces is { } deadId && !view.Members.TryGetValue(deadId, out dead))
         {
-            return $"{node.SelfId} cannot replace {deadId}: the cluster has never had a member with that id. Check Dynamo:Replaces.";
+            return $"{node.SelfId} cannot replace {deadId}: the cluster has never had a member with that ID. Check Dynamo:Replaces.";
         }
 
         try

@@ -30,13 +30,14 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
 
         if (ledger.Lacks(request.Partition))
         {
-            return new PeerFailure(PeerFailureKind.NotCopied, "The node is still copying this partition itself.");
+            return new PeerFailure(PeerFailureKind.NotCopied,
+                "The node cannot send this partition, because it has not finished copying the partition from other nodes.");
         }
 
         if (Interlocked.Increment(ref _pagesBeingRead) > node.Options.MaxTransfers)
         {
             Interlocked.Decrement(ref _pagesBeingRead);
-            return new PeerFailure(PeerFailureKind.Overloaded, "The node is serving too many transfers.");
+            return new PeerFailure(PeerFailureKind.Overloaded, "The node is already sending too many partitions to other nodes.");
         }
 
         try

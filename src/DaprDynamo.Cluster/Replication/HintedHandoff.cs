@@ -98,7 +98,8 @@ internal sealed class HintedHandoff(NodeContext node, EpochTracker views, HintSt
         if (dropped > 0)
         {
             node.Logger.LogWarning(
-                "Dropped {Hints} corrupt hints for {Owner}; anti-entropy will bring that member up to date",
+                "Dropped {Hints} corrupt hints (pending writes) for {Owner}; that member will get the writes from the other replicas "
+                + "(anti-entropy)",
                 dropped, ownerId);
         }
 

@@ -153,8 +153,8 @@ internal sealed class RecordRepair(NodeContext node, LocalRecords records, Regis
         // Written as in a URL: a key may hold any character.
         node.Logger.LogError(
             damage,
-            "The value of key {Key} is lost: it was corrupt on the disk of {NodeId}, and no other replica has it. "
-            + "The key can be written again",
+            "The value of key {Key} is lost: it was corrupt on the disk of {NodeId}, and no other replica has a copy. "
+            + "You can write a new value to the key",
             Uri.EscapeDataString(key.ToString()),
             node.SelfId);
     }
@@ -168,7 +168,7 @@ internal sealed class RecordRepair(NodeContext node, LocalRecords records, Regis
             _toldAt = node.Time.GetTimestamp();
             node.Logger.LogWarning(
                 "Found corrupt records on the disk of {NodeId}: "
-                + "{Repaired} restored from other replicas, {Left} waiting to be restored once all their replicas respond",
+                + "{Repaired} were restored from other replicas, and {Left} will be restored when all their replicas respond",
                 node.SelfId, Interlocked.Exchange(ref _repaired, 0), left);
         }
     }

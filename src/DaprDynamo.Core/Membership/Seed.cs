@@ -43,7 +43,7 @@ public sealed record Seed(string Name, Uri Address)
             if (!TryParse(text, out var seed) || NodeId.IsValid(text) != throughDapr)
             {
                 yield return throughDapr
-                    ? $"'{HostAddress.Shown(text)}' is not an app id: with Dapr, seeds are node ids"
+                    ? $"'{HostAddress.Shown(text)}' is not an app ID: with Dapr, seeds are node IDs"
                     : $"'{HostAddress.Shown(text)}' is not of the form http://host:port or id=http://host:port";
             }
             else if (!names.Add(seed.Name))

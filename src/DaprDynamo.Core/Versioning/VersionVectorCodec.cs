@@ -131,7 +131,7 @@ internal static class VersionVectorCodec
     {
         if (nodeIdSizeBytes is 0 or > MaxNodeIdSizeBytes)
         {
-            throw new ArgumentException("Invalid length of a node id.");
+            throw new ArgumentException("Invalid length of a node ID.");
         }
     }
 }

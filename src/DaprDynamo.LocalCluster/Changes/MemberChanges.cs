@@ -41,8 +41,8 @@ internal sealed class MemberChanges(ClusterClients cluster, Action<string> show)
         catch (DaprDynamoUnavailableException silence) when (!member.IsSelf && silence.Outcome == OperationOutcome.NotApplied)
         {
             throw new ToolException(
-                $"{silence.Message} Its advertised address is {member.Address}. If this machine reaches it at a different address, "
-                + "pass that with --address. If the node is dead, use 'remove' instead.",
+                $"{silence.Message} The node's advertised address is {member.Address}. If this machine must use a different address to "
+                + "reach the node, pass that address with --address. If the node is dead, use 'remove' instead.",
                 ExitCodes.Unavailable);
         }
 

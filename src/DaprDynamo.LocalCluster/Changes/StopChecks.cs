@@ -59,7 +59,8 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
         {
             var response = await cluster.Admin.CheckOkToStopAsync(node, cancellationToken);
             return nodeId is null || response.NodeId == nodeId ? (response, select(response).NeedsMoreNodes) : throw new ToolException(
-                $"{response.NodeId} responded at {node.Uri}, not {nodeId}. Set --address to the node itself, not to a load balancer.",
+                $"Expected {nodeId} at {node.Uri}, but {response.NodeId} responded. "
+                + "Set --address to the node itself, not to a load balancer.",
                 ExitCodes.BadArguments);
         }
         catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
@@ -69,8 +70,8 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
         catch (DaprDynamoUnavailableException failure) when (node != cluster.Node)
         {
             throw new ToolException(
-                $"{failure.Message} Its advertised address is {node.Uri}. If this machine reaches it at a different address, "
-                + "pass that with --address.",
+                $"{failure.Message} The node's advertised address is {node.Uri}. "
+                + "If this machine must use a different address to reach the node, pass that address with --address.",
                 ExitCodes.Unavailable);
         }
     }
@@ -90,7 +91,8 @@ internal sealed class StopChecks(ClusterClients cluster, string? nodeId, Func<Ok
             Reasons =
             [
                 $"{nodeId} runs a release before 0.3.0, which does not support this check. "
-                    + "Stop it only while 'daprdynamo members' shows every node as Ready, and upgrade all nodes before you replace a disk.",
+                    + "Stop the node only while 'daprdynamo members' shows every node as Ready. "
+                    + "Upgrade all nodes before you replace a disk.",
             ],
         };
         return new OkToStopResponse { NodeId = nodeId, Stop = unknown, LoseDisk = unknown };

@@ -30,7 +30,7 @@ internal static class ChangeRun
         }
         catch (OperationCanceledException) when (run.Stopping.IsCancellationRequested)
         {
-            throw new ToolException("Stopped waiting. The change continues in the cluster.", ExitCodes.Interrupted);
+            throw new ToolException("Stopped waiting. The cluster continues the change in the background.", ExitCodes.Interrupted);
         }
     }
 }

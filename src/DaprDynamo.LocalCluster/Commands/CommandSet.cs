@@ -18,19 +18,20 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     private readonly Option<bool> _noColor = new("--no-color") { Description = "Disable colors. Setting NO_COLOR has the same effect." };
     private readonly Option<string?> _address = new("--address")
     {
-        Description = "Address of a node, such as http://10.0.0.1:5081. Default: the saved address, or else the local cluster.",
+        Description = "Address of a node, such as http://10.0.0.1:5081. "
+            + "Default: the address saved with 'config set', or the local cluster if no address is saved.",
         HelpName = "url",
     };
     private readonly Option<string?> _apiToken = new("--api-token")
     {
-        Description = "Token for the key API (Dynamo:ApiToken). Other users of this machine can see arguments, "
-            + $"so prefer 'config set' or {ClusterChoice.ApiTokenVariable}.",
+        Description = $"Token for the key API (Dynamo:ApiToken). Other users of this machine can see command-line arguments, so prefer "
+            + $"'config set' or {ClusterChoice.ApiTokenVariable}.",
         HelpName = "token",
     };
     private readonly Option<string?> _clusterToken = new("--cluster-token")
     {
-        Description = "Token for the admin API (Dynamo:ClusterToken). Other users of this machine can see arguments, "
-            + $"so prefer 'config set' or {ClusterChoice.ClusterTokenVariable}.",
+        Description = $"Token for the admin API (Dynamo:ClusterToken). Other users of this machine can see command-line arguments, so "
+            + $"prefer 'config set' or {ClusterChoice.ClusterTokenVariable}.",
         HelpName = "token",
     };
 
@@ -75,7 +76,8 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     private static Option<int> CreatePort() => Limit(
         new Option<int>("--port")
         {
-            Description = "Port of the local cluster's portal. Node N listens on this port plus N.",
+            Description =
+                "Port of the local cluster's portal. The first node listens on this port + 1, the second on this port + 2, and so on.",
             DefaultValueFactory = _ => LocalClusterOptions.PortDefault,
         },
         1,

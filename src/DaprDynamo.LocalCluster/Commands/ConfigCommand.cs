@@ -31,7 +31,8 @@ internal static class ConfigCommand
         var name = NameArgument();
         var value = new Argument<string?>("value")
         {
-            Description = "The value. Omit a token's value to enter it at a hidden prompt, which keeps it out of the shell history.",
+            Description =
+                "The value. For a token, omit the value and type it at the hidden prompt. This keeps the token out of the shell history.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         return set.ForSettings(new Command("set", "Saves a setting.") { name, value }, async run =>

@@ -16,7 +16,10 @@ internal static class DeleteCommand
             Description = "Delete only if the key's ETag matches (see 'get --json').",
             HelpName = "etag",
         };
-        var clock = new Option<string?>("--clock") { Description = "Delete only the values read with this clock (see 'get --json')." };
+        var clock = new Option<string?>("--clock")
+        {
+            Description = "Delete only the values that an earlier read returned. Pass that read's clock (see 'get --json').",
+        };
         var quorum = KeyArguments.Quorum();
         var prefix = new Option<string?>("--prefix") { Description = "Delete all keys with this prefix. Asks for confirmation first." };
         var dryRun = new Option<bool>("--dry-run") { Description = "With --prefix: count the keys without deleting them." };

@@ -22,7 +22,7 @@ internal sealed record Failure(string? Sentence, int ExitCode)
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
             "The token is missing or wrong. Pass --api-token for key commands, or --cluster-token for node commands. "
-            + "Tokens saved with 'config set' are sent only to the saved address, not to another --address.",
+            + "A token saved with 'config set' is sent only to the saved address, so it is not used if --address names a different one.",
             ExitCodes.Unauthorized),
         DaprDynamoUnavailableException
         {
@@ -30,7 +30,7 @@ internal sealed record Failure(string? Sentence, int ExitCode)
             {
                 HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
             },
-        } => new($"{exception.Message.TrimEnd('.')}. Start that node, or pass another with --address.", ExitCodes.Unavailable),
+        } => new($"{exception.Message.TrimEnd('.')}. Start that node, or pass another node's URL with --address.", ExitCodes.Unavailable),
         DaprDynamoOverloadedException or QuorumNotReachedException or DaprDynamoUnavailableException =>
             new(exception.Message, ExitCodes.Unavailable),
         DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new(

@@ -27,7 +27,8 @@ internal static class HostCommands
     };
 
     internal static Command CreateNode() =>
-        Create<NodeOptions>(NodeName, "Runs one storage node of a cluster that can span several machines.", NodeOptions.Section);
+        Create<NodeOptions>(NodeName, "Runs a single storage node. Use this command to build a cluster across several machines.",
+            NodeOptions.Section);
 
     internal static Command CreatePortal()
     {

@@ -13,7 +13,8 @@ internal static class JoinCommand
     {
         var node = new Argument<string?>("node")
         {
-            Description = "With --address: the id of a node that you start yourself (see 'node --help'). Waits until it has joined.",
+            Description = "Only with --address: the ID of a node that you start yourself (see 'node --help'). "
+                + "The command waits until that node has joined.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var zone = new Option<string?>("--zone") { Description = "Failure domain of the new node (local cluster only)." };
@@ -25,7 +26,7 @@ internal static class JoinCommand
     {
         if (node is not null)
         {
-            throw new ToolException($"The local cluster assigns node ids automatically. Omit '{node}'.", ExitCodes.BadArguments);
+            throw new ToolException($"The local cluster assigns node IDs automatically. Omit '{node}'.", ExitCodes.BadArguments);
         }
 
         var added = await run.ChangeLocalAsync(changes => changes.JoinAsync(zone, run.Stopping));
@@ -38,8 +39,8 @@ internal static class JoinCommand
         if (node is null || zone is not null)
         {
             throw new ToolException(
-                "'join' can start a node only in the local cluster. For other clusters, start the node with 'node', setting its zone "
-                + "with --Dynamo:Zone. Then run 'join ID' without --zone to wait until it has joined.",
+                "'join' can start a node only in the local cluster. For any other cluster, start the node yourself with 'daprdynamo node', "
+                + "and set its zone with --Dynamo:Zone. Then run 'join ID' without --zone to wait until the node has joined.",
                 ExitCodes.BadArguments);
         }
 
@@ -48,7 +49,7 @@ internal static class JoinCommand
         if (members.Members.All(member => member.NodeId != node || member.State == Contracts.Admin.MemberState.Left))
         {
             await run.Terminal.SayAsync(
-                $"If it is not running yet, run this command on the new node's machine: {StartLine.Of(node, members)}");
+                $"If the new node is not running yet, run this command on its machine: {StartLine.Of(node, members)}");
             await run.Terminal.SayAsync("The node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=ID.");
         }
 

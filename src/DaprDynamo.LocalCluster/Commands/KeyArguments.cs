@@ -48,7 +48,7 @@ internal static class KeyArguments
     /// <summary>A length of time such as <c>90s</c>.</summary>
     internal static Option<TimeSpan?> Duration(string name, string description) => new(name)
     {
-        Description = description + " Use seconds or a unit suffix: 90s, 15m, 12h, 30d.",
+        Description = description + " Specify a number of seconds, or a number with a unit: 90s, 15m, 12h, 30d.",
         HelpName = "time",
         CustomParser = ParseDuration,
     };

@@ -10,8 +10,8 @@ internal static class LeaveCommand
 
     internal static Command Create(CommandSet set)
     {
-        var node = new Argument<string>("node") { Description = "Id of the node, such as node-6." };
-        var command = new Command(Name, "Moves a running node's data to the other nodes, then removes it.") { node };
+        var node = new Argument<string>("node") { Description = "ID of the node, such as node-6." };
+        var command = new Command(Name, "Moves a running node's data to the other nodes, then removes the node from the cluster.") { node };
         return set.ForMembers(command, isChange: true, async run =>
         {
             var id = run.ValueOf(node);

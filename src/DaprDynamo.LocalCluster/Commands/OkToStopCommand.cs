@@ -17,11 +17,14 @@ internal static class OkToStopCommand
     {
         var node = new Argument<string?>("node")
         {
-            Description = "Id of the node. Default: the node at --address.",
+            Description = "ID of the node. Default: the node at --address.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var disk = new Option<bool>("--disk") { Description = "Make the exit code report whether the disk can be erased." };
-        var wait = new Option<bool>("--wait") { Description = "Repeat the check until the result is safe." };
+        var disk = new Option<bool>("--disk")
+        {
+            Description = "Base the exit code on whether it is safe to erase the node's disk, not on whether it is safe to stop the node.",
+        };
+        var wait = new Option<bool>("--wait") { Description = "Repeat the check until it reports 'safe'." };
         var timeout = new Option<int>("--timeout")
         {
             Description = "Maximum time to wait with --wait, in seconds.",
@@ -62,7 +65,7 @@ internal static class OkToStopCommand
     {
         string[] lines = run.IsJson
             ? [JsonOutput.Of(result)]
-            : [.. Describe($"Stop {result.NodeId}", result.Stop), .. Describe($"Lose the disk of {result.NodeId}", result.LoseDisk)];
+            : [.. Describe($"Stop {result.NodeId}", result.Stop), .. Describe($"Erase the disk of {result.NodeId}", result.LoseDisk)];
         foreach (var line in lines)
         {
             await run.Terminal.Out.WriteLineAsync(PlainText.Of(line));

@@ -11,7 +11,7 @@ internal static class PutCommand
 
     private const string Notes =
         """
-        By default, 'put' creates the key or replaces its value with compare-and-swap. If another client writes the key at the same time,
+        By default, 'put' uses compare-and-swap to create the key or replace its value. If another client writes the key at the same time,
         or the key has concurrent values (siblings), nothing is written and the exit code is 4. Inspect the values with 'get'. Then use
         --if-match to replace exactly those values, or --overwrite to replace all values.
         """;
@@ -21,7 +21,8 @@ internal static class PutCommand
         var key = KeyArguments.Key();
         var value = new Argument<string?>("value")
         {
-            Description = "The value as JSON, such as 5, '[\"milk\"]' or '{\"size\":2}'. Omit it or pass - to read standard input.",
+            Description =
+                "The value as JSON, such as 5, '[\"milk\"]' or '{\"size\":2}'. To read the value from standard input, omit it or pass '-'.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var file = new Option<FileInfo>("--file") { Description = "Read the value from a file." }.AcceptExistingOnly();
@@ -35,10 +36,12 @@ internal static class PutCommand
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace all existing values, including siblings." };
         var clock = new Option<string?>("--clock")
         {
-            Description = "Replace the values read with this clock (see 'get --json'). Values written since then remain as siblings.",
+            Description = "Replace only the values that an earlier read returned. Pass that read's clock (see 'get --json'). "
+                + "Values written since the read remain as siblings.",
         };
         var ttl = KeyArguments.Duration(
-            "--ttl", "Time to live. If omitted, the key keeps its expiry, except that --overwrite and --clock remove the expiry.");
+            "--ttl", "Time to live. If omitted, the key keeps its current expiry. "
+            + "With --overwrite or --clock, omitting it removes the expiry.");
         var quorum = KeyArguments.Quorum();
         var command = new NotedCommand("put", "Writes the value of a key.", Notes) { key, value, file, text, create, match, overwrite, clock, ttl, quorum };
         command.Validators.Add(result =>
@@ -87,7 +90,7 @@ internal static class PutCommand
 
         if (value is null && run.Terminal.IsInTerminal)
         {
-            throw new ToolException("Specify a value, or - to read it from standard input.", ExitCodes.BadArguments);
+            throw new ToolException("Specify a value, or pass '-' to read the value from standard input.", ExitCodes.BadArguments);
         }
 
         var read = await run.Terminal.In.ReadToEndAsync(run.Stopping);
@@ -109,7 +112,7 @@ internal static class PutCommand
         await run.Terminal.SayAsync(
             found.HasConflict ? $"Nothing was written: {key} has {found.Siblings.Count} concurrent values. "
                 + $"Inspect them with 'get', then use --if-match {Bare(found.ETag)} to replace them."
-            : found.Exists ? $"Nothing was written: {key} has another value. Inspect it with 'get'."
+            : found.Exists ? $"Nothing was written: the current value of {key} is not the expected one. Inspect the value with 'get'."
             : $"Nothing was written: {key} has no value.");
         return ExitCodes.ConditionNotMet;
     }

@@ -11,7 +11,7 @@ internal static class RemoveCommand
 
     internal static Command Create(CommandSet set)
     {
-        var node = new Argument<string>("node") { Description = "Id of the node." };
+        var node = new Argument<string>("node") { Description = "ID of the node." };
         var force = new Option<bool>("--force")
         {
             Description = "Remove the node even if it still responds, or holds the only copy of some data.",

@@ -10,7 +10,7 @@ internal sealed class StartCommand
     private readonly Option<int> _nodes = CommandSet.Limit(
         new Option<int>("--nodes")
         {
-            Description = "Number of nodes in a new cluster. An existing cluster keeps its nodes.",
+            Description = "Number of nodes in a new cluster. To resize an existing cluster, use 'join' or 'leave'.",
             DefaultValueFactory = _ => LocalClusterOptions.NodesDefault,
         },
         1,

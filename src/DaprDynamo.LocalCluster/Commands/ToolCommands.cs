@@ -52,8 +52,8 @@ internal static class ToolCommands
         var set = new CommandSet(terminal, stopping);
         var start = new StartCommand(set);
         var root = new RootCommand(
-            "Starts clusters of DaprDynamo, a leaderless key-value store, reads and writes keys, and manages nodes. "
-            + "If you pass options without a command, 'start' runs.")
+            "DaprDynamo is a leaderless key-value store. This tool starts clusters, reads and writes keys, and manages nodes. "
+            + "If you pass options but no command, the tool runs 'start'.")
         {
             start.Create(),
             HostCommands.CreateNode(),

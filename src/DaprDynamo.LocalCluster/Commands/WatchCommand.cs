@@ -13,7 +13,8 @@ internal static class WatchCommand
         var prefix = KeyArguments.Prefix();
         var from = new Option<string?>("--from")
         {
-            Description = "Resume from a 'position' in --json output. The position can be up to 10 minutes old.",
+            Description =
+                "Resume an earlier watch from a 'position' that it printed with --json. The position can be up to 10 minutes old.",
             HelpName = "position",
         };
         var command = new Command("watch", "Prints changes to keys until you press Ctrl-C.") { prefix, from };

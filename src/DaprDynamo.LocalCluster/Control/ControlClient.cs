@@ -60,7 +60,8 @@ internal sealed class ControlClient(int port) : IDisposable
         catch (Exception failure) when (failure is HttpRequestException || (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
             throw new ToolException(
-                $"No local cluster responded at {_address}. Start one with 'start'. If it uses another port, pass --port. "
+                $"No local cluster responded at {_address}. Start one with 'start'. "
+                + $"If the cluster is running on a different port, pass --port. "
                 + "For a remote cluster, pass a node's URL with --address.",
                 ExitCodes.Unavailable);
         }

@@ -27,7 +27,8 @@ internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, Time
             : !found.Exists ? await CreateAsync(keys, cancellationToken)
             : await ReplaceAsync(
                 keys,
-                found.ETag ?? throw new ToolException("A node runs a release without conditional writes. Upgrade it, or use --clock."),
+                found.ETag ?? throw new ToolException(
+                    "A node runs an older release that does not support conditional writes. Upgrade that node, or use --clock."),
                 cancellationToken);
     }
 

@@ -48,7 +48,8 @@ internal sealed class ClusterFolder
             return options.IsNodesGiven && nodes.Count != options.Nodes
                 ? throw new StartupFailureException(
                     $"The folder {folder} contains a cluster of {Counted(nodes)}: {string.Join(", ", nodes.Select(node => node.Id))}. "
-                    + "Start without --nodes and use 'join' or 'leave', or choose another folder with --data.")
+                    + "To resize that cluster, start it without --nodes, then use 'join' or 'leave'. "
+                    + "To create a new cluster, choose another folder with --data.")
                 : new(file, nodes, isNew: false);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

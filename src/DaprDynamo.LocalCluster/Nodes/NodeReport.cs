@@ -24,7 +24,7 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
 
     internal string? WaitsFor => Members switch
     {
-        null => "It does not respond.",
+        null => "The node is not responding.",
         // That it serves no clients any more is as it should be.
         _ when State == LocalNodeStates.Left => Members.ChangeWaitsFor,
         _ => Members.Trouble ?? Members.ChangeWaitsFor,

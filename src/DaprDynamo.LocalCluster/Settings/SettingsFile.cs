@@ -40,7 +40,8 @@ internal sealed class SettingsFile(string path)
         catch (JsonException)
         {
             // Without what the reader says, which may quote a token.
-            throw new ToolException($"The settings file {path} is not valid. Correct it, or delete it and use 'config set'.", ExitCodes.BadArguments);
+            throw new ToolException($"The settings file {path} is not valid. Correct the file, or delete it and save the settings again "
+                + "with 'config set'.", ExitCodes.BadArguments);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

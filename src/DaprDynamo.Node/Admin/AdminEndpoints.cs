@@ -12,16 +12,17 @@ internal sealed class AdminEndpoints(RunningNode running, StatsReport stats, Rep
     internal void Map(IEndpointRouteBuilder admin)
     {
         admin.MapGet("/ring", GetRing).WithName("getRing").Produces<RingResponse>().Produces(400).WithSummary(
-            "Get the ring's members, tokens and preference lists. With 'key', also get that key's replicas");
+            "Get the ring's members, tokens and preference lists. If 'key' is specified, the response also lists that key's replicas");
         admin.MapGet("/members", GetMembers).WithName("getMembers").WithSummary(
             "List the members and their health, as this node sees them");
         admin.MapGet("/ok-to-stop", GetOkToStopAsync).WithName("getOkToStop")
-            .WithSummary("Check whether it is currently safe to stop this node, and whether it is safe to lose its disk");
+            .WithSummary("Check whether it is currently safe to stop this node, and whether it is safe to erase its disk");
         admin.MapGet("/replica", GetReplicaAsync).WithName("getReplica").Produces<ReplicaResponse>().Produces(400).WithSummary(
             "Get this node's local copy of a key");
         admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).WithSummary(
-            "List the keys of the whole cluster, by prefix and in pages");
-        admin.MapGet("/stats", stats.ReadAsync).WithName("getStats").WithSummary("Get this node's counters since it started");
+            "List the cluster's keys one page at a time, optionally filtered by prefix");
+        admin.MapGet("/stats", stats.ReadAsync).WithName("getStats")
+            .WithSummary("Get the statistics that this node has collected since it started");
     }
 
     private IResult GetRing(string? key = null)

@@ -120,7 +120,7 @@ internal sealed class PlanReport(RunningNode running)
         [{ IsRemoved: true } removed] => $"{removed.NodeId} is removed from the cluster.",
         [{ State: MemberState.Pending } newcomer] => $"{newcomer.NodeId} joins.",
         [{ State: MemberState.Leaving } leaver] => $"{leaver.NodeId} leaves.",
-        [var taker] => $"{taker.NodeId} claims more tokens.",
+        [var taker] => $"{taker.NodeId} takes over more partitions.",
         _ => DescribeTakers([.. steps.Select(step => step.NodeId)]),
     };
 
@@ -128,8 +128,8 @@ internal sealed class PlanReport(RunningNode running)
     {
         var members = takers.Distinct(StringComparer.Ordinal).Count();
         return members == takers.Count
-            ? $"{members} members claim more tokens, one at a time, starting with {takers[0]}."
-            : $"{members} members claim more tokens in {takers.Count} steps, starting with {takers[0]}.";
+            ? $"{members} members take over more partitions, one member at a time, starting with {takers[0]}."
+            : $"{members} members take over more partitions in {takers.Count} steps, starting with {takers[0]}.";
     }
 
     private static Dictionary<string, (int Primaries, int Replicas)> LoadsOf(Placement placement)

@@ -49,7 +49,7 @@ internal sealed class RebalanceSteps(ILogger logger)
 
         if (--_attemptsLeft == 0)
         {
-            GiveUp($"Not finished after {MaxAttempts} attempts. {_reason ?? "The cluster is still not balanced."}");
+            GiveUp($"Rebalancing did not finish after {MaxAttempts} attempts. {_reason ?? "The cluster is still not balanced."}");
         }
     }
 

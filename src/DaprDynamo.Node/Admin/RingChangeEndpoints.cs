@@ -16,7 +16,8 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(409).WithSummary(
             "Transfer this node's data to other members and leave the cluster");
         admin.MapPost("/members/{id}/remove", RemoveAsync).WithName("removeMember").Produces<ChangeResponse>(202).Produces(400).Produces(404).Produces(409)
-            .WithSummary("Remove a dead member. With 'force', remove it even if it is alive or its data has no other replica");
+            .WithSummary("Remove a dead member. With 'force', the member is removed even if it is still running or holds the only copy of "
+                + "some data");
         admin.MapPost("/rebalance", RebalanceAsync).WithName("rebalance").Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(409).WithSummary(
             "Rebalance the cluster");
     }
@@ -66,7 +67,8 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         }
 
         running.Node.Leave();
-        return Begun($"{own.NodeId} will leave once no other change is in progress. See /admin/members for its progress.");
+        return Begun(
+            $"{own.NodeId} will leave the cluster as soon as no other ring change is in progress. See /admin/members for progress.");
     }
 
     private async Task<IResult> RemoveAsync(string id, bool force = false)
@@ -87,7 +89,7 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
 
     private async Task<IResult> RebalanceAsync() => NoCluster ?? await rebalancing.BeginAsync() switch
     {
-        ({ } nodeId, _) => Begun($"Rebalancing has started with {nodeId}."),
+        ({ } nodeId, _) => Begun($"Rebalancing has started. {nodeId} is the first node to take over partitions."),
         (_, { } reason) => new ProblemResult(Problem.Conflict(reason)),
         _ => Results.Ok(new ChangeResponse("The cluster is already balanced.")),
     };

@@ -27,7 +27,7 @@ public enum TransportKind
     /// <summary>Directly, at their advertised addresses.</summary>
     Direct,
 
-    /// <summary>Through their Dapr sidecars, by app id.</summary>
+    /// <summary>Through their Dapr sidecars, by app ID.</summary>
     Dapr,
 }
 
@@ -53,8 +53,8 @@ public sealed record NodeOptions : IValidatableObject
     private static readonly StorageNodeOptions EngineDefaults = new();
 
     /// <summary>
-    /// Unique id of this node in its cluster: 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end. With Dapr, the
-    /// id must equal the app id, which is then the default.
+    /// Unique ID of this node in its cluster: 1 to 63 lower-case letters, digits and hyphens, with no hyphen at either end. With Dapr, the
+    /// node ID must equal the app ID, and defaults to it.
     /// </summary>
     public string NodeId { get; init; } = "node-1";
 
@@ -78,12 +78,12 @@ public sealed record NodeOptions : IValidatableObject
     public DiscoveryKind Discovery { get; init; } = DiscoveryKind.Seeds;
 
     /// <summary>
-    /// Members that a new node contacts to find the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or an app id with Dapr.
+    /// Members that a new node contacts to find the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or an app ID with Dapr.
     /// All nodes can use the same list, including their own address. A seed without <c>id=</c> can be a host name that resolves to several
-    /// nodes, such as a Kubernetes headless service. All of those nodes must respond before a cluster is created. Keep the seeds after the
-    /// first start: the node needs them if it loses its data or if other members change their addresses. If the list is empty, the node
-    /// creates its own cluster. If no cluster exists yet, a node that lists itself as its first seed creates it. If no node does, the node
-    /// with the lowest id creates it.
+    /// nodes, such as a Kubernetes headless service. A new cluster is created only after all of those nodes have responded. Keep the seeds
+    /// after the first start: the node needs them if it loses its data or if other members change their addresses. If the list is empty,
+    /// the node creates its own cluster. If no cluster exists yet, a node that is the first entry in its own seed list creates the cluster.
+    /// If there is no such node, the node with the lowest ID creates the cluster.
     /// </summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
@@ -97,15 +97,15 @@ public sealed record NodeOptions : IValidatableObject
     public string ConsulToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Whether Consul's health checks skip verification of this node's certificate. Set it if the node serves HTTPS with a certificate that
-    /// the Consul agent does not trust; otherwise the checks never pass.
+    /// Whether Consul's health checks skip verification of this node's certificate. Enable this setting if the node serves HTTPS with a
+    /// certificate that the Consul agent does not trust; otherwise the checks never pass.
     /// </summary>
     public bool ConsulSkipTlsVerify { get; init; }
 
     /// <summary>
     /// Address at which other nodes reach this node, as <c>http://host:port</c>. If empty, it is the first address that the node listens
-    /// on. If that is a wildcard address, the node uses the local address that routes to the seeds. Consul discovery has no seeds, so with
-    /// the direct transport you must set this if the node listens on a wildcard address.
+    /// on. If that is a wildcard address such as <c>0.0.0.0</c>, the node uses the local IP address from which it reaches the seeds. You
+    /// must set this address if the node listens on a wildcard address and uses Consul discovery with the direct transport.
     /// </summary>
     public string AdvertisedAddress { get; init; } = "";
 
@@ -125,13 +125,13 @@ public sealed record NodeOptions : IValidatableObject
     public string PeerAuthority { get; init; } = "";
 
     /// <summary>
-    /// Whether the node requires TLS when it connects to other nodes. Set it once all nodes have certificates. Without it, an attacker on
-    /// the network could downgrade connections to plain text.
+    /// Whether the node requires TLS when it connects to other nodes. Enable this setting after all nodes have certificates. Otherwise, an
+    /// attacker on the network could downgrade connections to plain text.
     /// </summary>
     public bool PeerTlsOnly { get; init; }
 
     /// <summary>
-    /// Id of a dead member that this new node replaces. The new node takes over that member's positions on the ring (its tokens).
+    /// ID of a dead member that this new node replaces. The new node takes over that member's positions on the ring (its tokens).
     /// </summary>
     public string Replaces { get; init; } = "";
 
@@ -149,8 +149,8 @@ public sealed record NodeOptions : IValidatableObject
     public int LeaveTimeoutSeconds { get; init; } = 60;
 
     /// <summary>
-    /// How long a member must be unresponsive, in seconds, before it is considered down. Nodes that join or leave then no longer wait for
-    /// that member to confirm the change.
+    /// How long a member must be unresponsive, in seconds, before it is considered down. A join or leave does not wait for confirmation
+    /// from a member that is down.
     /// </summary>
     [Range(1, 3600)]
     public int DownAfterSeconds { get; init; } = EngineDefaults.DownAfterMs / 1000;
@@ -179,9 +179,9 @@ public sealed record NodeOptions : IValidatableObject
     public string DataDirectory { get; init; } = "";
 
     /// <summary>
-    /// Set this for the first start after restoring the data directory of a single-node cluster from a backup. The node then writes under a
-    /// new identity, so that new writes do not reuse the version numbers of writes made after the backup. In a larger cluster, a node
-    /// detects a restored directory automatically and copies the missing data from the other replicas.
+    /// Set this for the first start after restoring the data directory of a single-node cluster from a backup. The node then starts a new
+    /// storage generation. This prevents new writes from reusing the version numbers of writes that were lost in the restore. In a larger
+    /// cluster, a node detects a restored directory automatically and copies the missing data from the other replicas.
     /// </summary>
     public bool RenewGeneration { get; init; }
 
@@ -209,8 +209,8 @@ public sealed record NodeOptions : IValidatableObject
     public int MaxHedgeDelayMs { get; init; } = EngineDefaults.MaxHedgeDelayMs;
 
     /// <summary>
-    /// Whether other members act as fallbacks for unreachable replicas. If false, only a key's replicas count towards a quorum, and
-    /// requests fail when too few of them respond.
+    /// Whether other members can take the place of unreachable replicas in a quorum. If false, only a key's replicas count towards a
+    /// quorum, and requests fail when too few of them respond.
     /// </summary>
     public bool SloppyQuorum { get; init; } = EngineDefaults.SloppyQuorum;
 
@@ -230,8 +230,9 @@ public sealed record NodeOptions : IValidatableObject
     public long MaxHints { get; init; } = EngineDefaults.MaxHints;
 
     /// <summary>
-    /// Maximum age of a hint, in seconds. If the member that a hint is for is still unreachable after this time, the hint is delivered to
-    /// another replica of the key. When the member returns, it gets the write from the other replicas (anti-entropy).
+    /// Maximum age of a hint, in seconds. A hint is a write that is held for an unreachable member. If the member is still unreachable
+    /// after this time, the hint is delivered to another replica of the key. When the member returns, it gets the write from the other
+    /// replicas (anti-entropy).
     /// </summary>
     [Range(1, 31_536_000)]
     public int MaxHintAgeSeconds { get; init; } = (int)(EngineDefaults.MaxHintAgeMs / 1000);
@@ -245,8 +246,8 @@ public sealed record NodeOptions : IValidatableObject
     public int ExchangeIntervalMs { get; init; } = EngineDefaults.ExchangeIntervalMs;
 
     /// <summary>
-    /// Duration of one background scan for corrupt records, in hours. The node spreads the reading of all its data over this time. Corrupt
-    /// records are restored from the other replicas.
+    /// Duration of one background scan for corrupt records, in hours. The node paces the scan so that it reads all its data once in this
+    /// time. Corrupt records are restored from the other replicas.
     /// </summary>
     [Range(1, 87_600)]
     public int ScrubIntervalHours { get; init; } = (int)(EngineDefaults.ScrubIntervalMs / 3_600_000);
@@ -256,8 +257,8 @@ public sealed record NodeOptions : IValidatableObject
     public int TombstoneGraceSeconds { get; init; } = (int)(EngineDefaults.TombstoneGraceMs / 1000);
 
     /// <summary>
-    /// Minimum time, in seconds, that the outcome of a write with an idempotency key is retained for retries. Set the same value on all
-    /// nodes.
+    /// Minimum time, in seconds, for which the node remembers the outcome of a write that has an idempotency key. A retry within this time
+    /// returns that outcome. Set the same value on all nodes.
     /// </summary>
     [Range(60, 604_800)]
     public int IdempotencyWindowSeconds { get; init; } = (int)(EngineDefaults.Paxos.ReceiptRetentionMs / 1000);
@@ -269,9 +270,9 @@ public sealed record NodeOptions : IValidatableObject
     public string SecretStore { get; init; } = "";
 
     /// <summary>
-    /// Secret with which nodes authenticate each other. It also protects <c>/admin</c>, <c>/telemetry</c> and <c>/metrics</c>. If empty, no
-    /// authentication is required. If you change the token, the vector clocks from earlier reads become invalid, so clients must read a key
-    /// again before they write it.
+    /// Secret that nodes use to authenticate each other. It also protects <c>/admin</c>, <c>/telemetry</c> and <c>/metrics</c>. If empty,
+    /// no authentication is required. If you change the token, the vector clocks from earlier reads become invalid, so clients must read a
+    /// key again before they write it.
     /// </summary>
     public string ClusterToken { get; init => field = Secrets.Trim(value); } = "";
 
@@ -279,7 +280,7 @@ public sealed record NodeOptions : IValidatableObject
     public string ApiToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Whether a node that other machines can reach may start without <c>ClusterToken</c> or <c>ApiToken</c>. The routes that the missing
+    /// Whether the node may listen on a non-loopback address without <c>ClusterToken</c> or <c>ApiToken</c>. The routes that the missing
     /// token would protect are then open to anyone.
     /// </summary>
     public bool AllowAnonymous { get; init; }
@@ -349,12 +350,12 @@ public sealed record NodeOptions : IValidatableObject
         if (Transport == TransportKind.Dapr && (PeerAuthority.Length > 0 || PeerTlsOnly))
         {
             yield return Invalid(PeerTlsOnly ? nameof(PeerTlsOnly) : nameof(PeerAuthority),
-                "it is not used with Dapr, where the sidecars provide mTLS: remove it");
+                "remove this setting, because with Dapr the sidecars provide mTLS");
         }
 
         if (Replaces.Length > 0 && (!Core.Ring.NodeId.IsValid(Replaces) || Replaces == NodeId))
         {
-            yield return Invalid(nameof(Replaces), $"'{Replaces}' is not the id of another node");
+            yield return Invalid(nameof(Replaces), $"'{Replaces}' is not the ID of another node");
         }
 
         foreach (var problem in Seed.ProblemsOf(Seeds, throughDapr: Transport == TransportKind.Dapr))
@@ -364,7 +365,7 @@ public sealed record NodeOptions : IValidatableObject
 
         if (Discovery == DiscoveryKind.Consul && Seeds.Count > 0)
         {
-            yield return Invalid(nameof(Seeds), "seeds are not used with Consul: remove them");
+            yield return Invalid(nameof(Seeds), "remove the seeds, because they are not used with Consul discovery");
         }
 
         if (ConsulAddress.Length > 0 && !HostAddress.TryParse(ConsulAddress, out _))
@@ -379,12 +380,12 @@ public sealed record NodeOptions : IValidatableObject
 
         if (Transport == TransportKind.Dapr && AdvertisedAddress.Length > 0)
         {
-            yield return Invalid(nameof(AdvertisedAddress), "it is not used with Dapr, where nodes are called by their app ids: remove it");
+            yield return Invalid(nameof(AdvertisedAddress), "remove this setting, because with Dapr the nodes call each other by app ID");
         }
 
         if (Transport == TransportKind.Dapr && Core.Ring.NodeId.IsValid(NodeId) && Uri.CheckHostName(NodeId) != UriHostNameType.Dns)
         {
-            yield return Invalid(nameof(NodeId), $"'{NodeId}' looks like an IP address: an app id needs a letter or a hyphen");
+            yield return Invalid(nameof(NodeId), $"'{NodeId}' looks like an IP address: a Dapr app ID must contain a letter or a hyphen");
         }
     }
 

@@ -37,7 +37,8 @@ internal static class DaprIdentity
             if (nodeId is { Length: > 0 } && nodeId != appId)
             {
                 throw new StartupFailureException(
-                    $"The node's id is '{nodeId}', but {variable} is '{appId}'. With Dapr they must be the same: set {NodeIdKey} to the app id, or remove it.",
+                    $"The node's ID is '{nodeId}', but {variable} is '{appId}'. With Dapr, the node ID must equal the app ID. "
+                    + $"Set {NodeIdKey} to the app ID, or remove that setting.",
                     StartupFailure.ExitCodeBadOptions);
             }
 

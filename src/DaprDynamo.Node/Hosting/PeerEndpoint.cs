@@ -100,7 +100,9 @@ internal sealed class PeerEndpoint
         if (throughDapr)
         {
             _listen.Protocols = endpoint.IsHttps
-                ? throw new StartupFailureException("The peer port has a certificate, but a Dapr sidecar calls it without TLS. Remove Kestrel:Endpoints:Peer:Certificate.", StartupFailure.ExitCodeBadOptions)
+                ? throw new StartupFailureException(
+                    "The peer port has a certificate, but the Dapr sidecar connects to that port without TLS. "
+                    + "Remove Kestrel:Endpoints:Peer:Certificate.", StartupFailure.ExitCodeBadOptions)
                 : HttpProtocols.Http2;
             return;
         }

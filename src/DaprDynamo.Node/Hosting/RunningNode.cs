@@ -122,7 +122,8 @@ internal sealed class RunningNode(
             }
             catch (Exception unfinished) when (unfinished is TimeoutException or OperationCanceledException)
             {
-                _logger.LogInformation("Stopped with repairs in progress; anti-entropy will complete them");
+                _logger.LogInformation("The node stopped while it was still repairing replicas; background synchronization (anti-entropy) "
+                    + "will complete the repairs");
             }
         }
 

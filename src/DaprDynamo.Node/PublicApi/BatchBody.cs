@@ -132,7 +132,8 @@ internal static class BatchBody
                 _problem ??= Problem.BadCondition;
             }
 
-            _problem ??= _method is null ? Problem.BadRequest("An operation must have 'get', 'put', 'create' or 'delete' with a key.")
+            _problem ??= _method is null
+                ? Problem.BadRequest("Each operation must have a 'get', 'put', 'create' or 'delete' property whose value is the key.")
                 : _value is not null && _method is "GET" or "DELETE" ? Problem.BadRequest("'value' is valid only with 'put' and 'create'.")
                 : null;
             return new(_method ?? "", _key, _options with { Conditions = conditions }, new WriteBody(_value, _clock), _problem);

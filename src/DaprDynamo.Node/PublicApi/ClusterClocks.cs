@@ -17,7 +17,7 @@ internal sealed class ClusterClocks(NodeOptions options, RunningNode running)
     /// <summary>The clock of what a client has seen.</summary>
     internal string Write(Key key, VersionVector seen) =>
         (Current() ?? throw new InvalidOperationException(
-            "The node cannot return a key's clock before it has joined a cluster.")).Encode(key, seen);
+            "The node has not joined a cluster yet, so it cannot return a key's clock.")).Encode(key, seen);
 
     /// <summary>Reads a client's clock.</summary>
     /// <returns>Why it is not taken; null when it is.</returns>

@@ -25,7 +25,7 @@ internal sealed class KeyList(KeyPages pages, RunningNode running, KeyStateJson 
     private static readonly Problem NotRead = new(
         504,
         ProblemTypes.QuorumNotReached,
-        "Too few replicas responded for one of the keys. Try again shortly.");
+        "One of the keys could not be read, because too few of its replicas responded. Try again shortly.");
 
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 

@@ -65,7 +65,8 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         WriteMembers = writer =>
         {
             writer.WriteString(
-                "message", "The values returned here were not deleted, because the read that returned your clock did not see them.");
+                "message", "The values in this response were not deleted. "
+                + "Your clock covers only the values that you read, and these were not among them.");
             states.WriteMembers(writer, key, result.Versions, result.Versions.Context);
         },
     };
@@ -108,12 +109,14 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         OperationStatus.TooManySiblings => new(
             413,
             ProblemTypes.TooManySiblings,
-            "The key has too many siblings (concurrent values). Read them, merge them, and PUT the result with the clock from that read."),
-        _ => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace id."),
+            "The key has too many siblings (concurrent values). "
+            + "Read the key, merge its values, and PUT the result with the clock from that read."),
+        _ => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
     };
 
     private Problem AlreadyExists(KeyOperation operation, OperationResult result) =>
-        new(409, ProblemTypes.AlreadyExists, "The key already has a value, returned here with its clock. To replace it, use PUT with this clock.")
+        new(409, ProblemTypes.AlreadyExists,
+            "The key already has a value. This response contains the value and its clock. To replace the value, send PUT with that clock.")
         {
             WriteMembers = writer => states.WriteMembers(writer, operation.Key, result.Versions, result.Seen),
         };
@@ -131,16 +134,18 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         var (type, detail) = (isMet, hasValue) switch
         {
             (true, _) => (ProblemTypes.ConditionFailed,
-                "Nothing was changed. The condition was not met when the request was first processed, although the key meets it now."),
+                "Nothing was changed. The condition was not met when this request was first processed. "
+                + "The key meets the condition now, but a retry returns the original outcome."),
             (_, false) => (ProblemTypes.ConditionFailed, "The condition was not met: the key has no value."),
             _ when conditions.NoneMatch?.HasValue == false =>
-                (ProblemTypes.AlreadyExists, "The key already has a value, returned here with its ETag. To replace it, use PUT with 'If-Match' and this ETag."),
+                (ProblemTypes.AlreadyExists, "The key already has a value. This response contains the value and its ETag. "
+                    + "To replace the value, send PUT with that ETag in 'If-Match'."),
             _ when conditions.HasWeakMatch =>
                 (ProblemTypes.ConditionFailed,
                     "A weak ETag never satisfies 'If-Match'. "
                     + "Send the ETag without the 'W/' prefix, which a compressing proxy may have added."),
             _ => (ProblemTypes.ConditionFailed,
-                "The condition was not met. The key's current values are returned here with their ETag and clock."),
+                "The condition was not met. This response contains the key's current values, ETag and clock."),
         };
         return new(412, type, detail) { WriteMembers = writer => states.WriteMembers(writer, operation.Key, result.Versions, result.Seen) };
     }

@@ -105,9 +105,10 @@ internal sealed class KeysDeletion(KeyPages pages, RunningNode running, RequestL
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.StoreFull => new(507, ProblemTypes.StoreFull, "A node's disk is full."),
-        OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace id."),
+        OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
         _ => new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,
-                $"{result.Answered.Length} of {result.Replicas} replicas responded for one of the keys, but {result.Needed} were needed.")),
+                $"For one of the keys, {result.Answered.Length} of {result.Replicas} replicas responded, but {result.Needed} were "
+                + $"needed.")),
     };
 }

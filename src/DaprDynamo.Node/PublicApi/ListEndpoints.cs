@@ -81,7 +81,7 @@ internal sealed class ListEndpoints(NodeOptions options, KeyList list, KeysDelet
                 deleted.Next is not null
                     ? "The time limit was reached, and more keys may remain. "
                         + "To continue, send the request again with 'after' set to the value of 'next'."
-                : request.IsDryRun ? "Counted. Nothing was deleted."
+                : request.IsDryRun ? "The keys were only counted. Nothing was deleted."
                 : "Deleted.",
                 deleted.Count,
                 deleted.Next?.ToString()),

@@ -15,7 +15,10 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
 
     internal static Problem BadEncoding { get; } = new(400, ProblemTypes.BadKey, "'encoding' must be 'base64url'.");
 
-    internal static Problem BadClock { get; } = new(400, ProblemTypes.BadClock, "Invalid clock: it is malformed, or belongs to another key or cluster. Read the key and send the clock of that read.");
+    internal static Problem BadClock { get; } =
+        new(400, ProblemTypes.BadClock,
+            "Invalid clock: it is malformed, or belongs to another key or cluster. "
+            + "Read the key again, and send the clock that the read returns.");
 
     internal static Problem BadConsistency { get; } = new(
         400,
@@ -36,7 +39,7 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
         400,
         ProblemTypes.UnknownPrecondition,
         "The request's conditions can never be met. To replace or delete a value, send PUT or DELETE with 'If-Match'. "
-        + "To create a key, send POST or PUT with 'If-None-Match: *'.");
+        + "To create a key, send 'If-None-Match: *' with POST or PUT.");
 
     internal static Problem BadIdempotencyKey { get; } = new(
         400, ProblemTypes.BadRequest, "'Idempotency-Key' must have 1 to 255 visible ASCII characters, without spaces.");
@@ -50,15 +53,17 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem AmbiguousRetry { get; } = new(
         504,
         ProblemTypes.QuorumNotReached,
-        "An earlier request with this idempotency key was executed, but its outcome cannot be reported, so this one was not executed. "
-        + "Either the earlier batch had a different number of identical operations, or the stored outcome is corrupt. "
+        "This request was not executed, because an earlier request with the same idempotency key was already executed. "
+        + "The outcome of the earlier request is not available. "
+        + "Either the stored outcome is corrupt, "
+        + "or this batch repeats the operation a different number of times than the earlier batch did. "
         + "Read the key with '?consistency=strong' before you write again.");
 
     internal static Problem BadTimeToLive { get; } = new(
         400,
         ProblemTypes.BadRequest,
         "'ttl' must be a whole number of seconds from 1 to 315360000 (ten years). "
-        + "PUT also accepts 'keep', and GET also accepts a JSON Pointer to a number in the value, such as '/seconds'. "
+        + "PUT also accepts 'keep'. GET also accepts a JSON Pointer, such as '/seconds', that points to a number in the stored value. "
         + "'ttl' is not valid on DELETE.");
 
     internal static Problem NoExpiryToKeep { get; } = BadRequest(
@@ -68,13 +73,14 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem TimeUnknown { get; } = new(
         503,
         ProblemTypes.NotServing,
-        "This node cannot apply a TTL yet: it has just started, or the members' clocks disagree. Nothing was changed; "
+        "This node cannot apply a TTL yet, because it has just started or the members' system clocks disagree. Nothing was changed; "
         + "try again shortly, or use another node.")
     {
         RetryAfterSeconds = 1,
     };
 
-    internal static Problem MissingClock { get; } = new(400, ProblemTypes.MissingClock, "Missing property 'clock'. Send the clock of your last read, or use POST to create a key.");
+    internal static Problem MissingClock { get; } = new(400, ProblemTypes.MissingClock,
+        "Missing property 'clock'. Send the clock that your last read returned, or use POST to create a key.");
 
     internal static Problem MissingValue { get; } = new(400, ProblemTypes.MissingValue, "Missing property 'value'.");
 
@@ -92,14 +98,14 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem AnswerFull { get; } = new(
         413,
         ProblemTypes.AnswerFull,
-        "This key's values do not fit in the response, which is limited to 4,194,304 bytes of values. "
+        "This key's values do not fit in the response. A batch response can contain at most 4,194,304 bytes of values. "
         + "Request the key again, alone or in another batch.");
 
     internal static Problem Unauthorized { get; } = new(
         401,
         ProblemTypes.Unauthorized,
-        "Missing or invalid token. Send it as 'Authorization: Bearer': "
-        + "Dynamo:ApiToken for /v1 and /nodes, or Dynamo:ClusterToken for other routes.");
+        "Missing or invalid token. Send the token in the 'Authorization: Bearer' header. "
+        + "Use Dynamo:ApiToken for /v1 and /nodes, and Dynamo:ClusterToken for all other routes.");
 
     internal static Problem WrongAppToken { get; } = new(401, ProblemTypes.Unauthorized, WrongAppTokenDetail);
 

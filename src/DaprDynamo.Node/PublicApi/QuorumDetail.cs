@@ -20,7 +20,8 @@ internal static class QuorumDetail
                     $"{replicas} of {result.Replicas} replicas responded, but {result.Needed} were needed.")
                 : replicas == 0 && standIns >= result.Needed
                     ? string.Create(CultureInfo.InvariantCulture,
-                        $"None of the {result.Replicas} replicas responded. Fallback nodes cannot confirm whether the key has a value.")
+                        $"None of the {result.Replicas} replicas responded. "
+                        + $"Only fallback nodes responded, and they cannot confirm whether the key has a value.")
                     : string.Create(CultureInfo.InvariantCulture,
                         $"{replicas} of {result.Replicas} replicas and {standIns} of the fallback nodes responded, but {result.Needed} "
                         + $"responses were needed.");

@@ -12,7 +12,7 @@ internal static class UnhandledProblems
         {
             BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => Problem.ValueTooLarge,
             BadHttpRequestException refused => new Problem(refused.StatusCode, ProblemTypes.BadRequest, refused.Message),
-            _ => new Problem(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace id."),
+            _ => new Problem(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
         });
         app.UseStatusCodePages(static pages => ForStatus(pages.HttpContext.Response.StatusCode).WriteAsync(pages.HttpContext));
     }

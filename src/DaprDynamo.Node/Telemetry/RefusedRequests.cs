@@ -38,7 +38,8 @@ internal sealed class RefusedRequests(
             return;
         }
 
-        _alerts.Warn(Flood, "The node is overloaded and is rejecting excess requests with 503. /admin/stats counts them as failures.");
+        _alerts.Warn(Flood,
+            "The node is overloaded and is rejecting excess requests with 503. These requests count as failures in /admin/stats.");
         events.Add(new RequestEvent
         {
             At = time.GetUtcNow(),

@@ -16,10 +16,11 @@ internal sealed class ReplicationMetrics : IDisposable
     {
         _running = running;
         _meter = meters.Create(NodeMeter.Options("DaprDynamo.Replication", identity));
-        _meter.CreateObservableGauge("dynamo.hints.pending", HintsPending, "{hint}", "Records held for unreachable members.");
+        _meter.CreateObservableGauge("dynamo.hints.pending", HintsPending, "{hint}",
+            "Records that this node holds until an unreachable member returns (hints).");
         _meter.CreateObservableGauge("dynamo.members.suspect", MembersSuspect, "{member}", "Members that are not responding to this node.");
         _meter.CreateObservableGauge(
-            "dynamo.disk.faulty", DiskFaulty, "{disk}", "1 while this node's disk is stalled or failing, otherwise 0.");
+            "dynamo.disk.faulty", DiskFaulty, "{disk}", "Whether this node's disk is stalled or failing (1) or not (0).");
         _meter.CreateObservableGauge("dynamo.tombstones.pending", TombstonesPending, "{tombstone}", "Tombstones waiting to be reaped, by reason.");
         _meter.CreateObservableCounter("dynamo.repairs", Repairs, "{record}", "Records sent to stale replicas.");
         Count("dynamo.tombstones.reaped", "{tombstone}", "Tombstones reaped.", done => done.TombstonesReaped);
@@ -35,7 +36,8 @@ internal sealed class ReplicationMetrics : IDisposable
         Count("dynamo.hedges", "{request}",
             "Requests that were also sent to another node because a replica was slow.",
             done => done.Hedges);
-        Count("dynamo.records.lost", "{record}", "Corrupt records that no other replica could restore.", done => done.RecordsLost);
+        Count("dynamo.records.lost", "{record}", "Corrupt records that could not be restored from any other replica.",
+            done => done.RecordsLost);
     }
 
     public void Dispose() => _meter.Dispose();

@@ -32,7 +32,8 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
     /// <returns>The advice to add to the rejection.</returns>
     internal string ReportOriginMismatch(HttpRequest request)
     {
-        const string advice = "If the portal itself served the page, a reverse proxy has changed the Host header or dropped its port. "
+        const string advice =
+            "If the portal itself served the page, a reverse proxy has changed the Host header or removed the port from it. "
             + "Forward the header unchanged; in nginx, 'proxy_set_header Host $http_host;'.";
         var isDue = TryStartWarningInterval(Cause.ChangedHost);
         if (isDue)
@@ -58,8 +59,8 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
         if (isDue)
         {
             logger.LogWarning(
-                "A page cannot connect because another portal instance served it. Unless this portal has just restarted, "
-                + "enable sticky sessions at the load balancer, or run a single portal");
+                "A page cannot connect because another portal instance served it. This is expected right after a restart. "
+                + "Otherwise, enable sticky sessions at the load balancer, or run a single portal");
         }
 
         const string detail = "Another portal instance served the page. Several portals behind a load balancer need sticky sessions.";

@@ -59,9 +59,11 @@ internal sealed class SidecarPort
         if (Pages is not null)
         {
             logger.LogWarning(
-                "Port {Port} serves only the key API, because it is the Dapr sidecar's app port and other machines may reach the sidecar. "
+                "Port {Port} serves only the key API, because the Dapr sidecar forwards requests to this port, and other machines may be "
+                + "able to reach the sidecar. "
                 + "The portal's pages are at {Pages}. "
-                + "To serve them on port {AppPort} instead, set Portal:Token or give the sidecar another --app-port (appPort in dapr.yaml)",
+                + "To serve the pages on port {AppPort} instead, either set Portal:Token or give the sidecar another --app-port (appPort "
+                + "in dapr.yaml)",
                 _called[0],
                 Pages,
                 _called[0]);

@@ -60,7 +60,8 @@ public sealed record PortalOptions : IValidatableObject
     /// <c>X-Forwarded-Prefix</c> header from a trusted proxy overrides this setting.
     /// </summary>
     [RegularExpression(
-        "(/[A-Za-z0-9._~-]+)*/?", ErrorMessage = "it must be a path such as /dynamo that contains only letters, digits and . _ ~ -")]
+        "(/[A-Za-z0-9._~-]+)*/?",
+        ErrorMessage = "the value must be a path such as /dynamo, and may contain only letters, digits and . _ ~ -")]
     public string PathBase { get; init; } = "";
 
     /// <summary>
@@ -70,8 +71,8 @@ public sealed record PortalOptions : IValidatableObject
     public IReadOnlyList<string> Proxies { get; init; } = [];
 
     /// <summary>
-    /// Marks all cookies <c>Secure</c> and enables HSTS, which makes browsers use HTTPS for the portal's entire host name. Set it behind a
-    /// proxy that terminates TLS but does not send <c>X-Forwarded-Proto</c>.
+    /// Marks all cookies <c>Secure</c> and enables HSTS, which makes browsers use HTTPS for the portal's entire host name. Enable this
+    /// setting if the portal is behind a proxy that terminates TLS but does not send <c>X-Forwarded-Proto</c>.
     /// </summary>
     public bool HttpsOnly { get; init; }
 
@@ -79,7 +80,8 @@ public sealed record PortalOptions : IValidatableObject
     public bool ReadOnly { get; init; }
 
     /// <summary>
-    /// Saves the members' addresses in <c>nodes.json</c>. After a restart, the portal tries them if no node in <c>Nodes</c> responds.
+    /// Saves the members' addresses in <c>nodes.json</c>. After a restart, the portal tries these addresses if no node in <c>Nodes</c>
+    /// responds.
     /// </summary>
     public bool RememberNodes { get; init; } = true;
 
@@ -159,12 +161,12 @@ public sealed record PortalOptions : IValidatableObject
 
         if (ViewerToken.Length > 0 && Token.Length == 0)
         {
-            yield return Invalid(nameof(ViewerToken), $"it has no effect without {nameof(Token)}");
+            yield return Invalid(nameof(ViewerToken), $"this setting has no effect without {nameof(Token)}");
         }
 
         if (ViewerToken.Length > 0 && ViewerToken == Token)
         {
-            yield return Invalid(nameof(ViewerToken), $"it must differ from {nameof(Token)}");
+            yield return Invalid(nameof(ViewerToken), $"this token must differ from {nameof(Token)}");
         }
     }
 

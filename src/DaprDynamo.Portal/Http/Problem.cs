@@ -12,7 +12,7 @@ namespace DaprDynamo.Portal.Http;
 internal sealed record Problem(int Status, string Type, string Detail) : ProblemAnswer(Status, Type, Detail)
 {
     internal static Problem Unauthorized { get; } = new(
-        401, ProblemTypes.Unauthorized, "Missing or invalid token. Send a portal token as 'Authorization: Bearer'.");
+        401, ProblemTypes.Unauthorized, "Missing or invalid token. Send a portal token in the 'Authorization: Bearer' header.");
 
     internal static Problem TooManyTokens(TimeSpan retryAfter) =>
         new(429, ProblemTypes.RateLimited, "Too many invalid tokens from this address. Nothing was changed; try again shortly.")
@@ -31,8 +31,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem ThroughSidecar { get; } = new(
         403,
         ProblemTypes.Forbidden,
-        "This request is not allowed through a Dapr sidecar while the portal has no token, because other machines can reach the sidecar. "
-        + "Set Portal:Token.");
+        "The portal has no token, so it rejects this request through its Dapr sidecar, which other machines can reach. "
+        + "Set Portal:Token to allow the request.");
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);
 

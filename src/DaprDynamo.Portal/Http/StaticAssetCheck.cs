@@ -67,5 +67,5 @@ internal static class StaticAssetCheck
 
     private static StartupFailureException Failure(string reason) => new(
         $"The portal cannot start without its scripts and style sheets: {reason}. "
-        + "Publish it again with 'dotnet publish', and deploy the whole output folder.");
+        + "Publish the portal again with 'dotnet publish', and deploy the whole output folder.");
 }

@@ -44,7 +44,8 @@ internal sealed class KeyChanges(KeyService keys, AuditLog audit, Authentication
         if (!await keys.TryDeleteAsync(key, read))
         {
             throw new DaprDynamoException(
-                $"The key {AuditLog.Shorten(key)} was not deleted, because another client has changed it. Review it and try again.");
+                $"The key {AuditLog.Shorten(key)} was not deleted, because another client has changed it. "
+                + $"Review the new value and try again.");
         }
     });
 

@@ -49,7 +49,7 @@ internal sealed class KeyService(FailoverHandler nodes, PortalOptions options)
 
     private static string TagOf(Versioned<JsonElement> read) =>
         read.ETag ?? throw new DaprDynamoException(
-            "The nodes run an older release that does not support conditional writes. Upgrade them to edit keys in the portal.");
+            "The nodes run an older release that does not support conditional writes. To edit keys in the portal, upgrade the nodes.");
 
     private static async Task<T> TryAsync<T>(Func<Task<T>> ask)
     {

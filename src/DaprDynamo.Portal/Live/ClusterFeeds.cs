@@ -146,7 +146,8 @@ internal sealed class ClusterFeeds(
         if (local is null && _silence.IsToBeTold())
         {
             logger.LogWarning(
-                "Failed to read the cluster's members from any node. Check Portal:Nodes and that the nodes are running. {Trouble}", trouble);
+                "Failed to read the cluster's members from any node. Check that the nodes are running and that Portal:Nodes is correct. "
+                + "{Trouble}", trouble);
         }
 
         Show(trouble);

@@ -24,7 +24,7 @@ public static class EventSentence
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.None } member => $"{member.NodeId} is ready.",
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.Switched } member =>
                 $"{member.NodeId} now serves its new partitions; the previous owners are deleting their copies.",
-            MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} is acquiring more partitions.",
+            MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} is taking over more partitions.",
             HealthEvent { IsSuspect: true } health => $"{health.NodeId} is unreachable (reported by {known.NodeId}).",
             HealthEvent health => $"{health.NodeId} recovered (reported by {known.NodeId}).",
             HintsEvent { Pending: 0 } hints => $"{known.NodeId} delivered all hints to {hints.OwnerId}.",

@@ -16,12 +16,13 @@ internal static class ApiDocument
     [
         new(401, "The token is missing or wrong"),
         new(403, "The token does not permit this operation, or the request is a cross-origin request that is not allowed"),
-        new(500, "Internal error. Search the server's log for the trace id"),
+        new(500, "Internal error. Search the server's log for the trace ID"),
     ];
 
     private static readonly (string Name, OpenApiHeader Header) Tag = ("ETag", new OpenApiHeader
     {
-        Description = "Identifies the key's current values. Absent if the key has no value, or if it has concurrent values after a write",
+        Description = "Identifies the key's current values. The header is absent if the key has no value, or if a write left the key with "
+            + "concurrent values",
         Schema = new OpenApiSchema { Type = JsonSchemaType.String },
     });
 
@@ -37,7 +38,7 @@ internal static class ApiDocument
         {
             Type = SecuritySchemeType.Http,
             Scheme = "bearer",
-            Description = "Required if a token is configured. Users who are signed in to the portal do not need one on its pages.",
+            Description = "Required if a token is configured. Requests from the portal's pages need no token if the user is signed in.",
         });
         foreach (var operation in document.Paths.Values.SelectMany(path => path.Operations ?? []).Select(verb => verb.Value))
         {

@@ -48,11 +48,11 @@ public static class ApiSchemas
             ("title", Text("The HTTP reason phrase")),
             ("status", new OpenApiSchema { Type = JsonSchemaType.Integer }),
             ("detail", Text("What went wrong, and what to do about it")),
-            ("traceId", Text("Trace id to look up in the logs"))),
+            ("traceId", Text("Trace ID to look up in the logs"))),
         [Values] = new OpenApiSchema
         {
             Type = JsonSchemaType.Object,
-            Description = "The key's values (several after concurrent writes) and their clock",
+            Description = "The key's values and their clock. A key can have several values after concurrent writes",
             Required = new HashSet<string> { "value", "clock" },
             Properties = Members(
                 ("value", new OpenApiSchema { Type = JsonSchemaType.Array, Items = new OpenApiSchema { Description = "Any JSON value" } }),
@@ -67,7 +67,7 @@ public static class ApiSchemas
             Required = new HashSet<string> { "message" },
             Properties = Members(
                 ("message", Text("Description of the result")),
-                ("clock", Text("Clock for the next write. Absent after a delete that leaves no value")),
+                ("clock", Text("Clock for the next write. Absent if a delete left the key without a value")),
                 ("expiresAt", End)),
             Examples = [JsonNode.Parse($$"""{"message":"Written.","clock":"{{SomeClock}}"}""")!],
         },
@@ -88,16 +88,18 @@ public static class ApiSchemas
             ("keys", new OpenApiSchema
             {
                 Type = JsonSchemaType.Array,
-                Description = "The keys, as strings. With 'values=true', objects with 'key', 'value', 'clock', 'etag' and 'expiresAt'",
+                Description = "The keys, as strings. With 'values=true', each item is instead an object with 'key', 'value', 'clock', "
+                    + "'etag' and 'expiresAt'",
                 Items = new OpenApiSchema { Description = "A key" },
             }),
             ("next", new OpenApiSchema
             {
                 Type = JsonSchemaType.String | JsonSchemaType.Null,
                 Description =
-                "Send it as 'after' to get the next page. Null if there are no more keys"
+                "Send this value as 'after' to get the next page. Null if there are no more keys"
             }),
-            ("changesFrom", Text("First page only: the event id to send as 'from' to watch for changes made since this list"))),
+            ("changesFrom",
+                Text("Returned only on the first page. To watch for changes made after this listing, send this event ID as 'from'"))),
         [KeyCount] = Object(
             "Result of a delete by prefix",
             """{"message":"Deleted.","count":42,"next":null}""",
@@ -125,7 +127,7 @@ public static class ApiSchemas
                     Type = JsonSchemaType.Object,
                     Description =
                 "One operation. Set one of 'get', 'create', 'put' and 'delete' to the key. "
-                + "The other properties are the options of the equivalent single request"
+                + "The other properties work like the options of a single-key request"
                 }
             })),
         [BatchResults] = Object(
@@ -139,7 +141,7 @@ public static class ApiSchemas
                     Type = JsonSchemaType.Object,
                     Description =
                 "One result. 'status' is the HTTP status that the equivalent single request would return. "
-                + "A success has 'value', 'clock' and 'etag' where they apply. An error has 'type' and 'detail'"
+                + "A successful result also has 'value', 'clock' and 'etag', where applicable. A failed result has 'type' and 'detail'"
                 }
             })),
         [Health] = Object(
@@ -163,7 +165,7 @@ public static class ApiSchemas
         Type = JsonSchemaType.String,
         Format = "date-time",
         Description =
-        "When the last of the values expires. Absent if any value has no expiry"
+        "The time when the key's last value expires. Absent if any of the values never expires"
     };
 
     private static OpenApiSchema Object(string description, string example, params (string Name, OpenApiSchema Schema)[] members) => new()

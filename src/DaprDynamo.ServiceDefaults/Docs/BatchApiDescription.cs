@@ -13,15 +13,18 @@ internal static class BatchApiDescription
             They run in no particular order, even on the same key: a `get` may or may not see a `put` from the same batch, and two puts
             with the same clock create siblings.
 
-            Results are in the order of the operations. Each has the `status` of the equivalent single request. A response holds up to
-            4 MiB of values. A `get` that does not fit has status 413 and type `urn:daprdynamo:problem:answer-full`: send it again.
+            Results are in the order of the operations. Each result has the `status` that the equivalent single request would return. A
+            response holds up to 4 MiB of values. If the values of a `get` do not fit, its result has status 413 and type
+            `urn:daprdynamo:problem:answer-full`. Send that `get` again in another request.
             """,
         Parameters =
         [
             new(
                 "Idempotency-Key",
-                "1 to 255 visible ASCII characters. Applies to each conditional write and overwrite without its own `idempotencyKey`. "
-                + "A write that is resent with the same idempotency key and content is executed at most once, even in a different batch",
+                "1 to 255 visible ASCII characters. The header applies to every conditional write or overwrite in the batch that has no "
+                + "`idempotencyKey` of its own. "
+                + "If you resend a write with the same idempotency key and content, it is executed at most once, even if you resend it in "
+                + "a different batch",
                 IsHeader: true),
         ],
         Body = ApiSchemas.Batch,

@@ -10,7 +10,8 @@ public static class KeyApiDescription
     private static readonly ApiParameter[] Common =
     [
         new("key", "The key, percent-encoded: 1 to 1,024 bytes of UTF-8. It may contain slashes"),
-        new("quorum", "How many nodes must respond, 1 or more. A value above N (the number of replicas) means N", IsNumber: true),
+        new("quorum", "Number of nodes that must respond, 1 or more. A larger value than the number of replicas (N) is treated as N",
+            IsNumber: true),
         new("encoding", "'base64url' if the key in the path is base64url-encoded"),
     ];
 
@@ -19,25 +20,28 @@ public static class KeyApiDescription
 
     private static readonly ApiParameter Wait = new(
         "wait",
-        "Maximum time to wait for a change, from 1 to 50 seconds. With 'If-None-Match', waits until the key's ETag changes. "
-        + "Without it, waits until the key has a value",
+        "Maximum time to wait for a change, from 1 to 50 seconds. With 'If-None-Match', the request waits until the key's ETag changes. "
+        + "Without that header, the request waits until the key has a value",
         IsNumber: true);
 
     private static readonly ApiParameter IfMatch =
         new("If-Match",
-            "One or more ETags: succeed only if the key's current ETag is among them. '*': succeed only if the key has a value. "
+            "With one or more ETags, the request succeeds only if the key's current ETag is among them. "
+            + "With '*', it succeeds only if the key has a value. "
             + "A weak ETag (W/) never matches",
             IsHeader: true);
 
     private static readonly ApiParameter IfNoneMatch =
         new("If-None-Match",
-            "'*': succeed only if the key has no value. One or more ETags: succeed only if the key's current ETag is not among them",
+            "With '*', the request succeeds only if the key has no value. "
+            + "With one or more ETags, it succeeds only if the key's current ETag is not among them",
             IsHeader: true);
 
     private static readonly ApiParameter IdempotencyKey =
         new("Idempotency-Key",
-            "1 to 255 visible ASCII characters. A conditional write or overwrite that is resent with the same idempotency key and content "
-            + "within ten minutes is executed at most once, and returns the outcome of the first attempt. Other writes ignore this header",
+            "1 to 255 visible ASCII characters. Makes a conditional write or an overwrite safe to retry. "
+            + "If you resend the write within ten minutes with the same idempotency key and content, it is executed at most once. "
+            + "The retry returns the outcome of the first attempt. Other writes ignore this header",
             IsHeader: true);
 
     private static readonly ApiAnswer[] Everywhere =
@@ -91,7 +95,7 @@ public static class KeyApiDescription
     [
         new(400, "Invalid parameter"),
         new(503, "Overloaded, or still starting"),
-        new(504, "Too few replicas responded for some of the keys"),
+        new(504, "Some keys could not be read, because too few of their replicas responded"),
     ];
 
     /// <summary>What concerns many keys.</summary>
@@ -100,39 +104,40 @@ public static class KeyApiDescription
         new(HttpMethod.Get, KeysPath, "listKeys", Tag, "List or watch keys")
         {
             Description = """
-                A key that has a value during the whole listing appears exactly once, even while nodes fail, join or leave. Keys that are
-                written or deleted concurrently may or may not appear.
-                Continue until `next` is null: before that, a page can be empty or have fewer keys than `limit`.
+                A key that exists for the whole duration of the listing appears exactly once, even if nodes fail, join or leave. Keys that
+                are written or deleted concurrently may or may not appear. Keep requesting pages until `next` is null. Any page can be empty
+                or have fewer keys than `limit`.
 
-                With `Accept: text/event-stream`, the response is a watch: a stream of the server-sent events `created`, `updated`,
-                `deleted` and `expired`, each with `{"key":"...","etag":"..."}`. To resume after a disconnect, send the last event id as
-                `Last-Event-ID` to any node, within 10 minutes. Status 410, or the event `gap`, means that the watch cannot resume:
-                list the keys again, and watch from the list's `changesFrom`.
+                With `Accept: text/event-stream`, the response is a stream of server-sent events (a watch). The event types are `created`,
+                `updated`, `deleted` and `expired`, and the data of each event is `{"key":"...","etag":"..."}`. To resume after a
+                disconnect, reconnect to any node within 10 minutes and send the last event ID as `Last-Event-ID`. Status 410 or a `gap`
+                event means that the watch cannot resume. In that case, list the keys again, and start a new watch from the `changesFrom`
+                value of that list.
 
-                Watches are best effort. Events can be repeated, combined or missed, and the event type can be wrong. To keep a copy
-                correct, read the key on every event, and list the keys again periodically.
+                Watches are best effort. Events can be repeated, combined or missed, and the event type can be wrong. To keep a local copy
+                of the data up to date, read the key on every event, and list the keys again periodically.
                 """,
             Parameters =
             [
                 Prefix, After, new("limit", "Maximum number of keys per page, from 1 to 1,000. The default is 100", IsNumber: true),
                 new("values",
                     "'true' to also return each key's values. A page is then limited to 4 MiB, unless a single key's values are larger"),
-                new("from", "Watches only: the last event id, or a list's 'changesFrom'. If omitted, the watch starts now"),
-                new("Last-Event-ID", "Watches only: the last event id, sent by a reconnecting browser. Overrides 'from'", IsHeader: true),
+                new("from", "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now"),
+                new("Last-Event-ID", "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'", IsHeader: true),
             ],
             Answers =
             [
                 new(200, "A page of keys", ApiSchemas.KeyPage),
-                new(410, "Watches only: some changes since this event id are no longer available"),
+                new(410, "Watches only: some changes since this event ID are no longer available"),
                 .. OfManyKeys,
             ],
         },
         new(HttpMethod.Delete, KeysPath, "deleteKeys", Tag, "Delete keys by prefix")
         {
             Description = """
-                Each request runs for a few seconds. Repeat it with `after` set to `next` until `next` is null. After a failure, the same
-                request deletes the remaining keys. Keys that are written concurrently may remain. Unknown parameters and conditional
-                headers are rejected.
+                Each request runs for a few seconds. If `next` in the response is not null, repeat the request with that value as `after`.
+                If a request fails, send it again to delete the remaining keys. Keys that are written concurrently may remain. Unknown
+                parameters and conditional headers are rejected.
                 """,
             Parameters = [Prefix, After, new("dryRun", "'true' to count the keys without deleting them")],
             Answers = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. OfManyKeys],
@@ -146,8 +151,9 @@ public static class KeyApiDescription
         {
             Description = """
                 `ttl` extends the expiry of the values that are read (sliding expiration). With the value `{"seconds":1200,"user":"ann"}`,
-                `ttl=/seconds` extends the expiry to 1,200 seconds from now, rounded up by at most a sixtieth of that. If the value has no
-                number at that pointer, or the extension fails, the read still succeeds and `expiresAt` shows the old expiry.
+                `ttl=/seconds` extends the expiry to 1,200 seconds from now. The expiry may be rounded up by as much as 1/60 of the TTL
+                (here, 20 seconds). If the value has no number at that pointer, or the extension fails, the read still succeeds and
+                `expiresAt` shows the old expiry.
                 """,
             Parameters =
             [
@@ -160,7 +166,8 @@ public static class KeyApiDescription
             ],
             Answers =
             [
-                new(200, "The values (several after concurrent writes) and their clock", ApiSchemas.Values, HasTag: true),
+                new(200, "The key's values and their clock. A key can have several values after concurrent writes", ApiSchemas.Values,
+                    HasTag: true),
                 new(304, "The key's ETag matches 'If-None-Match'", Schema: null, HasTag: true), NoValue, ConditionFailed, .. Everywhere,
             ],
         },
@@ -187,16 +194,17 @@ public static class KeyApiDescription
             Parameters =
             [
                 .. Common, new("overwrite",
-                    "'true' for a linearizable write that replaces all values or creates the key. It needs no clock"),
-                TimeToLive with { Text = TimeToLive.Text + ". With 'keep', the value inherits the expiry of the value that it "
-                    + "replaces" }, IfMatch, IfNoneMatch, IdempotencyKey,
+                    "'true' for a linearizable write that replaces all values or creates the key. Such a write needs no clock"),
+                TimeToLive with { Text = TimeToLive.Text + ". With 'keep', the new value keeps the expiry of the old value" },
+                IfMatch, IfNoneMatch, IdempotencyKey,
             ],
             Body = ApiSchemas.NextValue,
             Answers =
             [
                 new(
                     200,
-                    "Written. The clock comes from an earlier read; values that this read did not see remain as siblings. "
+                    "The value was written. It replaces the values that you read when you got the clock. "
+                    + "Any other values remain as siblings. "
                     + "Repeating the same request changes nothing",
                     ApiSchemas.Done, HasTag: true),
                 new(
@@ -209,13 +217,14 @@ public static class KeyApiDescription
         {
             Description = Conditional,
             Parameters = [.. Common, new("clock",
-                "The clock from an earlier read. Only the values that this read saw are deleted. "
+                "The clock from an earlier read. Only the values that the earlier read returned are deleted. "
                 + "If omitted, all current values are deleted"), IfMatch, IfNoneMatch, IdempotencyKey],
             Answers =
             [
                 new(
                     200,
-                    "Deleted. Values that the earlier read did not see remain, and are returned with a new clock",
+                    "The values were deleted. If the key has other values that the earlier read did not return, they remain, and the "
+                    + "response contains them with a new clock",
                     ApiSchemas.Done, HasTag: true),
                 NoValue, ConditionFailed, KeyReused, DiskFull, .. Everywhere,
             ],

@@ -115,7 +115,8 @@ public sealed class ConnectionLimit
         {
             _logger.LogWarning(
                 "Rejecting connections at {Address}: the limit of {Max} open connections was reached. "
-                + "To allow more, raise the process's open file limit (ulimit -n); connections may use a quarter of it",
+                + "To allow more, raise the process's open file limit (ulimit -n). "
+                + "The connection limit is a quarter of the open file limit",
                 connection.LocalEndPoint, _max);
         }
     }

@@ -4,7 +4,7 @@ namespace DaprDynamo.ServiceDefaults.Options;
 public static class Secrets
 {
     /// <summary>What is wrong with a secret that is set and says nothing.</summary>
-    public const string BlankProblem = "it is blank";
+    public const string BlankProblem = "the value is blank";
 
     /// <summary>A secret without the line break at the end of its file, which no header can carry. One that is nothing else stays as it is, for <see cref="BlankOnes"/>.</summary>
     public static string Trim(string? text) => string.IsNullOrWhiteSpace(text) ? text ?? "" : text.Trim();

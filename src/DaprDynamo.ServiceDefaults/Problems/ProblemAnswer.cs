@@ -21,12 +21,13 @@ public abstract record ProblemAnswer(int Status, string Type, string Detail)
     public const string ContentType = "application/problem+json";
 
     /// <summary>The detail of a request that a sidecar passed on without the application's token.</summary>
-    protected const string WrongAppTokenDetail = "The request came through a Dapr sidecar without this application's APP_API_TOKEN.";
+    protected const string WrongAppTokenDetail =
+        "The request came through a Dapr sidecar, but does not carry this application's APP_API_TOKEN.";
 
     /// <summary>The detail of a body above the limit.</summary>
     protected const string ValueTooLargeDetail =
         "The value is too large: the limit is 1,048,576 bytes. "
-        + "JSON is measured without insignificant white space, and a base64 data URL by its decoded size.";
+        + "White space between JSON tokens is not counted. For a base64 data URL, the decoded size counts.";
 
     /// <summary>The detail of a batch above the limit.</summary>
     protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Split it into smaller batches.";
@@ -38,7 +39,8 @@ public abstract record ProblemAnswer(int Status, string Type, string Detail)
     protected const string NoSuchPathDetail = "Unknown path. Keys are under /v1/.";
 
     /// <summary>The detail of a method that a path does not have.</summary>
-    protected const string MethodNotAllowedDetail = "This path does not support the method. See the Allow header.";
+    protected const string MethodNotAllowedDetail =
+        "This path does not support the request's HTTP method. The Allow header lists the supported methods.";
 
     // The body is JSON and never markup: sentences stay readable.
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };

@@ -119,7 +119,7 @@ internal static class SqliteSchema
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
                 $"The database '{faults.File}' has format {version}, but this version of DaprDynamo reads format {Version}. " +
-                $"Use the version that wrote it."));
+                $"Use the DaprDynamo version that wrote the database."));
         }
 
         var partitions = Fact(connection, PartitionsFact, faults);
@@ -128,7 +128,7 @@ internal static class SqliteSchema
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
                 $"The database '{faults.File}' has {partitions} partitions, but this node is configured for {space.Count}. " +
-                $"This number cannot change after the cluster is created. "
+                $"The number of partitions cannot change after the cluster is created. "
                 + $"Set Dynamo:Partitions to {partitions}, or use an empty data directory."));
         }
     }

@@ -14,9 +14,9 @@ internal sealed class StoreFaults(string folder, string file)
 
     // A node with peers detects a restored directory itself, so only a single node needs RenewGeneration.
     private const string WayOut =
-        "In a cluster with other replicas, delete the data directory or restore it from a backup: "
-        + "the node then copies its data from the other replicas. "
-        + "In a single-node cluster, restore the directory from a backup and start once with Dynamo:RenewGeneration=true.";
+        "If the cluster has other replicas, delete the data directory or restore it from a backup. "
+        + "The node then copies its data from those replicas. "
+        + "In a single-node cluster, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.";
 
     /// <summary>The database file.</summary>
     public string File => file;
@@ -29,7 +29,7 @@ internal sealed class StoreFaults(string folder, string file)
     public static StoreDamagedException SyncFailed(string log, IOException error) =>
         new(
             $"Failed to flush the write-ahead log '{log}' ({error.Message}). Check the disk, then restart the node. "
-            + "Until then, it rejects writes.",
+            + "The node rejects writes until it is restarted.",
             error);
 
     /// <summary>What the last process wrote cannot be made sure of.</summary>
@@ -47,7 +47,8 @@ internal sealed class StoreFaults(string folder, string file)
         raw.SQLITE_BUSY or raw.SQLITE_LOCKED or raw.SQLITE_PROTOCOL =>
             new StoreBusyException($"The database '{file}' is locked by another program, such as a backup or a database tool ({Said(error)}).", error),
         raw.SQLITE_CANTOPEN or raw.SQLITE_PERM or raw.SQLITE_READONLY or raw.SQLITE_AUTH => new StoreDamagedException(
-            $"Cannot open the database '{file}' for writing ({Said(error)}). Check that the node's user owns the data directory " +
+            $"Cannot open the database '{file}' for writing ({Said(error)}). " +
+            "Check that the account that runs the node owns the data directory " +
             "and its files, and that the disk is not mounted read-only.",
             error),
         _ => Damaged(Said(error), error),

@@ -117,7 +117,8 @@ internal sealed class WriteSession : IWriteSession
             _isShrinking &= !isShrunk;
             if ((isTooLarge || isShrunk || failure is StoreFullException) && !SqliteFile.Checkpoint(_connection))
             {
-                _logger.LogWarning("Failed to truncate the write-ahead log of {File}: a read is taking too long", _file.Faults.File);
+                _logger.LogWarning("Failed to truncate the write-ahead log of {File}, because a long-running read is still using the log",
+                    _file.Faults.File);
             }
         }
         catch (SqliteException error)

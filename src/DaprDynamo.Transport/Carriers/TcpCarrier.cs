@@ -133,8 +133,8 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
             : "";
         throw new LinkRefusedException(
             new PeerFailure(PeerFailureKind.Unreachable,
-                $"Expected {peerId} at {address}, but the response (HTTP {(int)response.StatusCode}) "
-                + $"does not identify a DaprDynamo node.{reason}")
+                $"Expected {peerId} at {address}, but the response (HTTP {(int)response.StatusCode}) does not appear to come from a "
+                + $"DaprDynamo node.{reason}")
             {
                 // Any other status may come from what stands before a node; these say that there is none.
                 IsFromNoNode = response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed,

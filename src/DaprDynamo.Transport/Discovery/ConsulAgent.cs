@@ -131,7 +131,8 @@ public sealed class ConsulAgent : IDisposable
             var answer = body.Length == 0 ? default : JsonSerializer.Deserialize<T>(body);
             return answer is null or ICollection { Count: 0 } && IsFiltered(response)
                 ? throw new ConsulException(
-                    $"Consul at {Address} withheld the results of {path}, because this node's Consul token may not read them. "
+                    $"Consul at {Address} withheld the results of {path}, because this node's Consul token does not have permission to "
+                    + "read them. "
                     + "The token needs read access to the cluster's services and nodes.")
                 : answer;
         }

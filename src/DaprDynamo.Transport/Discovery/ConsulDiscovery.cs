@@ -55,7 +55,8 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
     {
         if (someAreSilent)
         {
-            return "Some nodes registered in Consul are not responding, and may belong to an existing cluster.";
+            return "Some nodes registered in Consul are not responding. "
+                + "They may belong to an existing cluster, so this node does not create a new one.";
         }
 
         try
@@ -82,7 +83,7 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
         }
         catch (JsonException)
         {
-            return $"The Consul key {FounderKey} is invalid. Delete it if the cluster was never created or no longer exists.";
+            return $"The Consul key {FounderKey} is invalid. If the cluster was never created or no longer exists, delete that key.";
         }
     }
 
@@ -94,14 +95,14 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
             // Earlier versions did not write down which data folder it was: it is taken for this one.
             return founder is { IsDurable: true, Generation: not null }
                 ? $"According to Consul, {node.NodeId} already created the cluster, using a different data directory. "
-                    + "Waiting for other nodes that still have their data. "
+                    + "This node is waiting for other members that still have their data. "
                     + $"If that cluster no longer exists or was never created, delete the Consul key {FounderKey}."
                 : null;
         }
 
         var isRegistered = founder?.NodeId is { } founderId
             && (await agent.InstancesOfAsync(founderId, cancellationToken).ConfigureAwait(false)).Count > 0;
-        return isRegistered ? $"{founder!.NodeId} created the cluster and is registered in Consul. Waiting for it to respond."
+        return isRegistered ? $"{founder!.NodeId} created the cluster and is registered in Consul. This node is waiting for it to respond."
             : founder is { NodeId: not null, IsDurable: false } ? null
             : $"According to Consul, {founder?.NodeId} created the cluster. "
                 + $"If that cluster no longer exists, delete the Consul key {FounderKey}.";

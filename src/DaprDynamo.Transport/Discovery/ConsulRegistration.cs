@@ -39,7 +39,7 @@ public sealed class ConsulRegistration(ConsulAgent agent, ConsulNode node, Uri a
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
         {
             logger.LogInformation(
-                "Failed to deregister {NodeId} from Consul, which will remove the node once its health check fails: {Reason}",
+                "Failed to deregister {NodeId} from Consul. Consul will remove the node after its health check fails. Cause: {Reason}",
                 node.NodeId, failure.Message);
         }
     }

@@ -23,7 +23,8 @@ public sealed class ReplacesSettingTests : IDisposable
 
             Assert.Equal(
                 new StartupFailure(
-                    "'Dynamo:Replaces' needs 'Dynamo:Seeds' or Consul discovery to find the cluster.", StartupFailure.ExitCodeBadOptions),
+                    "'Dynamo:Replaces' is set, but the node has no way to find the cluster. Set 'Dynamo:Seeds', or use Consul discovery.",
+                    StartupFailure.ExitCodeBadOptions),
                 NodeStartupFailure.Recognize(failure));
         }
     }

@@ -47,7 +47,7 @@ public sealed class FailureTests
             () => admin.ReadMembersAsync(new NodeAddress("n1", new Uri("http://n1")), CancellationToken.None));
 
         Assert.Equal(
-            new Failure("n1 cannot be reached. Start that node, or pass another with --address.", ExitCodes.Unavailable),
+            new Failure("n1 cannot be reached. Start that node, or pass another node's URL with --address.", ExitCodes.Unavailable),
             Failure.Of(error, isChange: false));
     }
 

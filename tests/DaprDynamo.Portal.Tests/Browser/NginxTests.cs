@@ -51,7 +51,7 @@ public sealed class NginxTests(PortalFixture portal)
 
         await tab.Page.GotoAsync("/sign-in");
 
-        await Expect(Notice(tab)).ToContainTextAsync(changesHost ? HostDirective : "Another portal instance responded");
+        await Expect(Notice(tab)).ToContainTextAsync(changesHost ? HostDirective : "a different instance responded");
     }
 
     [Theory]
@@ -77,7 +77,7 @@ public sealed class NginxTests(PortalFixture portal)
         await using var second = await StartPortalAsync($"--AllowedHosts={BrowserFixture.HostName}");
         await using var nginx = await Nginx.StartAsync(NotSticky, portal.Portal, second);
 
-        await AssertNoticeAsync(nginx, "Another portal instance responded");
+        await AssertNoticeAsync(nginx, "a different instance responded");
         await Poll.UntilAsync(
             () => second.Output(100).Contains("enable sticky sessions", StringComparison.Ordinal), () => second.Output(100));
     }
@@ -86,7 +86,7 @@ public sealed class NginxTests(PortalFixture portal)
     [Trait("Check", "Release")]
     [InlineData("location /_framework/ { return 404; }", "did not load")]
     [InlineData("location /_blazor { return 404; }", "does not open")]
-    [InlineData("if ($request_method = POST) { return 502; }", "The portal does not respond")]
+    [InlineData("if ($request_method = POST) { return 502; }", "The portal is not responding")]
     public async Task Page_names_requests_that_the_proxy_does_not_forward(string rule, string cause)
     {
         NeedsPrograms();

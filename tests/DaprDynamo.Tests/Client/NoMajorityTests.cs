@@ -40,7 +40,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
         var keys = new DataProtectionKeys(cluster.Client(warnings: warnings), OneOfThreeNodes.KeyRing).GetAllElements();
 
         Assert.Equal("<key />", Assert.Single(keys).ToString());
-        Assert.Contains("without a majority", Assert.Single(warnings.Messages), StringComparison.Ordinal);
+        Assert.Contains("could not be read from a majority", Assert.Single(warnings.Messages), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -83,7 +83,7 @@ public sealed class SeveralNodesTests
         var error = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => Client(nodes, "http://n1", "http://n2").CreateAsync("cart", 1));
 
         Assert.True(error.WasNeverSent);
-        Assert.Contains("2 nodes (starting with http://n1) did not respond and cannot be reached", error.Message, StringComparison.Ordinal);
+        Assert.Contains("2 nodes (starting with http://n1) could not be reached", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

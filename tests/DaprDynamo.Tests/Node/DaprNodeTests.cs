@@ -16,8 +16,8 @@ public class DaprNodeTests
     [InlineData("APP_ID=Node_1", "'Node_1' must be 1 to 63 lower-case letters, digits and hyphens")]
     [InlineData("APP_ID=12", "IP address")]
     [InlineData("APP_ID=node-1;DAPR_HTTP_PORT=many", "DAPR_HTTP_PORT is 'many'")]
-    [InlineData("APP_ID=node-1;Dynamo:Seeds:0=http://a:1", "not an app id")]
-    [InlineData("APP_ID=node-1;Dynamo:AdvertisedAddress=http://a:1", "called by their app ids")]
+    [InlineData("APP_ID=node-1;Dynamo:Seeds:0=http://a:1", "not an app ID")]
+    [InlineData("APP_ID=node-1;Dynamo:AdvertisedAddress=http://a:1", "call each other by app ID")]
     [InlineData("APP_ID=node-1;Dynamo:Discovery=Consul;CONSUL_HTTP_ADDR=::", "CONSUL_HTTP_ADDR is '::'")]
     [InlineData("APP_ID=node-1;Dynamo:Discovery=Consul;Dynamo:Seeds:0=node-1", "not used with Consul")]
     public async Task Node_id_that_differs_from_the_app_id_fails_the_start(string settings, string expected)

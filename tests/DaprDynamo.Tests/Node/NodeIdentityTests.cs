@@ -59,7 +59,7 @@ public class NodeIdentityTests
 
         Assert.Equal(StartupFailure.ExitCodeFailed, exitCode);
         Assert.Contains(
-            "belongs to node-1, but this node's id is node-9",
+            "belongs to node-1, but this node's ID is node-9",
             Assert.Single(error.ToString().TrimEnd().Split('\n')), StringComparison.Ordinal);
     }
 }

@@ -26,8 +26,8 @@ public class NodeOptionsTests
     [InlineData("AdvertisedAddress", "http://10.0.0.1:5081/path", "http://host:port")]
     [InlineData("Transport", "pigeon", "Transport")]
     [InlineData("ConsulAddress", "localhost:8500", "http://host:port")]
-    [InlineData("Replaces", "node-1", "the id of another node")]
-    [InlineData("ApiToken", "\n", "it is blank")]
+    [InlineData("Replaces", "node-1", "the ID of another node")]
+    [InlineData("ApiToken", "\n", "the value is blank")]
     [InlineData("Storage", "tape", "Storage")]
     [InlineData("Replica", "3", "Replicas")]
     public async Task Invalid_setting_fails_the_start_with_its_name(string name, string value, string expected)

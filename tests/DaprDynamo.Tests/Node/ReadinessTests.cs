@@ -13,8 +13,8 @@ public class ReadinessTests
     [InlineData(3, "", null)]
     [InlineData(3, "node-02", null)]
     [InlineData(
-        3, "node-02 node-03", "The node cannot reach node-02, node-03, which leaves fewer than the 2 members that a request needs.")]
-    [InlineData(2, "node-02", "The node cannot reach node-02, which leaves fewer than the 2 members that a request needs.")]
+        3, "node-02 node-03", "The node cannot reach node-02, node-03. A request needs 2 members, and fewer are reachable.")]
+    [InlineData(2, "node-02", "The node cannot reach node-02. A request needs 2 members, and fewer are reachable.")]
     [InlineData(1, "", null)]
     public void Node_that_reaches_too_few_members_is_not_ready(int members, string silent, string? reason)
     {

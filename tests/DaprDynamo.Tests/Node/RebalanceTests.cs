@@ -54,7 +54,7 @@ public sealed class RebalanceTests : IAsyncLifetime
         }
 
         var plan = (await _cluster.Http.GetFromJsonAsync<PlanResponse>(UriOf("node-1", "/admin/plan?rebalance=true")))!;
-        Assert.Matches("^[2-9] members claim more tokens", plan.Change);
+        Assert.Matches("^[2-9] members take over more partitions", plan.Change);
         using var begun = await _cluster.Http.PostAsync(UriOf("node-1", "/admin/rebalance"), content: null);
         Assert.Equal(HttpStatusCode.Accepted, begun.StatusCode);
         await Poll.UntilAsync(

@@ -154,7 +154,9 @@ public class DeadMembersTests
         UntilGone(scenario, removed, others);
 
         removed.Start();
-        scenario.RunUntil(() => removed.Engine?.NotServingReason?.Contains($"can rejoin once {silent.NodeId}", StringComparison.Ordinal) == true, "it says whom it waits for");
+        scenario.RunUntil(
+            () => removed.Engine?.NotServingReason?.Contains($"rejoin yet, because {silent.NodeId}", StringComparison.Ordinal) == true,
+            "it says whom it waits for");
         silent.Start();
         scenario.RunUntil(
             () => scenario.Cluster.IsAtRest && scenario.Cluster.View.Members[removed.NodeId] is { State: MemberState.Ready }, "it has joined anew");

@@ -281,11 +281,11 @@ public sealed class SqliteFaultTests : IDisposable
     {
         Assert.Contains(_folder.DatabasePath, error.Message, StringComparison.Ordinal);
         Assert.Contains(
-            "In a single-node cluster, restore the directory from a backup and start once with Dynamo:RenewGeneration=true.",
+            "In a single-node cluster, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.",
             error.Message,
             StringComparison.Ordinal);
         Assert.DoesNotContain("RenewGeneration", error.Message.Split("In a single-node cluster")[0], StringComparison.Ordinal);
-        Assert.Contains("copies its data from the other replicas", error.Message, StringComparison.Ordinal);
+        Assert.Contains("copies its data from those replicas", error.Message, StringComparison.Ordinal);
     }
 
     private void Execute(string sql)

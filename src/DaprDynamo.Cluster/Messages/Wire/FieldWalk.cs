@@ -81,7 +81,7 @@ internal ref struct FieldWalk(FieldWriter to, FieldReader from, bool isReading)
     internal string? OptionalText(int number, string? text) => Item(number, text, Plain.Text);
 
     internal string NodeId(int number, string? nodeId) =>
-        Text(number, nodeId) is var id && Core.Ring.NodeId.IsValid(id) ? id : throw Missing("node id");
+        Text(number, nodeId) is var id && Core.Ring.NodeId.IsValid(id) ? id : throw Missing("node ID");
 
     internal ReadOnlyMemory<byte> Bytes(int number, ReadOnlyMemory<byte>? bytes) =>
         Item(number, bytes.GetValueOrDefault(), Plain.Bytes, isThere: bytes is { IsEmpty: false });

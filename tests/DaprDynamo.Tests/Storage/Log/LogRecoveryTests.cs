@@ -72,7 +72,7 @@ public sealed class LogRecoveryTests : IAsyncLifetime, IDisposable
             Change(bytes => bytes[at] ^= 0x10);
             var error = await Assert.ThrowsAsync<StoreDamagedException>(() => OpenAsync(Killed));
             Assert.Contains($"part of the write-ahead log '{LogIn(Killed)}' cannot be read", error.Message, StringComparison.Ordinal);
-            Assert.Contains("copies its data from the other replicas", error.Message, StringComparison.Ordinal);
+            Assert.Contains("copies its data from those replicas", error.Message, StringComparison.Ordinal);
             Change(bytes => bytes[at] ^= 0x10);
         }
 

@@ -158,9 +158,9 @@ public class ConsulDiscoveryTests
         });
         var discovery = Discovery(consul, nodeId: "node-2", isDurable: isDurable);
 
-        Assert.Contains("token may not read", (await discovery.LookAsync(CancellationToken.None)).Reason, StringComparison.Ordinal);
+        Assert.Contains("not have permission", (await discovery.LookAsync(CancellationToken.None)).Reason, StringComparison.Ordinal);
         var reason = await discovery.ReasonAgainstFormingAsync(someAreSilent: false, CancellationToken.None);
-        Assert.Contains("token may not read", reason, StringComparison.Ordinal);
+        Assert.Contains("not have permission", reason, StringComparison.Ordinal);
         Assert.DoesNotContain("delete", reason, StringComparison.Ordinal);
     }
 
@@ -173,7 +173,9 @@ public class ConsulDiscoveryTests
                 : Instance("10.0.0.1", 5081, "critical")));
 
         Assert.Contains(
-            "Waiting for it", await Discovery(consul, nodeId: "node-2").ReasonAgainstFormingAsync(someAreSilent: false, CancellationToken.None), StringComparison.Ordinal);
+            "waiting for it to respond",
+            await Discovery(consul, nodeId: "node-2").ReasonAgainstFormingAsync(someAreSilent: false, CancellationToken.None),
+            StringComparison.Ordinal);
     }
 
     private static ConsulDiscovery Discovery(HttpMessageHandler handler, bool throughDapr = false, string nodeId = "node-1", bool isDurable = true, ulong generation = 1) => new(

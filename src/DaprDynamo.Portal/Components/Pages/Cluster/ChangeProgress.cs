@@ -73,13 +73,13 @@ public sealed record ChangeProgress(ChangeStage Stage, string Text, int Partitio
         { IsRemoved: false } when change.Kind == RingChangeKind.Remove => new(ChangeStage.Waiting, $"{member.NodeId} is about to be removed"),
         { Phase: ChangePhase.Copying, State: MemberState.Leaving } => Copying(members),
         { State: MemberState.Leaving } =>
-            new(ChangeStage.Switching, $"The other nodes have copied the data and are taking over from {member.NodeId}"),
+            new(ChangeStage.Switching, $"The other nodes have copied the data of {member.NodeId} and are starting to serve its keys"),
         _ => new(ChangeStage.Waiting, $"{member.NodeId} is waiting to leave"),
     };
 
     private static ChangeProgress OfRebalance(IReadOnlyList<MemberResponse> members) => members.FirstOrDefault(member => member is { State: MemberState.Ready, Phase: not ChangePhase.None }) switch
     {
-        null => new(ChangeStage.Waiting, "The nodes are calculating the next step"),
+        null => new(ChangeStage.Waiting, "The nodes are planning the next step of the rebalance"),
         { Phase: ChangePhase.Copying } => Copying(members),
         var taker => new(ChangeStage.Switching, $"{taker.NodeId} has copied its data and is starting to serve reads"),
     };

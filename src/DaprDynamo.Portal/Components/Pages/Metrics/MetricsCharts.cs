@@ -30,7 +30,8 @@ public sealed class MetricsCharts
         ];
         Failures = [.. verbs.Select(verb => Rate(verb, done => Of(done, verb).Failures))];
         Siblings = [Rate("reads", done => done.ReadsWithSiblings)];
-        Detours = [Rate("forwards", done => done.Forwards), Rate("hedges", done => done.Hedges), Rate("fallback writes", done => done.FallbackWrites)];
+        Detours = [Rate("forwarded writes", done => done.Forwards), Rate("hedged requests", done => done.Hedges),
+            Rate("fallback writes", done => done.FallbackWrites)];
         Repairs = [.. new[] { ("read repair", "read"), ("handoff", "handoff"), ("anti-entropy", "exchange") }
             .Select(cause => Rate(cause.Item1, done => done.Repairs.GetValueOrDefault(cause.Item2)))];
         Hints = [Held("pending", gauges => gauges.HintsPending)];

@@ -22,7 +22,7 @@ public static class RequestWords
         (RequestStatus.GivenUp, "Cancelled by client"),
         (RequestStatus.StoreFull, "Disk full"),
         (RequestStatus.Failed, "Failed"),
-        (RequestStatus.NotServing, "Not serving"),
+        (RequestStatus.NotServing, "Node not ready"),
         (RequestStatus.NotSupportedYet, "Not supported yet"),
         (RequestStatus.LeftOut, "Response too large"),
         (RequestStatus.Unknown, "Unknown"),
@@ -90,14 +90,17 @@ public static class RequestWords
         ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
-            { IsHedge: true } => "A replica was slow, so the coordinator also sent the request to this node. The first response is used.",
+            { IsHedge: true } => "A replica was slow, so the coordinator also sent the request to this node. "
+                + "The coordinator uses whichever response arrives first.",
             { Kind: RequestCallKind.Coordinate } =>
-                "The receiving node is not a replica of the key, so it forwarded the request to a replica.",
-            { Kind: RequestCallKind.Read } => "The coordinator reads only as many replicas as the quorum requires.",
-            { Kind: RequestCallKind.Write } => "The coordinator sends the value to all replicas, and responds once a quorum has stored it.",
-            { Kind: RequestCallKind.Hint } => "A replica was unreachable, so this node holds the write as a hint and delivers it later.",
+                "The node that received the request is not a replica of the key, so it forwarded the request to a replica.",
+            { Kind: RequestCallKind.Read } => "The coordinator reads from only as many replicas as the quorum requires.",
+            { Kind: RequestCallKind.Write } =>
+                "The coordinator sends the value to all replicas, and responds as soon as a quorum of replicas has stored the value.",
+            { Kind: RequestCallKind.Hint } =>
+                "A replica was unreachable, so this node stores the write temporarily (a hint) and delivers it when the replica returns.",
             { Kind: RequestCallKind.Repair } => "The replica was stale, so read repair updated it in the background.",
-            _ => "The portal does not recognize this type of call. Upgrade the portal to the nodes' release.",
+            _ => "The portal does not recognize this type of call. Upgrade the portal to the same release as the nodes.",
         };
     }
 }

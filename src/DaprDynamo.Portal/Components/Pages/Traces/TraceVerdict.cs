@@ -53,7 +53,7 @@ public sealed record TraceVerdict(Tone Tone, string Text)
     {
         if (calls.FirstOrDefault(call => call is { Kind: RequestCallKind.Hint, Outcome: RequestCallOutcome.Ok, ServesId: not null }) is { } hint)
         {
-            return (Tone.Warn, $"{hint.ServesId} was unreachable, so {hint.NodeId} stored a hint for it");
+            return (Tone.Warn, $"{hint.ServesId} was unreachable, so {hint.NodeId} stored the write (a hint) to deliver later");
         }
 
         if (calls.FirstOrDefault(call => call.IsHedge) is { } hedge)
@@ -82,8 +82,8 @@ public sealed record TraceVerdict(Tone Tone, string Text)
 
         var slowest = TraceWaterfall.Of(trace).Rows.Where(row => row is { IsCritical: true, Call: { Kind: not RequestCallKind.Coordinate } }).MaxBy(row => row.EndMs - row.StartMs);
         return slowest is { EndMs: { } end } && end - slowest.StartMs >= tookMs * MostOfIt
-            ? (Tone.Warn, $"{slowest.NodeId} was slow; the quorum waited for it")
-            : (Tone.Warn, $"most of the time was spent on {trace.Parts[^1].NodeId} itself, not on replicas");
+            ? (Tone.Warn, $"{slowest.NodeId} was slow, and its response was needed for the quorum")
+            : (Tone.Warn, $"most of the time was spent inside {trace.Parts[^1].NodeId}, not waiting for replicas");
     }
 
     private static (Tone Tone, string Reason)? Conflict(RequestEvent request) =>

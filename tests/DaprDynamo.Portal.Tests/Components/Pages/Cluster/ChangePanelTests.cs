@@ -79,7 +79,7 @@ public sealed class ChangePanelTests : ClusterContext
     {
         Cluster.Change(cluster => cluster.With("node-3", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Switched }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        Shows(panel, "The other nodes have copied the data and are taking over from node-3.");
+        Shows(panel, "The other nodes have copied the data of node-3 and are starting to serve its keys.");
         Assert.Empty(Nodes.Asked);
     }
 

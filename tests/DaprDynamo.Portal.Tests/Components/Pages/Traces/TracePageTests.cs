@@ -64,9 +64,9 @@ public sealed class TracePageTests : PortalContext
     {
         Traces.Add("node-1", [SomeRequests.Put(2, SomeRequests.Call("node-3", RequestCallKind.Write, 0, 1000, RequestCallOutcome.NoAnswer))]);
         var page = RenderPage(SomeRequests.TraceId);
-        Assert.Contains("beyond the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
+        Assert.Contains("cut off at the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
         await page.FindAll(".zoom button")[1].ClickAsync();
-        Assert.DoesNotContain("beyond the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
+        Assert.DoesNotContain("cut off at the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> Rows(IRenderedComponent<TracePage> page) =>

@@ -15,13 +15,14 @@ public sealed class TraceVerdictTests
 
     [Fact]
     public void Verdict_names_the_slow_replica() => AssertSays(
-        "123 ms: node-1 was slow; the quorum waited for it",
+        "123 ms: node-1 was slow, and its response was needed for the quorum",
         Tone.Warn,
         Put(123, Call("node-3", RequestCallKind.Write, 0, 2), Call("node-1", RequestCallKind.Write, 0, 122), Call("node-2", RequestCallKind.Write, 0, 900)) with { QuorumMs = 122 });
 
     [Fact]
     public void Verdict_names_a_slow_coordinator() => AssertSays(
-        "75 ms: most of the time was spent on node-1 itself, not on replicas", Tone.Warn, Put(75, Call("node-2", RequestCallKind.Read, 4, 2)) with { QuorumMs = 6 });
+        "75 ms: most of the time was spent inside node-1, not waiting for replicas",
+        Tone.Warn, Put(75, Call("node-2", RequestCallKind.Read, 4, 2)) with { QuorumMs = 6 });
 
     [Fact]
     public void Verdict_explains_missing_calls() => AssertSays(
@@ -35,7 +36,7 @@ public sealed class TraceVerdictTests
 
     [Fact]
     public void Verdict_explains_a_hint() => AssertSays(
-        "5 ms: node-3 was unreachable, so node-4 stored a hint for it",
+        "5 ms: node-3 was unreachable, so node-4 stored the write (a hint) to deliver later",
         Tone.Warn,
         Put(5, Call("node-3", RequestCallKind.Write, 0, 1, RequestCallOutcome.Unreachable), Call("node-4", RequestCallKind.Hint, 1, 2) with { ServesId = "node-3" }));
 
