@@ -14,8 +14,9 @@ public static class DaprDynamoBuilderExtensions
     /// project's <c>WithReference</c>. In that project, add the package DaprDynamo.Client and call <c>AddDaprDynamoClient</c>.
     /// </summary>
     /// <remarks>
-    /// Data is kept in memory unless you call <see cref="WithDataVolume"/> or <see cref="WithDataFolder"/>. A published application runs no
-    /// nodes. Instead, it reads the connection string of an existing cluster from the parameter <c>{name}-connection</c>.
+    /// Data is kept in memory unless you call <see cref="WithDataVolume"/> or <see cref="WithDataFolder"/>. When you publish the app host,
+    /// the deployment includes no nodes. Instead, the deployed application reads the connection string of an existing cluster from the
+    /// parameter <c>{name}-connection</c>.
     /// </remarks>
     /// <param name="builder">The app host's builder.</param>
     /// <param name="name">The name of the resource, which is also the name of its connection string.</param>

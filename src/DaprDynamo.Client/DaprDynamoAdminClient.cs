@@ -57,7 +57,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// <summary>
     /// Checks whether it is safe to stop a node now, and whether it is safe to erase its disk. The check takes up to three seconds.
     /// </summary>
-    /// <param name="node">The node to check. The result applies to this node only.</param>
+    /// <param name="node">The node to check. The result does not say whether other nodes can be stopped.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
     public Task<OkToStopResponse> CheckOkToStopAsync(NodeAddress node, CancellationToken cancellationToken = default) =>

@@ -22,8 +22,8 @@ public sealed partial class DaprDynamoClient
     /// times.
     /// </param>
     /// <param name="maxTries">
-    /// The maximum number of write attempts, 1 or more. The delay between attempts increases, up to one second. The default is enough for
-    /// dozens of clients that update one key concurrently.
+    /// The maximum number of write attempts, 1 or more. The delay between attempts increases, up to one second. The default of 100 attempts
+    /// is enough for dozens of clients that update one key concurrently.
     /// </param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
     /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
@@ -45,9 +45,9 @@ public sealed partial class DaprDynamoClient
     /// method merges again. Use this method for sets and shopping carts, not for counters.
     /// </summary>
     /// <remarks>
-    /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already include the result of an earlier call, so
-    /// the function must be idempotent, like a set union. After a network partition, readers may see siblings until the next merge. The new
-    /// value keeps the key's expiry time.
+    /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already include a value that the function returned
+    /// earlier, so the function must be idempotent, like a set union. After a network partition, readers may see siblings until the next
+    /// merge. The new value keeps the key's expiry time.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="merge">

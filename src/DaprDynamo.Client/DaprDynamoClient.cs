@@ -21,8 +21,8 @@ namespace DaprDynamo.Client;
 /// If you set <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and tries another node if
 /// that replica fails. The client retries a linearizable write until the outcome is known or the timeout elapses. Each retry carries the
 /// same idempotency key. The cluster deduplicates retries within its idempotency window (ten minutes by default), so the write is not
-/// applied twice. While any node runs release 0.2.0, deduplication covers at most 1,000 writes per key instead. The client retries an
-/// unconditional write only if it is sure that the earlier attempt was not applied.
+/// applied twice. While any node runs release 0.2.0, the window does not apply, and the cluster recognizes retries of at most 1,000 writes
+/// per key. The client retries an unconditional write only if it is sure that the earlier attempt was not applied.
 /// </para>
 /// <para>
 /// Any request can throw a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,

@@ -12,10 +12,10 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// sends each request to a replica of the key, and fails over if a node fails.
     /// </summary>
     /// <remarks>
-    /// A URL can also point to the portal (the cluster's web UI, which forwards requests to the nodes), and its host can be a name that the
-    /// application's service discovery resolves. If you specify app IDs, the client calls the nodes through the application's Dapr sidecar.
-    /// The client assumes that all nodes are in the same Dapr namespace as the first app ID. For example, the namespace of
-    /// <c>node-1.store</c> is <c>store</c>.
+    /// A URL can also point to the portal (the cluster's web UI, which forwards requests to the nodes). The host in any of the URLs can be
+    /// a name that the application's service discovery resolves. If you specify app IDs, the client calls the nodes through the
+    /// application's Dapr sidecar. The client assumes that all nodes are in the same Dapr namespace as the first app ID. An app ID names
+    /// its namespace after a dot: <c>node-1.store</c> is in the namespace <c>store</c>.
     /// </remarks>
     public IList<string> Nodes { get; set; } = [];
 

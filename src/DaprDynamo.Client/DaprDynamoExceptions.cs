@@ -72,7 +72,7 @@ public sealed class QuorumNotReachedException(string message, int needed, int an
     /// <summary>The number of replicas that responded.</summary>
     public int Answered { get; } = answered;
 
-    /// <summary>The number of replicas that the key has.</summary>
+    /// <summary>The total number of the key's replicas, whether they responded or not.</summary>
     public int Replicas { get; } = replicas;
 }
 

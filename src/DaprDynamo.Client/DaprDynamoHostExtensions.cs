@@ -19,8 +19,8 @@ public static class DaprDynamoHostExtensions
     private const string HealthCheckName = "DaprDynamo.Client";
 
     /// <summary>
-    /// Registers <see cref="DaprDynamoClient"/> and a health check. Both use the cluster that the connection string
-    /// <c>ConnectionStrings:{connectionName}</c> specifies. The application fails to start if no address is configured.
+    /// Registers <see cref="DaprDynamoClient"/> and a health check. Both find the cluster through the connection string in
+    /// <c>ConnectionStrings:{connectionName}</c>. The application fails to start if no address is configured.
     /// </summary>
     /// <remarks>
     /// <para>

@@ -6,7 +6,7 @@ public enum UpdateMode
     /// <summary>
     /// Normally behaves like <see cref="Atomic"/>. While any node runs release 0.1.0, which has no conditional writes, the update falls
     /// back to <see cref="Merge"/> and logs a warning. If a majority of the replicas is unreachable, the update fails instead of falling
-    /// back. The update also does not fall back once it has sent a write whose outcome is unknown.
+    /// back. An update that has already sent a write with an unknown outcome never falls back.
     /// </summary>
     PreferAtomic,
 

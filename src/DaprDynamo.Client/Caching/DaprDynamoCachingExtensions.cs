@@ -26,7 +26,7 @@ public static class DaprDynamoCachingExtensions
     /// the exception and continue without the entry.
     /// </para>
     /// <para>
-    /// Entries expire according to the cluster's clock. There is one exception: if an entry has both a sliding and an absolute expiration,
+    /// Entries expire according to the cluster's clock. However, if an entry has both a sliding and an absolute expiration,
     /// the absolute expiration uses the application's clock.
     /// </para>
     /// </remarks>
@@ -50,14 +50,14 @@ public static class DaprDynamoCachingExtensions
     /// <see cref="DaprDynamoClientExtensions.AddDaprDynamoClient"/>.
     /// </summary>
     /// <remarks>
-    /// Anyone who can read the store can forge cookies with these keys, so encrypt the keys with <c>ProtectKeysWithCertificate</c>. If a
-    /// majority of the replicas is unreachable, the application still reads existing data-protection keys from the nodes that respond, but
-    /// cannot add a new key.
+    /// Anyone who can read the store can forge cookies with these keys, so encrypt the keys with <c>ProtectKeysWithCertificate</c>. If most
+    /// of the nodes that store the data-protection keys are unreachable, the application still reads the existing keys from the nodes that
+    /// respond, but cannot add a new key.
     /// </remarks>
     /// <param name="builder">The builder returned by <c>AddDataProtection</c>.</param>
     /// <param name="storeKey">
-    /// The key in the cluster under which the data-protection keys are stored. Applications with different names can safely share this key,
-    /// because they do not accept each other's cookies.
+    /// The key in the cluster under which the data-protection keys are stored. Applications with different names can safely use the same
+    /// <paramref name="storeKey"/>, because they do not accept each other's cookies.
     /// </param>
     /// <param name="clientKey">The service key of a keyed client; null for the default client.</param>
     public static IDataProtectionBuilder PersistKeysToDaprDynamo(this IDataProtectionBuilder builder, string storeKey = "data-protection-keys", string? clientKey = null)

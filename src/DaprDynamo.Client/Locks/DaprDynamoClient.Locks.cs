@@ -53,7 +53,7 @@ public sealed partial class DaprDynamoClient
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
     /// <exception cref="DaprDynamoException">
     /// The store is unavailable or rejects the request, the key holds a value that is not a lock, or a node runs a release before 0.2.0.
-    /// The caller does not hold the lock, and can safely try again.
+    /// After this exception, the caller does not hold the lock, and can safely try again.
     /// </exception>
     public Task<LockLease?> TryAcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default) =>
         CreateAcquisition(name, ttl).TryAcquireAsync(cancellationToken);

@@ -10,9 +10,9 @@ namespace DaprDynamo.Client;
 /// </summary>
 /// <remarks>
 /// The lock is exclusive under three conditions: the holder is not paused, the holder stops its work when <see cref="CancellationToken"/>
-/// is cancelled, and the clocks are reasonably accurate. A process that is paused for longer than the TTL can resume its work while another
-/// client holds the lock. The lease has no fencing token (an increasing number that would let another system reject such late work), so
-/// protect your data with conditional writes.
+/// is cancelled, and the clocks of the holder and the nodes are reasonably accurate. A process that is paused for longer than the TTL can
+/// resume its work while another client holds the lock. The lease has no fencing token (an increasing number that would let another system
+/// reject such late work), so protect your data with conditional writes.
 /// </remarks>
 public sealed class LockLease : IAsyncDisposable
 {
@@ -59,8 +59,8 @@ public sealed class LockLease : IAsyncDisposable
     /// </summary>
     /// <remarks>
     /// Each successful acquisition or renewal keeps the lease valid for 90% of the TTL, minus two seconds: for example, 25 seconds for a
-    /// TTL of 30 seconds. This time is measured on a monotonic clock, from the moment the request was first sent. The token's callbacks run
-    /// on the thread pool, and any exception that they throw is logged.
+    /// TTL of 30 seconds. This time is measured on a monotonic clock, from the moment the client first tried to send that acquisition or
+    /// renewal. The token's callbacks run on the thread pool, and any exception that they throw is logged.
     /// </remarks>
     public CancellationToken CancellationToken => _holder.Token;
 

@@ -31,7 +31,7 @@ public sealed record MembersResponse
 
     /// <summary>
     /// Why the responding node's ring change is waiting; null if no change is waiting. A ring change is, for example, a join, a leave or a
-    /// rebalance. The waiting change may be in progress, or may not have started yet.
+    /// rebalance. A change can wait either before it starts or partway through.
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 }
@@ -72,8 +72,8 @@ public sealed record MemberResponse
     public required MemberHealth Health { get; init; }
 
     /// <summary>
-    /// Whether the member has joined, has copied its data from the running peers, and can serve requests. Null if the member does not
-    /// respond, or if the member or the responding node runs a release before 0.3.0.
+    /// Whether the member has joined, has copied its data from those other members that are running, and can serve requests. Null if the
+    /// member does not respond, or if the member or the responding node runs a release before 0.3.0.
     /// </summary>
     public bool? IsReady { get; init; }
 
@@ -87,8 +87,8 @@ public sealed record MemberResponse
     public TransferResponse? Transfer { get; init; }
 
     /// <summary>
-    /// The partitions in which the member may lack data; null if there are none. When the member became a replica of these partitions, most
-    /// of the existing replicas were down. The member could not copy the data that only those replicas have.
+    /// The partitions in which the member may lack data; null if there are none. Most of the existing replicas were down when the member
+    /// became a replica of these partitions, so the member could not copy any data that exists only on the replicas that were down.
     /// </summary>
     public IncompleteCopiesResponse? IncompleteCopies { get; init; }
 }

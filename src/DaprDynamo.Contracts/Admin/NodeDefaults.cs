@@ -22,8 +22,8 @@ public static class NodeDefaults
     public const int WriteQuorum = 2;
 
     /// <summary>
-    /// The offset of a node's peer port: the peer port is the node's first client port plus this number. Other nodes, or the node's Dapr
-    /// sidecar, connect to the peer port.
+    /// The offset of a node's peer port. By default, the peer port is this number plus the port of the first URL at which the node serves
+    /// clients. Other nodes, or the node's Dapr sidecar, connect to the peer port.
     /// </summary>
     public const int PeerPortDistance = 1000;
 }

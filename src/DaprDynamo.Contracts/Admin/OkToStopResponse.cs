@@ -6,7 +6,7 @@ namespace DaprDynamo.Contracts.Admin;
 /// <summary>Whether a node can be taken out of service right now: the response of <c>GET /admin/ok-to-stop</c>.</summary>
 public sealed record OkToStopResponse
 {
-    /// <summary>The node that responded. The verdicts apply to this node only.</summary>
+    /// <summary>The node that responded. The verdicts do not say whether other nodes can be stopped or erased.</summary>
     public required string NodeId { get; init; }
 
     /// <summary>

@@ -21,8 +21,8 @@ public sealed record PlanResponse
     public required int MovedReplicas { get; init; }
 
     /// <summary>
-    /// The minimum number of partition replicas that any plan would have to copy. A rebalance can consist of several ring changes. Its
-    /// minimum is calculated as if the current ring changed to the final ring in one step.
+    /// The minimum number of partition replicas that any plan would have to copy. A rebalance can consist of several ring changes. For a
+    /// rebalance, the minimum is calculated as if the current ring changed to the final ring in one step.
     /// </summary>
     public required double UnavoidableReplicas { get; init; }
 

@@ -54,7 +54,9 @@ public sealed record RingResponse
 /// <param name="NodeId">The member's ID.</param>
 /// <param name="Address">The URL at which other nodes reach the member.</param>
 /// <param name="Zone">The member's failure domain, such as a rack or an availability zone.</param>
-/// <param name="Tokens">The member's ring positions: the first partition of each range that it owns.</param>
+/// <param name="Tokens">
+/// The member's ring positions: for each range of partitions that the member owns, the number of the first partition.
+/// </param>
 /// <param name="Primaries">The number of partitions for which the member is the primary.</param>
 /// <param name="ReplicaPartitions">The number of partitions that it stores, including those for which it is the primary.</param>
 public sealed record RingMemberResponse(

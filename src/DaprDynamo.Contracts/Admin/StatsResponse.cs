@@ -19,8 +19,8 @@ public sealed record StatsResponse
     public required IReadOnlyDictionary<string, OperationStatsResponse> Operations { get; init; }
 
     /// <summary>
-    /// The number of reads that returned siblings (unmerged concurrent values) since the node started. Every read counts, even if it reads
-    /// the same key again.
+    /// The number of reads that returned siblings (unmerged concurrent values) since the node started. Repeated reads of the same key are
+    /// counted separately.
     /// </summary>
     public long ReadsWithSiblings { get; init; }
 
@@ -48,7 +48,7 @@ public sealed record StoreStatsResponse(long LiveKeys, long Tombstones, long Hin
     public long Conflicts { get; init; }
 }
 
-/// <summary>Statistics of the client operations with one verb.</summary>
+/// <summary>Statistics of one kind of client operation: get, create, put or delete.</summary>
 /// <param name="Count">The number of operations.</param>
 /// <param name="Failures">
 /// The number of operations that failed with a server error, such as a quorum that was not reached, overload or a full disk.
@@ -107,7 +107,7 @@ public sealed record ReplicationStatsResponse(
     long PeerRequests,
     double RequestsPerBatch)
 {
-    /// <summary>The number of batches that carried client work: reads, writes, hints and forwarded operations.</summary>
+    /// <summary>The number of batches to other nodes that contained reads, writes, hints or forwarded client operations.</summary>
     public long ReplicaBatches { get; init; }
 
     /// <summary>The total number of requests in the batches that <see cref="ReplicaBatches"/> counts.</summary>

@@ -74,7 +74,9 @@ public sealed record RingMessage(RingResponse? Ring, MembersResponse? Members, I
 public sealed record NodeMessage(string NodeId, string Feed, DateTimeOffset FeedSince, string? Trouble);
 
 /// <summary>The trace of a client request.</summary>
-/// <param name="Id">The trace's ID. A later message with the same ID has more detail and replaces the earlier message.</param>
+/// <param name="Id">
+/// The trace's ID. The hub can send a trace again with the same ID and more detail. Replace the earlier message with the later one.
+/// </param>
 /// <param name="NodeId">The node that received the request from the client.</param>
 /// <param name="Request">The event that the receiving node recorded.</param>
 /// <param name="CoordinatorId">The node to which the request was forwarded; null if it was not forwarded.</param>

@@ -91,7 +91,8 @@ public static class KeyApi
     public const int MaxIdempotencyKeyLength = 255;
 
     /// <summary>
-    /// The property that gives one operation of a batch its own idempotency key, instead of the batch's <see cref="IdempotencyKeyHeader"/>.
+    /// The JSON property that gives one operation of a batch its own idempotency key. For that operation, the property overrides the
+    /// batch's <see cref="IdempotencyKeyHeader"/>.
     /// </summary>
     public const string IdempotencyKeyProperty = "idempotencyKey";
 

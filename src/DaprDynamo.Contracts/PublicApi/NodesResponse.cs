@@ -19,5 +19,5 @@ public sealed record NodesResponse
 
 /// <summary>A node of the cluster.</summary>
 /// <param name="NodeId">The node's ID. With Dapr, this is also its app ID.</param>
-/// <param name="Address">The URL at which other nodes reach the node. Clients on another network may be unable to reach it.</param>
+/// <param name="Address">The URL at which other nodes reach the node. This URL may not work from other networks.</param>
 public sealed record NodeResponse(string NodeId, string Address);

@@ -45,8 +45,8 @@ public static class ProblemTypes
     public const string MethodNotAllowed = Prefix + "method-not-allowed";
 
     /// <summary>
-    /// 409: the key already exists. The status is 412 if the request had <c>If-None-Match: *</c>. The response includes the key's values
-    /// and vector clock.
+    /// 409: the key already exists. The status is 412 instead of 409 if the request had <c>If-None-Match: *</c>. The response includes the
+    /// key's values and vector clock.
     /// </summary>
     public const string AlreadyExists = Prefix + "already-exists";
 

@@ -7,7 +7,7 @@ namespace DaprDynamo.Contracts.Telemetry;
 /// <param name="NodeId">The ID of the member that was called.</param>
 /// <param name="Kind">The purpose of the call.</param>
 /// <param name="ServesId">
-/// The ID of the unreachable replica that the member substituted for; null if the member is itself a replica.
+/// If the member was called in place of an unreachable replica, the ID of that replica; null if the member is itself a replica.
 /// </param>
 /// <param name="IsHedge">Whether the call was a hedge: an extra call that was made because another member was slow to respond.</param>
 /// <param name="StartMs">When the call started, in milliseconds after the start of the request.</param>
