@@ -87,8 +87,8 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
         if (write.Tag is null && write.Read<T>(update.Json).Exists)
         {
             throw new DaprDynamoUnavailableException(
-                $"The key '{update.Key}' now exists, but it is unknown whether this update created it, because the responding node runs an "
-                + "older release. Read the key before you retry.")
+                $"The key '{update.Key}' now exists, but either this update or another client may have created it. "
+                + "The node that responded runs an older release and cannot report which. Read the key before you retry.")
             {
                 Outcome = OperationOutcome.Unknown,
             };

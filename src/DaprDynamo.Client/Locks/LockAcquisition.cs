@@ -114,7 +114,8 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
 
         if (term is null || term.Value.IsExpired(key.Now))
         {
-            throw new DaprDynamoUnavailableException($"The lease of the lock '{key.Name}' expired before the cluster's response arrived.");
+            throw new DaprDynamoUnavailableException(
+                $"The lock '{key.Name}' was not acquired, because the cluster responded so slowly that the lock had already expired.");
         }
 
         return new AttemptResult(new LockLease(key, value.Tag, term.Value, time), Rival: null);

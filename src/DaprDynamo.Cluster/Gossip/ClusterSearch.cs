@@ -234,7 +234,7 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
     private static string ShortOf(List<string> refusals, string? mostTelling) =>
         refusals.Count < 2
             ? string.Concat(refusals)
-            : $"{mostTelling ?? refusals[0]} There are {refusals.Count} reasons why the node is waiting; only this one is shown.";
+            : $"{mostTelling ?? refusals[0]} This is one of {refusals.Count} reasons why this node has not joined or created a cluster.";
 
     private string Wait(string sentence, bool isTold = false)
     {

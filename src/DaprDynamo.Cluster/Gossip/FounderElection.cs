@@ -145,7 +145,7 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
         lock (_lock)
         {
             return Others.FirstOrDefault(node => !asked.Any(known => known.NodeId == node.NodeId)) is { } newcomer
-                ? $"{newcomer.NodeId} was just discovered and has not been contacted yet."
+                ? $"This node has just discovered {newcomer.NodeId}, and must contact it before creating the cluster."
                 : ReasonAgainstSelf();
         }
     }
@@ -160,8 +160,8 @@ internal sealed class FounderElection(MemberTable table, ulong session, TimeProv
     }
 
     private string? ReasonAgainstSelf() => ReasonAgainst(Self) ?? (!_isFirst && (_missesSeeds || Others.Any(node => node.MissesSeeds))
-        ? "Some seeds have not responded. Until they respond, a node can create the cluster only if it is the first entry in its own seed "
-            + "list."
+        ? "Some seeds have not responded. Start those seeds. Until they respond, "
+          + "only a node that lists itself first in Dynamo:Seeds can create the cluster."
         : null);
 
     private string? ReasonAgainst(UnjoinedNode candidate) =>

@@ -181,8 +181,8 @@ internal sealed class MemberGossip(
         {
             IsSynced = false;
             NotServingReason = node.Members.MayReturn && own is not null && WhoStillNeeds(own) is { } needing
-                    ? $"{node.SelfId} cannot rejoin yet, because {needing} does not know yet that {node.SelfId} left or was removed. "
-                        + $"If {needing} is down, start or remove it."
+                    ? $"{node.SelfId} cannot rejoin until {needing} learns that {node.SelfId} is no longer a member. "
+                      + $"If {needing} is down, start or remove it."
                 : own is { IsRemoved: true } && !node.Members.MayReturn
                     ? $"{node.SelfId} was removed from the cluster. To rejoin, start it with an empty data directory."
                 : $"{node.SelfId} has left the cluster.";

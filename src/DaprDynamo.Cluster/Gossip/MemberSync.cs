@@ -32,10 +32,12 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
             node.Alerts.Warn(
                 $"cluster of {request.SenderId}",
                 $"{request.SenderId} belongs to a different cluster with the same name (its cluster ID is {request.Formation}, "
-                + $"not {formation}). One of the two nodes probably started empty and without seeds. "
-                + "Before you delete either node's data directory, find out which cluster holds your data.");
+                + $"not {formation}). Either that node or this one probably started without data or seeds, "
+                + "and so created a second cluster. Before you delete either node's data directory, "
+                + "find out which cluster holds your data.");
             return new PeerFailure(PeerFailureKind.Refused,
-                $"This is a different cluster with the same name: its cluster ID is {formation}, not {request.Formation}.");
+                $"The responding node belongs to a different cluster with the same name: its cluster ID is {formation}, "
+                + $"not {request.Formation}.");
         }
 
         node.Alerts.Resolve($"cluster of {request.SenderId}");
@@ -136,7 +138,8 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
         if (IsForestalledBy(node.Members.Current, records))
         {
-            node.Logger.LogInformation("{NodeId} cancelled its ring change, because another ring change started first", node.SelfId);
+            node.Logger.LogInformation(
+                "{NodeId} cancelled its ring change (a join, leave or rebalance), because another ring change started first", node.SelfId);
             await node.Members.ChangeAsync(now => IsForestalledBy(now, records) ? [.. records, RingPlans.GiveUp(now.Members[node.SelfId])] : records);
         }
         else

@@ -38,7 +38,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
 
     /// <summary>What a peer is told that asks for what the node holds before the check is over.</summary>
     internal PeerFailure Refusal => local.Ledger.IsRefilling
-        ? new PeerFailure(PeerFailureKind.NotCopied, $"{node.SelfId} must first copy its data from other replicas.")
+        ? new PeerFailure(PeerFailureKind.NotCopied, $"{node.SelfId} cannot respond until it has copied its data from other replicas.")
         : new PeerFailure(PeerFailureKind.StaleView, $"{node.SelfId} has just started and is checking whether its data is up to date.");
 
     /// <summary>What others know of this node's disk.</summary>
@@ -138,9 +138,9 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
                 else if (!isKnown)
                 {
                     node.Logger.LogInformation(
-                        "{NodeId} cannot check whether its data directory was restored from a backup, because too few members are "
-                        + "responding. As a precaution, the node starts a new storage generation, so that new writes cannot reuse old "
-                        + "version numbers",
+                        "{NodeId} skipped the startup check for a data directory that was restored from a backup, "
+                        + "because too few members are responding. As a precaution, new writes get a new series of version numbers. "
+                        + "No action is needed",
                         node.SelfId);
                     await RenewGenerationAsync();
                 }
@@ -150,7 +150,8 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
             }
             catch (StoreException failure)
             {
-                node.Alerts.Warn("older copy", $"{node.SelfId} failed to save the state of its data directory. {failure.Message}");
+                node.Alerts.Warn("older copy",
+                    $"{node.SelfId} cannot finish starting, because a disk operation failed; retrying. {failure.Message}");
                 await Task.Delay(RestAfterFailure, node.Time, stopping);
             }
         }
@@ -171,7 +172,8 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
         catch (StoreException failure)
         {
             node.Logger.LogWarning(failure,
-                "{NodeId} failed to save its new storage generation to disk, but continues with the new generation", node.SelfId);
+                "{NodeId} failed to write to its disk while switching to a new series of version numbers, a precaution at startup. "
+                + "The switch still took effect, and the node keeps running. Check the disk", node.SelfId);
         }
     }
 
@@ -273,7 +275,7 @@ internal sealed class RestoredBackupCheck(NodeContext node, LocalReplica local, 
     }
 
     private void Warn() => node.Logger.LogWarning(
-        "The data directory of {NodeId} is an old copy, such as a restored backup. Other members have seen newer data from this node. "
-        + "The node is starting a new storage generation and copying its data from the other replicas",
+        "The data directory of {NodeId} is an old copy, such as a restored backup: other members know of later activity on this node. "
+        + "The node is automatically copying the current data from the other replicas",
         node.SelfId);
 }

@@ -69,9 +69,8 @@ internal sealed class StaleRecords(NodeContext node, LocalReplica local, Replica
         if (isHeld.Count(held => held == false) is > 0 and var kept)
         {
             node.Logger.LogWarning(
-                "The node keeps the records from the restored backup in {Partitions} partitions, because no other replica has a complete "
-                + "copy of those partitions. "
-                + "Deleted values may reappear",
+                "Values that were deleted after the backup was taken may reappear in {Partitions} partitions. "
+                + "No other replica has a complete copy of those partitions, so the node keeps the records from the restored backup",
                 kept);
         }
 

@@ -84,7 +84,7 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
         var problem = node.Disk.Problem;
         Report(
             node.SelfId,
-            problem is null ? null : $"{node.SelfId} is not ready, so other replicas coordinate requests for its keys. {problem}");
+            problem is null ? null : $"{node.SelfId} is not ready, so other replicas handle the requests for its keys. {problem}");
 
         // The faulty node may be unable to write its own log.
         foreach (var nodeId in node.Members.Current.Present.Where(nodeId => nodeId != node.SelfId))

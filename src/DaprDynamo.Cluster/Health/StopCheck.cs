@@ -58,7 +58,7 @@ internal sealed class StopCheck(
 
     private static StopReport RingHasChanged()
     {
-        var unknown = new StopVerdict(Safety.Unknown, [], ["The ring changed during the check."]);
+        var unknown = new StopVerdict(Safety.Unknown, [], ["The ring changed during the check. Repeat the check."]);
         return new(unknown, unknown);
     }
 

@@ -51,7 +51,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
 
         if (own.State == MemberState.Left)
         {
-            return new(Safety.Unsafe, [], [$"{selfId} has left, but the other members have not confirmed its departure yet."]);
+            return new(Safety.Unsafe, [], [$"{selfId} is still waiting for the other members to confirm that it has left the cluster."]);
         }
 
         if (notServingReason is not null)

@@ -113,7 +113,7 @@ public abstract record PeerAnswer
     private static PartitionLeaves Tree(ref FieldWalk f, PartitionLeaves m) =>
         new PartitionLeaves(f.Number(1, m.Partition), f.Hashes(2, m.Leaves)) is { Leaves.Length: HashTree.LeafCount } tree
             ? tree
-            : throw new InvalidDataException("Malformed hash tree from a peer.");
+            : throw new InvalidDataException("A peer sent a malformed Merkle tree.");
 
     private static ListedKey Listed(ref FieldWalk f, ListedKey m) =>
         new(f.Key(1, m.Key), f.Number(2, m.Siblings), f.Number(3, m.SizeBytes), f.Signed(4, m.ChangedAtMs))

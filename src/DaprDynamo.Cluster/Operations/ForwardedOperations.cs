@@ -38,7 +38,8 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
         {
             if (!clock.IsFresh(request.Echo, MaxAge))
             {
-                return Task.FromResult<PeerAnswer>(new PeerFailure(PeerFailureKind.Stale, "The operation arrived too late."));
+                return Task.FromResult<PeerAnswer>(new PeerFailure(PeerFailureKind.Stale,
+                    "The node rejected the forwarded operation, because it took too long to arrive."));
             }
 
             if (_ended.TryGetValue(request.Id, out var outcome))
@@ -55,8 +56,9 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
             {
                 // Not as stale: the sender would send it again, and it may have been carried out.
                 return Task.FromResult<PeerAnswer>(new PeerFailure(
-                    PeerFailureKind.Failed, "The forwarded operation arrived so late that the node can no longer check whether it has "
-                        + "already executed the operation."));
+                    PeerFailureKind.Failed,
+                    "The node rejected the forwarded operation, because it took too long to arrive. "
+                    + "An earlier attempt may have taken effect."));
             }
 
             _underWay.Add(request.Id, mine);

@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.Peers;
 internal sealed class Confirmations(NodeContext node, ReplicaClient replicas, EpochTracker views)
 {
     /// <summary>Why no change can begin or end.</summary>
-    internal const string MostAreDown = "More than half of the members are down.";
+    internal const string MostAreDown = "A ring change needs a majority of the members, and too many members are down.";
 
     /// <summary>Whether a member has been silent for so long that changes go on without it.</summary>
     internal bool IsDown(string nodeId) => replicas.Detector.SuspectFor(nodeId) is { } silent && silent.TotalMilliseconds >= node.Options.DownAfterMs;

@@ -59,7 +59,8 @@ internal sealed class Heartbeats(NodeContext node, ReplicaClient replicas, Rando
             node.Alerts.Warn(
                 "clock",
                 $"The clock of {node.SelfId} is {lead.Duration():d'.'hh':'mm':'ss} {(lead > TimeSpan.Zero ? "ahead of" : "behind")} "
-                + "the cluster time (the median of the members' clocks). Expiry uses the cluster time. Correct this machine's clock.");
+                + "the cluster time (the median of the members' clocks). TTLs use the cluster time, not this clock. "
+                + "Correct this machine's clock.");
         }
         else
         {

@@ -93,7 +93,7 @@ internal sealed class LocalReplica(
         if (Interlocked.Increment(ref _backgroundMerges) > node.Options.MaxBackgroundMerges)
         {
             Interlocked.Decrement(ref _backgroundMerges);
-            return new PeerFailure(PeerFailureKind.Overloaded, "The node is handling too many repairs.");
+            return new PeerFailure(PeerFailureKind.Overloaded, "The node is busy with too many updates of outdated records (repairs).");
         }
 
         try
@@ -147,7 +147,9 @@ internal sealed class LocalReplica(
                 node.Foreground.AddWrite(node.Time.GetElapsedTime(started));
             }
 
-            return taken ? ReplicaMerged.Instance : new PeerFailure(PeerFailureKind.Stale, "The record arrived too late.");
+            return taken
+                ? ReplicaMerged.Instance
+                : new PeerFailure(PeerFailureKind.Stale, "The node rejected the record, because it took too long to arrive.");
         }
         catch (StoreException failure)
         {

@@ -17,7 +17,7 @@ internal sealed class ChangeLeader(
 {
     /// <summary>Those who stay must know without this node that it has left, and one at least after a crash too: it is not there to be asked again.</summary>
     internal string? LeftWaitReason(ClusterView view) => confirmations.WaitReason(view, view.Epoch)
-        ?? (confirmations.IsKeptByOthers(view) ? null : "No other member has recorded this node's departure yet.");
+        ?? (confirmations.IsKeptByOthers(view) ? null : "The node is waiting for another member to record that it has left.");
 
     /// <summary>A member leads what its own record says; what a removed member's says, the first of those that answer.</summary>
     internal bool IsToLead(MemberRecord record) => record.IsRemoved
@@ -54,11 +54,11 @@ internal sealed class ChangeLeader(
             node.Logger.LogInformation(
                 "{Member}: {Step}",
                 led.NodeId,
-                isHopeless ? "ring change aborted, because members that the change needs are down"
+                isHopeless ? "ring change aborted, because members that must send or receive data are down"
                 : next.Phase == ChangePhase.Switched && !down.IsEmpty
-                    ? $"reads switched to the new owners; the members that are down ({string.Join(", ", down)}) "
+                    ? $"reads now go to the partitions' new owners; the members that are down ({string.Join(", ", down)}) "
                         + "must copy their data again when they return"
-                : next.Phase == ChangePhase.Switched ? "reads switched to the new owners"
+                : next.Phase == ChangePhase.Switched ? "reads now go to the partitions' new owners"
                 : $"ring change completed; the member is {next.State}");
         }
 

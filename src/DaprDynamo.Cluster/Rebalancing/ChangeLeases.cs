@@ -62,7 +62,7 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
         if (proposed.IsRemoved && !request.IsForced && proposed.NodeId != table.SelfId && !detector.IsSuspect(proposed.NodeId))
         {
             return $"{proposed.NodeId} is still responding to {table.SelfId}, and only a dead node can be removed. "
-                + "Use 'leave' instead, or force the removal.";
+                + $"Send POST /admin/leave to {proposed.NodeId} instead, or force the removal.";
         }
 
         // The record says for ever whose place a member took; only while it joins is that still to come.
@@ -74,7 +74,7 @@ internal sealed class ChangeLeases(MemberTable table, FailureDetector detector, 
         var predicted = view.With([proposed]).Ring.To.Digest;
         return predicted == request.PredictedDigest
             ? null
-            : $"{table.SelfId} disagrees about which nodes would own the partitions after this change.";
+            : $"{table.SelfId} rejected the ring change, because it calculated different owners for the partitions.";
     }
 
     /// <summary>The newcomer that goes first: the lowest id of those that answer and may join.</summary>

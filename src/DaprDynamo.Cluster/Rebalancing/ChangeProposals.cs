@@ -91,7 +91,8 @@ internal sealed class ChangeProposals(NodeContext node, ReplicaClient replicas, 
 
             if (answer is not ChangePrepared && !isForced)
             {
-                return $"{nodeId} is not responding, but is not yet considered down (Dynamo:DownAfterSeconds).";
+                return $"{nodeId} is not responding. The ring change cannot start until that node responds or has been unresponsive for "
+                    + "Dynamo:DownAfterSeconds.";
             }
         }
 

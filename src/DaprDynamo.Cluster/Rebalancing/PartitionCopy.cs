@@ -100,7 +100,8 @@ internal sealed class PartitionCopy(
         if (pulls.Count == 0 && Confirmations.IsForced(view))
         {
             node.Logger.LogError(
-                "The data of partition {Partition} is lost: all its replicas ({Keepers}) are unavailable, and the removal was forced",
+                "The data of partition {Partition} is lost, "
+                + "because a member was removed by force while all replicas of the partition ({Keepers}) were unavailable",
                 partition, string.Join(", ", keepers));
             return true;
         }

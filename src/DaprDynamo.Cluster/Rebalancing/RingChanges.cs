@@ -98,7 +98,7 @@ internal sealed class RingChanges(
 
         if (nodeId == node.SelfId)
         {
-            return $"{nodeId} cannot remove itself. Use 'leave' instead.";
+            return $"{nodeId} cannot remove itself. Send POST /admin/leave instead.";
         }
 
         if (dead is { IsRemoved: true, Phase: not ChangePhase.None })
@@ -111,7 +111,8 @@ internal sealed class RingChanges(
 
         if (!isForced && !replicas.Detector.IsSuspect(nodeId))
         {
-            return $"{nodeId} is still responding, and only a dead node can be removed. Use 'leave' instead, or force the removal.";
+            return $"{nodeId} is still responding, and only a dead node can be removed. "
+                + $"Send POST /admin/leave to {nodeId} instead, or force the removal.";
         }
 
         var settings = view.Settings;

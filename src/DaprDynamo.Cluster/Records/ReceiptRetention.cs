@@ -56,7 +56,7 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
             }
             catch (StoreException failure)
             {
-                logger.LogWarning(failure, "Failed to delete the stored outcomes of old idempotent requests; retrying later");
+                logger.LogWarning(failure, "Failed to delete expired idempotency keys; retrying later");
             }
 
             await Task.Delay(period / SweepsPerPeriod, time, stopping);

@@ -182,7 +182,7 @@ internal sealed class Registers
         stored is null ? Register.AfterDrop(DroppedUpTo) : TryDecode(stored) ?? throw Corrupt(key);
 
     internal static StoreDamagedException Corrupt(Key key) =>
-        new("The Paxos state of a key is corrupt on this node's disk.") { Key = key, IsRegister = true };
+        new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.") { Key = key, IsRegister = true };
 
     internal static StoredRegister ToStore(Register register) => new(RegisterCodec.Encode(register)) { Content = register };
 

@@ -112,7 +112,8 @@ internal sealed class RegisterRepair(NodeContext node, Registers registers, Repl
         if (!isMajorityCorrupt)
         {
             node.Logger.LogWarning(
-                "The Paxos state of key {KeyHash} was corrupt on the disk of {NodeId}, and was restored from the other replicas",
+                "The Paxos state (metadata for conditional writes) of key {KeyHash} was corrupt on the disk of {NodeId}, "
+                + "and was restored from the other replicas",
                 key.HashText,
                 node.SelfId);
             return;
@@ -121,8 +122,9 @@ internal sealed class RegisterRepair(NodeContext node, Registers registers, Repl
         // Escaped as in a URL, because a key may contain any character.
         node.Logger.LogError(
             Registers.Corrupt(key),
-            "The Paxos state of key {Key} was corrupt on most of its replicas, including {NodeId}, and was reset. Acknowledged writes "
-            + "are intact, but a conditional write that was in flight may be lost. Check the key's value and the disks of its replicas",
+            "The Paxos state (metadata for conditional writes) of key {Key} was corrupt on most of its replicas, including {NodeId}, "
+            + "and was reset. Acknowledged writes are intact, but a conditional write that was in flight may be lost. "
+            + "Check the key's value and the disks of its replicas",
             Uri.EscapeDataString(key.ToString()),
             node.SelfId);
     }

@@ -122,8 +122,9 @@ internal sealed class RunningNode(
             }
             catch (Exception unfinished) when (unfinished is TimeoutException or OperationCanceledException)
             {
-                _logger.LogInformation("The node stopped while it was still repairing replicas; background synchronization (anti-entropy) "
-                    + "will complete the repairs");
+                _logger.LogInformation(
+                    "The node stopped before it finished updating outdated replicas. "
+                    + "No action is needed: background synchronization (anti-entropy) will update them");
             }
         }
 

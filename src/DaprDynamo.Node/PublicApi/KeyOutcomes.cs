@@ -65,8 +65,10 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         WriteMembers = writer =>
         {
             writer.WriteString(
-                "message", "The values in this response were not deleted. "
-                + "Your clock covers only the values that you read, and these were not among them.");
+                "message",
+                "The delete succeeded, but the key still has the values in this response, "
+                + "because they were not part of the read that your clock came from. "
+                + "To delete them too, send DELETE with the clock in this response.");
             states.WriteMembers(writer, key, result.Versions, result.Versions.Context);
         },
     };
@@ -134,8 +136,8 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         var (type, detail) = (isMet, hasValue) switch
         {
             (true, _) => (ProblemTypes.ConditionFailed,
-                "Nothing was changed. The condition was not met when this request was first processed. "
-                + "The key meets the condition now, but a retry returns the original outcome."),
+                "Nothing was changed. This request repeats an earlier attempt whose condition was not met, so it gets the same outcome. "
+                + "The key meets the condition now: to apply the write, send it again with a new idempotency key."),
             (_, false) => (ProblemTypes.ConditionFailed, "The condition was not met: the key has no value."),
             _ when conditions.NoneMatch?.HasValue == false =>
                 (ProblemTypes.AlreadyExists, "The key already has a value. This response contains the value and its ETag. "

@@ -38,8 +38,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem ImpossibleCondition { get; } = new(
         400,
         ProblemTypes.UnknownPrecondition,
-        "The request's conditions can never be met. To replace or delete a value, send PUT or DELETE with 'If-Match'. "
-        + "To create a key, send 'If-None-Match: *' with POST or PUT.");
+        "No key can meet this combination of method, 'If-Match' and 'If-None-Match'. "
+        + "To replace or delete a value, send PUT or DELETE with 'If-Match'. To create a key, send 'If-None-Match: *' with POST or PUT.");
 
     internal static Problem BadIdempotencyKey { get; } = new(
         400, ProblemTypes.BadRequest, "'Idempotency-Key' must have 1 to 255 visible ASCII characters, without spaces.");
@@ -53,17 +53,16 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem AmbiguousRetry { get; } = new(
         504,
         ProblemTypes.QuorumNotReached,
-        "This request was not executed, because an earlier request with the same idempotency key was already executed. "
-        + "The outcome of the earlier request is not available. "
-        + "Either the stored outcome is corrupt, "
-        + "or this batch repeats the operation a different number of times than the earlier batch did. "
-        + "Read the key with '?consistency=strong' before you write again.");
+        "This write was not executed again, because a write with the same idempotency key was already executed. "
+        + "The earlier outcome is unknown. Read the key with '?consistency=strong' before you write again. "
+        + "This error occurs when the stored outcome is corrupt, "
+        + "or when a batch is retried with a different number of identical operations.");
 
     internal static Problem BadTimeToLive { get; } = new(
         400,
         ProblemTypes.BadRequest,
-        "'ttl' must be a whole number of seconds from 1 to 315360000 (ten years). "
-        + "PUT also accepts 'keep'. GET also accepts a JSON Pointer, such as '/seconds', that points to a number in the stored value. "
+        "'ttl' must be a whole number of seconds from 1 to 315360000 (ten years). PUT also accepts 'keep'. "
+        + "GET also accepts a JSON Pointer, such as '/seconds', to take the number of seconds from the stored value. "
         + "'ttl' is not valid on DELETE.");
 
     internal static Problem NoExpiryToKeep { get; } = BadRequest(

@@ -21,7 +21,8 @@ internal static class QuorumDetail
                 : replicas == 0 && standIns >= result.Needed
                     ? string.Create(CultureInfo.InvariantCulture,
                         $"None of the {result.Replicas} replicas responded. "
-                        + $"Only fallback nodes responded, and they cannot confirm whether the key has a value.")
+                        + $"Only fallback nodes (temporary substitutes for replicas) responded, "
+                        + $"and they cannot confirm whether the key has a value.")
                     : string.Create(CultureInfo.InvariantCulture,
                         $"{replicas} of {result.Replicas} replicas and {standIns} of the fallback nodes responded, but {result.Needed} "
                         + $"responses were needed.");
@@ -31,7 +32,9 @@ internal static class QuorumDetail
     private static string WhatNow(KeyOperation operation, OperationResult result) => operation switch
     {
         ReadKey { IsDecided: true, PutsOffToMs: not 0 } =>
-            result.HasChangedNothing ? " The expiry was not extended; try again shortly." : " The expiry may still be extended; try again.",
+            result.HasChangedNothing
+                ? " The expiry was not extended; try again shortly."
+                : " It is unknown whether the expiry was extended; try again.",
         ReadKey => operation.IsDecided ? " Try again shortly." : "",
         _ when result.HasChangedNothing && operation.IsDecided => " Nothing was changed; try again shortly.",
         _ when result.HasChangedNothing => " Nothing was changed.",

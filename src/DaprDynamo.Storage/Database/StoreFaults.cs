@@ -14,8 +14,8 @@ internal sealed class StoreFaults(string folder, string file)
 
     // A node with peers detects a restored directory itself, so only a single node needs RenewGeneration.
     private const string WayOut =
-        "If the cluster has other replicas, delete the data directory or restore it from a backup. "
-        + "The node then copies its data from those replicas. "
+        "If other nodes have replicas of the data, delete this node's data directory or restore it from a backup. "
+        + "When you start the node again, it copies its data from those replicas. "
         + "In a single-node cluster, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.";
 
     /// <summary>The database file.</summary>

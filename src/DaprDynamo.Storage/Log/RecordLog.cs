@@ -130,7 +130,8 @@ internal sealed class RecordLog
         catch (Exception error) when (error is StoreException or IOException or UnauthorizedAccessException)
         {
             _logger.LogWarning(
-                "Failed to checkpoint the write-ahead logs into the database; retrying at the next start: {Reason}",
+                "Failed to move the writes from the write-ahead logs into the database; the next start recovers them from the logs: "
+                + "{Reason}",
                 error.Message);
         }
         finally

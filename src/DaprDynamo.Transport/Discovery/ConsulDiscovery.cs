@@ -94,9 +94,9 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
         {
             // Earlier versions did not write down which data folder it was: it is taken for this one.
             return founder is { IsDurable: true, Generation: not null }
-                ? $"According to Consul, {node.NodeId} already created the cluster, using a different data directory. "
-                    + "This node is waiting for other members that still have their data. "
-                    + $"If that cluster no longer exists or was never created, delete the Consul key {FounderKey}."
+                ? $"According to Consul, this node ({node.NodeId}) created the cluster earlier, but with a different data directory. "
+                  + "The node is waiting for another member to respond, so that it can rejoin. "
+                  + $"If that cluster no longer exists or was never created, delete the Consul key {FounderKey}."
                 : null;
         }
 

@@ -39,7 +39,8 @@ public sealed class ConsulRegistration(ConsulAgent agent, ConsulNode node, Uri a
         catch (Exception failure) when (failure is ConsulException or OperationCanceledException)
         {
             logger.LogInformation(
-                "Failed to deregister {NodeId} from Consul. Consul will remove the node after its health check fails. Cause: {Reason}",
+                "Failed to deregister {NodeId} from Consul. "
+                + "Consul will remove the registration automatically after the node's health check fails. Cause: {Reason}",
                 node.NodeId, failure.Message);
         }
     }

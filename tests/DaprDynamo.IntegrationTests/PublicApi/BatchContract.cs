@@ -139,7 +139,7 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
     [InlineData("""{"put":"a","value":1,"clock":"x"}""", "bad-clock", "Invalid clock")]
     [InlineData("""{"put":"a","value":1,"clock":[1]}""", "bad-request", "'clock' must be a string")]
     [InlineData("""{"create":"a"}""", "missing-value", "'value'")]
-    [InlineData("""{"create":"a","value":1,"ifMatch":"*"}""", "unknown-precondition", "can never be met")]
+    [InlineData("""{"create":"a","value":1,"ifMatch":"*"}""", "unknown-precondition", "No key can meet")]
     [InlineData("""{"put":"a","value":1,"ifMatch":"untagged"}""", "unknown-precondition", "ETags")]
     [InlineData("""{"put":"a","value":1,"ifmatch":"*"}""", "bad-request", "Unknown property 'ifmatch'")]
     public async Task Malformed_operation_fails_alone(string operation, string type, string sentence)

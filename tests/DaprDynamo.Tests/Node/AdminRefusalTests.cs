@@ -36,7 +36,7 @@ public sealed class AdminRefusalTests
             (HttpStatusCode.NotFound, "Unknown member node-9."),
             await AskAsync(node, "POST", "/admin/members/node-9/remove"));
         Assert.Equal(
-            (HttpStatusCode.Conflict, "node-1 cannot remove itself. Use 'leave' instead."),
+            (HttpStatusCode.Conflict, "node-1 cannot remove itself. Send POST /admin/leave instead."),
             await AskAsync(node, "POST", "/admin/members/node-1/remove"));
     }
 

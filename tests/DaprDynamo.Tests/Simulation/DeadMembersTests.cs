@@ -155,7 +155,7 @@ public class DeadMembersTests
 
         removed.Start();
         scenario.RunUntil(
-            () => removed.Engine?.NotServingReason?.Contains($"rejoin yet, because {silent.NodeId}", StringComparison.Ordinal) == true,
+            () => removed.Engine?.NotServingReason?.Contains($"rejoin until {silent.NodeId}", StringComparison.Ordinal) == true,
             "it says whom it waits for");
         silent.Start();
         scenario.RunUntil(

@@ -14,7 +14,10 @@ public class QuorumDetailTests
     [InlineData(1, 0, "1 of 3 replicas responded, but 2 were needed.")]
     [InlineData(0, 1, "0 of 3 replicas and 1 of the fallback nodes responded, but 2 responses were needed.")]
     [InlineData(
-        0, 2, "None of the 3 replicas responded. Only fallback nodes responded, and they cannot confirm whether the key has a value.")]
+        0,
+        2,
+        "None of the 3 replicas responded. Only fallback nodes (temporary substitutes for replicas) responded, "
+        + "and they cannot confirm whether the key has a value.")]
     public void Replicas_and_stand_ins_are_counted_apart(int replicas, int standIns, string expected) =>
         Assert.Equal(expected, QuorumDetail.Of(new ReadKey(SomeKey, null), ResultOf(replicas + standIns, hasChangedNothing: false), replicas));
 
