@@ -1,7 +1,7 @@
 # For several hosts, each with a Consul agent, and with mTLS between the sidecars. Nodes listen on loopback and are reachable only through
 # their sidecars.
 #
-# src/docs/dapr.md has the commands for sentry, the nodes and the portal, under "Several hosts with mTLS".
+# For the commands that start Dapr Sentry, the nodes and the portal, see "Several hosts with mTLS" in src/docs/dapr.md.
 #
 # To export the sidecars' traces to an OpenTelemetry collector, add this under spec:
 #   tracing: { samplingRate: "1", otel: { endpointAddress: "localhost:4317", isSecure: false, protocol: grpc } }
@@ -20,21 +20,22 @@ spec:
       # Without the cache, every call queries the Consul agent first.
       useCache: true
       daprPortMetaKey: DAPR_PORT
-      # Identifies storage nodes: with Dynamo__Discovery=Consul, a node contacts every service that has this tag.
+      # With Dynamo__Discovery=Consul, a node finds the other nodes by looking up the Consul services that have this tag.
       tags:
         - daprdynamo
       # The Consul agent runs these checks on the same host, so the sidecar and the node can listen on loopback.
       checks:
-        # Consul deregisters the service when its sidecar has been down for a minute. If only the node is down, the registration stays. This
-        # matters because a sidecar registers only once, at startup: without the registration, peers could not find the restarted node.
+        # Consul deregisters the service when its sidecar has been down for a minute. If only the node is down, the registration must stay,
+        # so that other nodes can find the node after it restarts. The sidecar would not register it again, because a sidecar registers only
+        # at startup.
         - name: Dapr sidecar
           checkID: "sidecar:${APP_ID}"
           interval: 5s
           timeout: 5s
           http: http://127.0.0.1:${DAPR_HTTP_PORT}/v1.0/healthz/outbound
           deregisterCriticalServiceAfter: 1m
-        # Checks only that the node is listening, because peers must be able to call a node before it can become ready. This is a TCP check
-        # because the port accepts only HTTP/2, and Consul's HTTP checks do not use HTTP/2.
+        # Checks that the node is listening, not that it is ready: a node becomes ready only after other nodes can call it. This is a TCP
+        # check because the port accepts only HTTP/2, and Consul's HTTP checks do not use HTTP/2.
         - name: Node
           checkID: "node:${APP_ID}"
           interval: 5s
@@ -47,15 +48,15 @@ spec:
   mtls:
     enabled: true
   # Nodes and the portal may call every route. Applications may call only the key API and the list of nodes. Dapr identifies callers by
-  # their certificates, so without mTLS it recognizes no caller and denies every call (defaultAction). To run without mTLS, use
+  # their certificates, so without mTLS no policy below matches, and "defaultAction: deny" rejects every call. To run without mTLS, use
   # config.consul.yaml. With or without mTLS, Dynamo__ClusterToken protects the admin endpoints and the connections between nodes.
   #
-  # Nodes connect to each other with the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. Only the calling app's defaultAction controls
-  # access to this method. Listing the method under "operations" has no effect, because the name never matches. The sidecar of an HTTP app
-  # converts the listed names to lower case, but then compares them with gRPC method names case-sensitively.
+  # Nodes connect to each other with the gRPC method /daprdynamo.peer.v1.PeerLinks/Open. To let an app call this method, set "defaultAction:
+  # allow" in that app's policy. Listing the method under "operations" does not work: the sidecar of an HTTP app converts the listed name to
+  # lower case, so it no longer matches the case-sensitive gRPC name.
   #
-  # Dapr does not support wildcards in app IDs, so add a line for each node whose ID is not listed below. trustDomain is the trust domain in
-  # the sidecars' certificates. It is not the same as Sentry's --trust-domain option; leave that option at its default.
+  # Dapr does not support wildcards in app IDs, so add a line for each node whose ID is not listed below. The trustDomain setting is the
+  # trust domain in the sidecars' certificates. It is not the same as Sentry's --trust-domain option; leave that option at its default.
   accessControl:
     defaultAction: deny
     trustDomain: public

@@ -92,7 +92,7 @@ apps:
     command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-5"]
   - appID: portal
     appDirPath: ..
-    # Unlike the paths under common, this path is relative to the app's appDirPath.
+    # This path is relative to the app's appDirPath, unlike the paths in the "common" section.
     configFilePath: dapr/config.portal.yaml
     appPort: 6080
     daprHTTPPort: 3500

@@ -2,9 +2,11 @@
 # Each app builds into its own directory, because concurrent builds would conflict. Ports are fixed, because Consul identifies a sidecar
 # by its port.
 #
-# A node has two ports. On appPort (HTTP/2 only), it receives calls from other nodes and applications through its sidecar. Clients without
-# Dapr use the port in ASPNETCORE_URLS. Dapr tells the node which appPort and app ID it has. The app ID is also the node ID. The portal also
-# has two ports. Any app can call the portal's appPort, so that port serves only the key API (/v1). The other port serves the web pages.
+# A node has two ports. The node's sidecar forwards calls from other nodes and from applications to appPort (HTTP/2 only). Clients without
+# Dapr use the port in ASPNETCORE_URLS. The node gets its appPort and app ID from Dapr, and uses the app ID as its node ID.
+#
+# The portal also has two ports. Any Dapr app can reach the portal's appPort through the sidecar, so that port serves only the key API
+# (/v1). The other port serves the web pages.
 #
 # On shutdown, "dapr run" kills the sidecars first and gives the nodes five seconds to exit, so Dynamo__LeaveOnShutdown has no effect. To
 # retire a node, make it leave the cluster (on the portal's Cluster page) before you stop it.

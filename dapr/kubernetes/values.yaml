@@ -30,8 +30,8 @@ nodes:
   image:
     repository: daprdynamo-node
   # "helm upgrade" refuses to stop a ready node while another node is not ready. To skip this check for one upgrade, set this value to the
-  # Helm revision number that the upgrade will create. With 0, the check always runs. The value is not a boolean because Helm can reuse
-  # values, so "true" could turn off the check for later upgrades too.
+  # Helm revision number that the upgrade will create. With 0, the check always runs. This is a revision number instead of true or false, so
+  # that a value that Helm carries over cannot turn off the check for later upgrades.
   skipUpgradeCheckForRevision: 0
   # How nodes communicate with each other: Direct, or Dapr (all traffic goes through their sidecars). You cannot change this after
   # installation.
@@ -49,7 +49,7 @@ nodes:
     className: ""
   resources:
     requests: {cpu: 250m, memory: 1Gi}
-    # The managed heap can use half of the memory limit. There is no CPU limit, so a node can use idle CPU.
+    # The .NET heap can grow to half of this memory limit. There is no CPU limit, so a node can use idle CPU.
     limits: {memory: 1Gi}
   # These defaults meet the "restricted" Pod Security Standard. On OpenShift, set fsGroup to null, because OpenShift assigns user and group
   # IDs itself.

@@ -21,7 +21,7 @@ spec:
       {{- end }}
 {{- if $throughDapr }}
 ---
-# Lets applications call any node under one app ID. A regular app ID addresses only a single node.
+# Gives applications one app ID for the whole cluster: a call to it can go to any node. A node's own app ID reaches only that node.
 apiVersion: dapr.io/v1alpha1
 kind: HTTPEndpoint
 metadata:

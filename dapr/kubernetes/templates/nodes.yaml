@@ -23,12 +23,12 @@ spec:
   replicas: {{ $throughDapr | ternary 1 $.Values.nodes.count }}
   serviceName: {{ $name }}-nodes
   # A node becomes ready only once it can reach its peers. After a restart of all nodes, OrderedReady would therefore wait forever for the
-  # first pod. This field cannot be changed after installation. With Parallel, many Kubernetes versions ignore minReadySeconds, so the chart
-  # slows down rollouts with readinessProbe and preStop instead.
+  # first pod. This field cannot be changed after installation. Many Kubernetes versions ignore minReadySeconds under the Parallel policy,
+  # so the chart uses readinessProbe and preStop to add a delay between node restarts.
   podManagementPolicy: Parallel
   updateStrategy:
     {{- if $throughDapr }}
-    # The StatefulSets are independent, so rolling updates would restart all nodes at the same time.
+    # With Dapr transport, each node has its own StatefulSet, so RollingUpdate would restart all nodes at the same time.
     type: OnDelete
     {{- else }}
     type: RollingUpdate
@@ -83,7 +83,7 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
-            # An empty zone is invalid, so the "zone-" prefix keeps the setting valid on a machine without a zone label.
+            # ZONE is empty on a machine without a zone label. Dynamo__Zone must not be empty, so the value starts with "zone-".
             - name: Dynamo__Zone
               value: zone-$(ZONE)
             {{- end }}
@@ -126,19 +126,20 @@ spec:
             failureThreshold: 6
           readinessProbe:
             {{- if $throughDapr }}
-            # Checks only liveness: Dapr routes calls only to ready pods, but a node needs calls from its peers before it can become ready.
+            # Uses the liveness endpoint to avoid a deadlock: Dapr routes calls only to ready pods, and /healthz/ready succeeds only after
+            # other nodes can call this node.
             httpGet: {path: /healthz/live, port: http}
             {{- else }}
             httpGet: {path: /healthz/ready, port: http}
-            # A rollout stops the next node as soon as this pod is ready, so the probe must succeed three times in a row (ten seconds).
+            # A rollout stops the next node as soon as this pod is ready. Requiring three successful probes delays that by ten seconds.
             successThreshold: 3
             {{- end }}
             periodSeconds: 5
             timeoutSeconds: 3
           lifecycle:
-            # Delays the shutdown, so that the node keeps serving until Kubernetes has removed it from the service. The delay also lets
-            # peers reconnect to the node that was restarted before this one. That node's old address can stay in DNS for 30 seconds. The
-            # sleep leaves at least 25 seconds of the grace period for the node to stop.
+            # Delays the shutdown, so that the node keeps serving until Kubernetes has removed it from the service. During a rollout, the
+            # delay also gives the other nodes time to reconnect to the previously restarted node, whose old address can stay in DNS for 30
+            # seconds. The sleep leaves at least 25 seconds of the grace period for the node to stop.
             preStop:
               sleep: {seconds: {{ min 20 (sub $.Values.nodes.terminationGracePeriodSeconds 25) }}}
           securityContext: {{- include "daprdynamo.containerSecurity" $ | nindent 12 }}

@@ -18,7 +18,7 @@ internal static class BenchCommand
     {
         var seconds = Number("--seconds", "Duration of the benchmark, in seconds.", 10, 1, MaxSeconds);
         var connections = Number("--connections", "Number of concurrent requests.", 16, 1, MaxConnections);
-        var keys = Number("--keys", "Number of keys. The benchmark uses at least one key per connection.", 200, 1, MaxKeys);
+        var keys = Number("--keys", "Number of keys. A value below --connections is raised to match it.", 200, 1, MaxKeys);
         var size = Number("--size", "Size of each value in bytes.", 128, 2, KeyApi.MaxValueSizeBytes);
         var reads = Number("--reads", "Percentage of requests that are reads. The rest are writes.", 50, 0, 100);
         var command = new Command("bench", "Measures read and write throughput and latency, using temporary keys.")

@@ -18,7 +18,7 @@ internal static class DeleteCommand
         };
         var clock = new Option<string?>("--clock")
         {
-            Description = "Delete only the values that an earlier read returned. Pass that read's clock (see 'get --json').",
+            Description = "The clock from an earlier 'get --json'. Deletes only the values that 'get' returned.",
         };
         var quorum = KeyArguments.Quorum();
         var prefix = new Option<string?>("--prefix") { Description = "Delete all keys with this prefix. Asks for confirmation first." };

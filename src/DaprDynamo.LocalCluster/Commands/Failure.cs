@@ -21,8 +21,8 @@ internal sealed record Failure(string? Sentence, int ExitCode)
         DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isChange && IsFromRequest(unknown) =>
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
-            "The token is missing or wrong. Pass --api-token for key commands, or --cluster-token for node commands. "
-            + "A token saved with 'config set' is sent only to the saved address, so it is not used if --address names a different one.",
+            "The token is missing or wrong. Pass --api-token to read or write keys, or --cluster-token to manage nodes. "
+            + "A token saved with 'config set' is not used if --address differs from the saved address.",
             ExitCodes.Unauthorized),
         DaprDynamoUnavailableException
         {

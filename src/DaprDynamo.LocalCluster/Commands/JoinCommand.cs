@@ -13,8 +13,8 @@ internal static class JoinCommand
     {
         var node = new Argument<string?>("node")
         {
-            Description = "Only with --address: the ID of a node that you start yourself (see 'node --help'). "
-                + "The command waits until that node has joined.",
+            Description = "ID of a node that you start yourself with 'daprdynamo node'. "
+                + "The command waits until that node has joined. Requires --address.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var zone = new Option<string?>("--zone") { Description = "Failure domain of the new node (local cluster only)." };
@@ -50,11 +50,12 @@ internal static class JoinCommand
         {
             await run.Terminal.SayAsync(
                 $"If the new node is not running yet, run this command on its machine: {StartLine.Of(node, members)}");
-            await run.Terminal.SayAsync("The node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=ID.");
+            await run.Terminal.SayAsync(
+                "The new node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=DEAD_NODE_ID.");
         }
 
         await run.ChangeMembersAsync(cluster, changes => changes.JoinAsync(node, run.Stopping));
-        await run.PrintAsync(new ChangeReport(Name, node), $"{node} is a full member.");
+        await run.PrintAsync(new ChangeReport(Name, node), $"{node} has joined the cluster.");
         return ExitCodes.Done;
     }
 }

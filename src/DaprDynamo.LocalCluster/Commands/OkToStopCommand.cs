@@ -22,7 +22,7 @@ internal static class OkToStopCommand
         };
         var disk = new Option<bool>("--disk")
         {
-            Description = "Base the exit code on whether it is safe to erase the node's disk, not on whether it is safe to stop the node.",
+            Description = "Exit with 0 only if it is safe to erase the node's disk. By default, 0 means that it is safe to stop the node.",
         };
         var wait = new Option<bool>("--wait") { Description = "Repeat the check until it reports 'safe'." };
         var timeout = new Option<int>("--timeout")

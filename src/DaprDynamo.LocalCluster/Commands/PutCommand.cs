@@ -36,12 +36,12 @@ internal static class PutCommand
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace all existing values, including siblings." };
         var clock = new Option<string?>("--clock")
         {
-            Description = "Replace only the values that an earlier read returned. Pass that read's clock (see 'get --json'). "
+            Description = "The clock from an earlier 'get --json'. Replaces only the values that 'get' returned. "
                 + "Values written since the read remain as siblings.",
         };
         var ttl = KeyArguments.Duration(
-            "--ttl", "Time to live. If omitted, the key keeps its current expiry. "
-            + "With --overwrite or --clock, omitting it removes the expiry.");
+            "--ttl", "Time to live. Without --ttl, the key keeps its current expiry, "
+            + "except with --overwrite or --clock: then the new value never expires.");
         var quorum = KeyArguments.Quorum();
         var command = new NotedCommand("put", "Writes the value of a key.", Notes) { key, value, file, text, create, match, overwrite, clock, ttl, quorum };
         command.Validators.Add(result =>

@@ -14,7 +14,7 @@ internal static class RemoveCommand
         var node = new Argument<string>("node") { Description = "ID of the node." };
         var force = new Option<bool>("--force")
         {
-            Description = "Remove the node even if it still responds, or holds the only copy of some data.",
+            Description = "Remove the node even if it still responds or if it holds the only copy of some data.",
         };
         var yes = Confirmation.Yes();
         var command = new Command(Name, "Removes a dead node. The other nodes re-replicate its partitions.") { node, force, yes };

@@ -80,7 +80,7 @@ internal sealed class ControlClient(int port) : IDisposable
     }
 
     private ToolException Stranger => new(
-        $"The server at {_address} is not a local cluster. Set the port of the cluster's portal with --port.", ExitCodes.BadArguments);
+        $"The server at {_address} is not the portal of a local cluster. Pass the portal's port with --port.", ExitCodes.BadArguments);
 
     private static async Task<string?> DetailOfAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {

@@ -197,7 +197,7 @@ internal sealed class LocalNodes(LocalClusterOptions options) : IAsyncDisposable
         {
             if (_stopped.Find(stopped => stopped.Id == id) is not { } entry)
             {
-                return new Refusal(StatusCodes.Status404NotFound, $"{id} is not a stopped node.");
+                return new Refusal(StatusCodes.Status404NotFound, $"There is no stopped node named {id}.");
             }
 
             // It must never form a cluster of its own, so that it asks all others, and itself last.

@@ -33,13 +33,14 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
     internal string ReportOriginMismatch(HttpRequest request)
     {
         const string advice =
-            "If the portal itself served the page, a reverse proxy has changed the Host header or removed the port from it. "
+            "If the request came from one of the portal's own pages, a reverse proxy has changed the Host header "
+            + "or removed the port from it. "
             + "Forward the header unchanged; in nginx, 'proxy_set_header Host $http_host;'.";
         var isDue = TryStartWarningInterval(Cause.ChangedHost);
         if (isDue)
         {
             logger.LogWarning(
-                "Rejected a request from a page at {Origin}, because its Host header is {Host}. {Advice}",
+                "Rejected a request from a page at {Origin}, because the request's Host header ({Host}) does not match. {Advice}",
                 request.Headers.Origin.ToString(),
                 request.Host.Value,
                 advice);
@@ -59,11 +60,12 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
         if (isDue)
         {
             logger.LogWarning(
-                "A page cannot connect because another portal instance served it. This is expected right after a restart. "
-                + "Otherwise, enable sticky sessions at the load balancer, or run a single portal");
+                "A browser cannot connect because it loaded its page from another portal instance. "
+                + "This is expected right after a restart. Otherwise, enable sticky sessions at the load balancer, or run a single portal");
         }
 
-        const string detail = "Another portal instance served the page. Several portals behind a load balancer need sticky sessions.";
+        const string detail = "The page was loaded from another portal instance. "
+            + "If you run several portals behind a load balancer, enable sticky sessions.";
         return Results.Text(detail, statusCode: StatusCodes.Status409Conflict);
     }
 

@@ -59,8 +59,8 @@ internal sealed class SidecarPort
         if (Pages is not null)
         {
             logger.LogWarning(
-                "Port {Port} serves only the key API, because the Dapr sidecar forwards requests to this port, and other machines may be "
-                + "able to reach the sidecar. "
+                "Port {Port} serves only the key API, because the portal has no token and other machines may be able to reach this port "
+                + "through the Dapr sidecar. "
                 + "The portal's pages are at {Pages}. "
                 + "To serve the pages on port {AppPort} instead, either set Portal:Token or give the sidecar another --app-port (appPort "
                 + "in dapr.yaml)",

@@ -114,7 +114,7 @@ internal sealed class SignIns
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             _logger.LogWarning(
-                "Failed to save a sign-in or sign-out, so it may be undone when the portal restarts. "
+                "Failed to save a sign-in or sign-out, so the portal may forget it after a restart. "
                 + "Check that Portal:DataDirectory is writable. {Failure}",
                 failure.Message);
         }

@@ -145,7 +145,7 @@ public sealed record PortalOptions : IValidatableObject
         if (Proxies.Count > 0 && Token.Length == 0)
         {
             yield return Invalid(
-                nameof(Proxies), $"set {nameof(Token)} too; otherwise anyone who can reach a proxy could change the cluster");
+                nameof(Proxies), $"set {nameof(Token)} too; otherwise anyone could change the cluster through one of these proxies");
         }
 
         if (SeqUrl.Length > 0 && !(Uri.TryCreate(SeqUrl, UriKind.Absolute, out var seq) && (seq.Scheme == Uri.UriSchemeHttp || seq.Scheme == Uri.UriSchemeHttps)))

@@ -31,8 +31,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem ThroughSidecar { get; } = new(
         403,
         ProblemTypes.Forbidden,
-        "The portal has no token, so it rejects this request through its Dapr sidecar, which other machines can reach. "
-        + "Set Portal:Token to allow the request.");
+        "This request came through the portal's Dapr sidecar, which other machines can reach. "
+        + "Set Portal:Token and send that token to allow the request.");
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);
 

@@ -28,7 +28,7 @@ internal static class StaticAssetCheck
         }
         catch (DirectoryNotFoundException missing)
         {
-            throw Failure($"this build loads them from a folder that does not exist: {missing.Message}");
+            throw Failure($"their folder does not exist: {missing.Message}");
         }
     }
 
@@ -39,7 +39,7 @@ internal static class StaticAssetCheck
         var listed = ReadManifest(manifestPath);
         if (!listed.Contains(BlazorScript))
         {
-            throw Failure($"it was built without {BlazorScript}, as happens with EnableRuntimePackDownload=false");
+            throw Failure($"the build lacks {BlazorScript} (building with EnableRuntimePackDownload=false causes this)");
         }
 
         var missing = listed.Where(file => !webRoot.GetFileInfo(file).Exists).ToList();

@@ -63,7 +63,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             : ring.PreferenceLists.Min(owners => owners.Count(owner => !unusable.Contains(owner)));
         if (ring.Members.Count < ring.Replicas)
         {
-            reasons.Add(new($"Every key has {CopiesOf(ring.Members.Count)}, fewer than N = {ring.Replicas}", ClusterPage));
+            reasons.Add(new($"Every key has {CopiesOf(ring.Members.Count)} instead of the configured {ring.Replicas}", ClusterPage));
         }
 
         if (silent.Count > 0)

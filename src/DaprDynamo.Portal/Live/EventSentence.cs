@@ -23,7 +23,7 @@ public static class EventSentence
             MemberEvent { State: MemberState.Left } member => $"{member.NodeId} has left.",
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.None } member => $"{member.NodeId} is ready.",
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.Switched } member =>
-                $"{member.NodeId} now serves its new partitions; the previous owners are deleting their copies.",
+                $"{member.NodeId} now serves its new partitions. The nodes that stored them before are deleting their copies.",
             MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} is taking over more partitions.",
             HealthEvent { IsSuspect: true } health => $"{health.NodeId} is unreachable (reported by {known.NodeId}).",
             HealthEvent health => $"{health.NodeId} recovered (reported by {known.NodeId}).",

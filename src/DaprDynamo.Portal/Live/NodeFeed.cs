@@ -44,7 +44,7 @@ internal sealed class NodeFeed(
 #pragma warning disable CA1031 // Logged, and tried again.
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
-                logger.LogError(failure, "Failed to process events of {NodeId}; restarting its feed", node.Name);
+                logger.LogError(failure, "Failed to process events from {NodeId}; reconnecting to the node", node.Name);
                 onFailure();
                 await Task.Delay(RetryEvery, time, cancellationToken);
             }

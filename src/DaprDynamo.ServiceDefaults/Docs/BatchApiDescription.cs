@@ -23,8 +23,7 @@ internal static class BatchApiDescription
                 "Idempotency-Key",
                 "1 to 255 visible ASCII characters. The header applies to every conditional write or overwrite in the batch that has no "
                 + "`idempotencyKey` of its own. "
-                + "If you resend a write with the same idempotency key and content, it is executed at most once, even if you resend it in "
-                + "a different batch",
+                + "Writes with the same idempotency key and content are executed at most once, even if they are in different batches",
                 IsHeader: true),
         ],
         Body = ApiSchemas.Batch,

@@ -10,7 +10,7 @@ public static class KeyApiDescription
     private static readonly ApiParameter[] Common =
     [
         new("key", "The key, percent-encoded: 1 to 1,024 bytes of UTF-8. It may contain slashes"),
-        new("quorum", "Number of nodes that must respond, 1 or more. A larger value than the number of replicas (N) is treated as N",
+        new("quorum", "Number of nodes that must respond, 1 or more. A value above the number of replicas means all replicas",
             IsNumber: true),
         new("encoding", "'base64url' if the key in the path is base64url-encoded"),
     ];
@@ -84,7 +84,8 @@ public static class KeyApiDescription
         With `If-Match` or `If-None-Match`, the write is a linearizable compare-and-swap: of several clients that send the same `ETag`,
         at most one succeeds. A conditional write replaces all values, needs no clock, and requires a majority of the key's replicas.
 
-        Use only conditional writes for locks, counters and unique names. A concurrent unconditional write creates a sibling.
+        If a key is a lock, a counter or a unique name, make every write to it conditional. A concurrent unconditional write would add
+        a second value (a sibling).
         """;
 
     private static readonly ApiParameter Prefix = new("prefix", "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)");
@@ -121,7 +122,8 @@ public static class KeyApiDescription
             [
                 Prefix, After, new("limit", "Maximum number of keys per page, from 1 to 1,000. The default is 100", IsNumber: true),
                 new("values",
-                    "'true' to also return each key's values. A page is then limited to 4 MiB, unless a single key's values are larger"),
+                    "'true' to also return each key's values. A page then holds up to 4 MiB. "
+                    + "It can be larger if one key's values alone exceed 4 MiB"),
                 new("from", "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now"),
                 new("Last-Event-ID", "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'", IsHeader: true),
             ],
@@ -136,8 +138,8 @@ public static class KeyApiDescription
         {
             Description = """
                 Each request runs for a few seconds. If `next` in the response is not null, repeat the request with that value as `after`.
-                If a request fails, send it again to delete the remaining keys. Keys that are written concurrently may remain. Unknown
-                parameters and conditional headers are rejected.
+                If a request fails, send it again to delete the remaining keys. Keys that are written concurrently may remain. A request
+                is rejected if it has an unknown parameter or a conditional header such as `If-Match`.
                 """,
             Parameters = [Prefix, After, new("dryRun", "'true' to count the keys without deleting them")],
             Answers = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. OfManyKeys],
@@ -150,9 +152,10 @@ public static class KeyApiDescription
         new(HttpMethod.Get, Path, "getKey", Tag, "Read the values of a key")
         {
             Description = """
-                `ttl` extends the expiry of the values that are read (sliding expiration). With the value `{"seconds":1200,"user":"ann"}`,
-                `ttl=/seconds` extends the expiry to 1,200 seconds from now. The expiry may be rounded up by as much as 1/60 of the TTL
-                (here, 20 seconds). If the value has no number at that pointer, or the extension fails, the read still succeeds and
+                `ttl` extends the expiry of the values that are read (sliding expiration). Pass a number of seconds, or a JSON Pointer to
+                a number in the stored value. For example, if the stored value is `{"seconds":1200,"user":"ann"}`, then `ttl=/seconds`
+                extends the expiry to 1,200 seconds from now. The expiry may be rounded up by as much as 1/60 of the TTL (here,
+                20 seconds). If the pointer does not lead to a number, or the expiry cannot be extended, the read still succeeds and
                 `expiresAt` shows the old expiry.
                 """,
             Parameters =
@@ -203,7 +206,7 @@ public static class KeyApiDescription
             [
                 new(
                     200,
-                    "The value was written. It replaces the values that you read when you got the clock. "
+                    "The value was written. It replaces the values that were returned with the clock you sent. "
                     + "Any other values remain as siblings. "
                     + "Repeating the same request changes nothing",
                     ApiSchemas.Done, HasTag: true),
@@ -223,8 +226,8 @@ public static class KeyApiDescription
             [
                 new(
                     200,
-                    "The values were deleted. If the key has other values that the earlier read did not return, they remain, and the "
-                    + "response contains them with a new clock",
+                    "The values were deleted. If you sent a clock, any values that were not returned with that clock remain. "
+                    + "The response contains the remaining values and a new clock",
                     ApiSchemas.Done, HasTag: true),
                 NoValue, ConditionFailed, KeyReused, DiskFull, .. Everywhere,
             ],

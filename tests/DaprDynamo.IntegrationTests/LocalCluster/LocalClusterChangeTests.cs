@@ -53,7 +53,7 @@ public sealed class LocalClusterChangeTests : IDisposable
 
         await ShouldFailAsync("Unknown node node-9.", "leave", "node-9", "--port", $"{port}");
         await ShouldFailAsync("The last node cannot leave", "leave", "node-1", "--port", $"{port}");
-        await ShouldFailAsync("is not a local cluster", "leave", "node-1", "--port", $"{port + 1}");
+        await ShouldFailAsync("is not the portal of a local cluster", "leave", "node-1", "--port", $"{port + 1}");
         await ShouldFailAsync("Zone", "join", "--zone", new string('z', 65), "--port", $"{port}");
 
         foreach (var header in new[] { ("Origin", "http://elsewhere.example"), ("Origin", "http://127.0.0.1:1"), ("Origin", "null"), ("Host", "elsewhere.example") })

@@ -28,7 +28,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await tab.Page.GetByRole(AriaRole.Row, new() { Name = "node-3" }).ClickAsync();
         await tab.ArrivesAtAsync("/cluster/node-3");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Leave the cluster" }).ClickAsync();
-        await Assertions.Expect(tab.Page.GetByText("Every key will have 2 replicas, fewer than N = 3.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByText("Every key will have 2 replicas instead of the configured 3.")).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Let node-3 leave" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("Done: node-3 has left.")).ToBeVisibleAsync();
         await Assertions.Expect(HealthOf(tab)).ToContainTextAsync("Degraded");
@@ -45,7 +45,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Preview" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start node-3" }).ClickAsync();
         await NeverHealthyWhileJoiningAsync(tab, new Uri($"http://127.0.0.1:{port + 1}/admin/members"), "node-3");
-        await Assertions.Expect(tab.Page.GetByText("Done: node-3 is a full member.")).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByText("Done: node-3 has joined the cluster.")).ToBeVisibleAsync();
         await Assertions.Expect(HealthOf(tab)).ToContainTextAsync("Healthy");
 
         await tab.Page.GetByRole(AriaRole.Tab, new() { Name = "Audit log" }).ClickAsync();

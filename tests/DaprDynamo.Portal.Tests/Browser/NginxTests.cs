@@ -51,7 +51,7 @@ public sealed class NginxTests(PortalFixture portal)
 
         await tab.Page.GotoAsync("/sign-in");
 
-        await Expect(Notice(tab)).ToContainTextAsync(changesHost ? HostDirective : "a different instance responded");
+        await Expect(Notice(tab)).ToContainTextAsync(changesHost ? HostDirective : "trying to connect to another");
     }
 
     [Theory]
@@ -77,7 +77,7 @@ public sealed class NginxTests(PortalFixture portal)
         await using var second = await StartPortalAsync($"--AllowedHosts={BrowserFixture.HostName}");
         await using var nginx = await Nginx.StartAsync(NotSticky, portal.Portal, second);
 
-        await AssertNoticeAsync(nginx, "a different instance responded");
+        await AssertNoticeAsync(nginx, "trying to connect to another");
         await Poll.UntilAsync(
             () => second.Output(100).Contains("enable sticky sessions", StringComparison.Ordinal), () => second.Output(100));
     }
@@ -85,7 +85,7 @@ public sealed class NginxTests(PortalFixture portal)
     [Theory]
     [Trait("Check", "Release")]
     [InlineData("location /_framework/ { return 404; }", "did not load")]
-    [InlineData("location /_blazor { return 404; }", "does not open")]
+    [InlineData("location /_blazor { return 404; }", "cannot open its connection")]
     [InlineData("if ($request_method = POST) { return 502; }", "The portal is not responding")]
     public async Task Page_names_requests_that_the_proxy_does_not_forward(string rule, string cause)
     {

@@ -120,7 +120,7 @@ public sealed class ShellTests(PortalFixture portal)
         var answer = await tab.Page.GotoAsync("/there/is/nothing");
         Assert.Equal(404, answer!.Status);
         var heading = await tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Page not found" }).BoundingBoxAsync();
-        var text = await tab.Page.GetByText("Look for keys").BoundingBoxAsync();
+        var text = await tab.Page.GetByText("To find a key").BoundingBoxAsync();
         Assert.InRange(text!.Y - (heading!.Y + heading.Height), 0, 24);
         await tab.Page.GetByRole(AriaRole.Navigation).GetByRole(AriaRole.Link, new() { Name = "Traces" }).ClickAsync();
         await tab.ArrivesAtAsync("/traces");

@@ -40,7 +40,7 @@ public sealed class ClusterHealthTests
 
     [Fact]
     public void Cluster_with_fewer_members_than_replicas_is_degraded() =>
-        Assert.Equal((HealthLevel.Degraded, "Every key has 2 replicas, fewer than N = 3"), Judge(Clusters.Of(2, replicas: 3)));
+        Assert.Equal((HealthLevel.Degraded, "Every key has 2 replicas instead of the configured 3"), Judge(Clusters.Of(2, replicas: 3)));
 
     [Fact]
     public void Cluster_is_at_risk_when_quorums_need_fallbacks()

@@ -16,7 +16,7 @@ public sealed class StaticAssetCheckTests : IDisposable
     private string Manifest => Path.Combine(_folder.Path, "endpoints.json");
 
     [Theory]
-    [InlineData("app.css", "it was built without _framework/blazor.web.js")]
+    [InlineData("app.css", "the build lacks _framework/blazor.web.js")]
     [InlineData($"app.css {Blazor}", "its wwwroot folder is missing _framework/blazor.web.js.")]
     [InlineData($"app.css {Blazor} a.js b.js c.js", "is missing _framework/blazor.web.js, a.js, b.js and 1 more.")]
     public void Missing_asset_is_named(string listed, string expected)

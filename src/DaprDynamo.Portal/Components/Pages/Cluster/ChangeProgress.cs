@@ -60,7 +60,11 @@ public sealed record ChangeProgress(ChangeStage Stage, string Text, int Partitio
         // One that left or was removed is from before, and may come again under its name.
         null or { State: MemberState.Left } or { IsRemoved: true } => new(ChangeStage.NotStarted, $"{change.ChangingId} has not started yet"),
         { State: MemberState.New } => new(ChangeStage.Waiting, $"{member.NodeId} is running and waiting to join"),
-        { State: MemberState.Ready, Phase: ChangePhase.None } => new(ChangeStage.Done, change.Kind == RingChangeKind.Replace ? $"{member.NodeId} has replaced {change.NodeId}" : $"{member.NodeId} is a full member"),
+        { State: MemberState.Ready, Phase: ChangePhase.None } => new(
+            ChangeStage.Done,
+            change.Kind == RingChangeKind.Replace
+                ? $"{member.NodeId} has replaced {change.NodeId}"
+                : $"{member.NodeId} has joined the cluster"),
         { Phase: ChangePhase.Copying } => Copying(members),
         _ => new(ChangeStage.Switching, $"{member.NodeId} has copied its data and is starting to serve reads"),
     };
@@ -73,7 +77,7 @@ public sealed record ChangeProgress(ChangeStage Stage, string Text, int Partitio
         { IsRemoved: false } when change.Kind == RingChangeKind.Remove => new(ChangeStage.Waiting, $"{member.NodeId} is about to be removed"),
         { Phase: ChangePhase.Copying, State: MemberState.Leaving } => Copying(members),
         { State: MemberState.Leaving } =>
-            new(ChangeStage.Switching, $"The other nodes have copied the data of {member.NodeId} and are starting to serve its keys"),
+            new(ChangeStage.Switching, $"The other nodes have copied the keys from {member.NodeId} and are starting to serve them"),
         _ => new(ChangeStage.Waiting, $"{member.NodeId} is waiting to leave"),
     };
 

@@ -40,7 +40,9 @@ public static class ChangeRisks
 
         if (copiesAfter < ring.Replicas)
         {
-            risks.Add(new(copiesAfter < needed ? Tone.Bad : Tone.Warn, $"Every key will have {Copies(copiesAfter)}, fewer than N = {ring.Replicas}."));
+            risks.Add(new(
+                copiesAfter < needed ? Tone.Bad : Tone.Warn,
+                $"Every key will have {Copies(copiesAfter)} instead of the configured {ring.Replicas}."));
         }
 
         if (plan.MovedReplicas > 0 && spareNow <= 0)

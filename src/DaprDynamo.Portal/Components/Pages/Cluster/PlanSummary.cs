@@ -21,7 +21,7 @@ internal static class PlanSummary
             ? "1 partition replica will move"
             : string.Create(CultureInfo.InvariantCulture, $"{plan.MovedReplicas:N0} partition replicas will move");
         return plan.MovedReplicas <= fewest
-            ? $"{moved}. No plan could move fewer."
+            ? $"{moved}. This is the theoretical minimum."
             : string.Create(CultureInfo.InvariantCulture, $"{moved}; the theoretical minimum is {fewest:N0}.");
     }
 

@@ -98,7 +98,7 @@ public static class RequestWords
             { Kind: RequestCallKind.Write } =>
                 "The coordinator sends the value to all replicas, and responds as soon as a quorum of replicas has stored the value.",
             { Kind: RequestCallKind.Hint } =>
-                "A replica was unreachable, so this node stores the write temporarily (a hint) and delivers it when the replica returns.",
+                "A replica was unreachable, so this node keeps the write (as a hint) until it can deliver the write to that replica.",
             { Kind: RequestCallKind.Repair } => "The replica was stale, so read repair updated it in the background.",
             _ => "The portal does not recognize this type of call. Upgrade the portal to the same release as the nodes.",
         };

@@ -34,7 +34,7 @@ public sealed record TraceVerdict(Tone Tone, string Text)
             + (Names(calls.Where(call => call.Outcome == RequestCallOutcome.StoreFull)) is { Length: > 0 } full ? $" on {full}" : ""),
         RequestStatus.NotServing => $"{nodeId} is not ready yet",
         RequestStatus.NotSupportedYet => "a node runs an older release that does not support this operation",
-        RequestStatus.TooManySiblings => $"the key has {Amounts.Count(request.Siblings, "sibling")}; merge them before adding more",
+        RequestStatus.TooManySiblings => $"the key has {Amounts.Count(request.Siblings, "sibling")}; merge them before writing again",
         _ => $"internal error on {nodeId}; see its log",
     };
 

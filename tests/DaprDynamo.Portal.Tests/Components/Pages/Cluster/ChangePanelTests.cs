@@ -17,7 +17,8 @@ public sealed class ChangePanelTests : ClusterContext
         Nodes.Answer = static request => Task.FromResult(request.Method == HttpMethod.Get ? FakeNodes.Json(SomePlan.To(2)) : FakeNodes.Json(new Contracts.Admin.ChangeResponse("See /admin/members.")));
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
         panel.WaitForAssertion(() =>
-            Assert.Contains("Every key will have 2 replicas, fewer than N = 3.", panel.Markup, StringComparison.Ordinal), Patience.Now);
+            Assert.Contains("Every key will have 2 replicas instead of the configured 3.", panel.Markup, StringComparison.Ordinal),
+            Patience.Now);
         await ClickAsync(panel, "Let node-3 leave");
         Shows(panel, "node-3 is waiting to leave.");
         Assert.Equal(["operator: let node-3 leave: started"], await AuditedAsync());
@@ -79,7 +80,7 @@ public sealed class ChangePanelTests : ClusterContext
     {
         Cluster.Change(cluster => cluster.With("node-3", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Switched }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        Shows(panel, "The other nodes have copied the data of node-3 and are starting to serve its keys.");
+        Shows(panel, "The other nodes have copied the keys from node-3 and are starting to serve them.");
         Assert.Empty(Nodes.Asked);
     }
 

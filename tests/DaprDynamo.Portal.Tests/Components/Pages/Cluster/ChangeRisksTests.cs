@@ -12,13 +12,16 @@ public sealed class ChangeRisksTests
 
     [Fact]
     public void Leave_of_one_of_three_warns_of_two_copies() => Assert.Equal(
-        ["Every key will have 2 replicas, fewer than N = 3.", "After this change, a single node failure will make some keys unavailable."],
+        [
+            "Every key will have 2 replicas instead of the configured 3.",
+            "After this change, a single node failure will make some keys unavailable.",
+        ],
         Of(new RingChange(RingChangeKind.Leave, "node-3"), Clusters.Of(3), nodesAfter: 2, moved: 0));
 
     [Fact]
     public void Leave_of_one_of_two_warns_of_one_copy() => Assert.Equal(
         [
-            "Every key will have 1 replica, fewer than N = 3.",
+            "Every key will have 1 replica instead of the configured 3.",
             "If one more node fails during the transfer, some keys will be unavailable.",
             "After this change, some keys will have too few reachable replicas for a quorum.",
         ],

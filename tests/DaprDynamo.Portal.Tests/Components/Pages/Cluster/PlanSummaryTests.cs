@@ -8,11 +8,11 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 public sealed class PlanSummaryTests
 {
     [Theory]
-    [InlineData(126, 126, "126 partition replicas will move. No plan could move fewer.")]
-    [InlineData(126, 128, "126 partition replicas will move. No plan could move fewer.")]
-    [InlineData(126, 125.4, "126 partition replicas will move. No plan could move fewer.")]
+    [InlineData(126, 126, "126 partition replicas will move. This is the theoretical minimum.")]
+    [InlineData(126, 128, "126 partition replicas will move. This is the theoretical minimum.")]
+    [InlineData(126, 125.4, "126 partition replicas will move. This is the theoretical minimum.")]
     [InlineData(1300, 1200, "1,300 partition replicas will move; the theoretical minimum is 1,200.")]
-    [InlineData(1, 1, "1 partition replica will move. No plan could move fewer.")]
+    [InlineData(1, 1, "1 partition replica will move. This is the theoretical minimum.")]
     [InlineData(0, 0, "No data has to be copied.")]
     public void Moved_copies_are_never_below_the_minimum(int moved, double unavoidable, string text) => Assert.Equal(text, PlanSummary.MovesOf(SomePlan.To(3, moved, unavoidable)));
 

@@ -66,7 +66,7 @@ public sealed class TraceVerdictTests
     [InlineData(RequestStatus.Overloaded, true, "node-1 was overloaded")]
     [InlineData(RequestStatus.StoreFull, true, "the disk is full on node-2")]
     [InlineData(RequestStatus.NotServing, false, "node-1 is not ready yet")]
-    [InlineData(RequestStatus.TooManySiblings, false, "the key has 9 siblings; merge them before adding more")]
+    [InlineData(RequestStatus.TooManySiblings, false, "the key has 9 siblings; merge them before writing again")]
     [InlineData(RequestStatus.Failed, true, "internal error on node-1; see its log")]
     public void Each_rejection_has_its_reason(RequestStatus status, bool isFailure, string reason) => AssertSays(
         $"1 ms: {reason}", isFailure ? Tone.Bad : Tone.Warn, Put(1, Call("node-2", RequestCallKind.Write, 0, 1, RequestCallOutcome.StoreFull)) with { Status = status, IsFailure = isFailure, Siblings = 9 });
