@@ -73,7 +73,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             new Proposer(node, views, local, new AcceptorClient(node, acceptor, _replicas), epochs, _background, new Random(random.Next()));
         _router = new OperationRouter(node, views, _gossip, new KeyOperations(node, reads, writes, proposer), _replicas, ports.Observer);
         _batches = new BatchOperations(node, _router, _replicas);
-        var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time);
+        var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         _scan = new ClusterScan(node, views, new KeyCoverage(node, _replicas, lister), _router.ExecuteAsync);
         _changes = new ChangeTracking(node, views, local, _replicas, reads, _router, _background);
 
@@ -137,7 +137,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var disk = new DiskHealth(ports.Time);
         ports = ports with { Store = new MonitoredStore(ports.Store, disk) };
         var (store, time) = (ports.Store, ports.Time);
-        var epochs = await EpochSource.OpenAsync(store, cancellationToken);
+        var epochs = await EpochSource.OpenAsync(store, options.Capacity, cancellationToken);
         var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
         if (members.Formation is null && membership is { Replaces: not null, Discovery.IsAlone: true })
         {
@@ -148,7 +148,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         var ledger = await TransferLedger.OpenAsync(store, cancellationToken);
         var clusterTime = new ClusterTime(time);
-        var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.TombstoneGraceMs, options.Batches.WaitingTombstones, options.Batches.ChangeLogSizeBytes);
+        var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.TombstoneGraceMs, options.Capacity);
         if (members.Own is { State: MemberState.Left, IsRemoved: false })
         {
             try
@@ -165,10 +165,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         // The store's own number keeps nodes apart that were given the same randomness.
         var node = new NodeContext(
             members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, disk, ports.Logger);
-        var fences = new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Batches.TombstoneFences);
+        var fences =
+            new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Capacity.TombstoneFences);
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await Registers.OpenAsync(store, records, retention, cancellationToken);
-        var local = new LocalReplica(node, ledger, records, registers, new HintStore(store, options.MaxHints, records.Recent), fences);
+        var hints = new HintStore(store, options.MaxHints, options.Capacity.CorruptHintsPerRead, records.Recent);
+        var local = new LocalReplica(node, ledger, records, registers, hints, fences);
         var engine = new StorageNode(node, local, epochs, ports);
         await engine._gossip.BeginAsync();
         engine._loops.Start();

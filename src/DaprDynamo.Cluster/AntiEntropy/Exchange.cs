@@ -25,8 +25,6 @@ internal sealed class Exchange(
     PhantomDifferences phantoms,
     ComparedPartitions passes)
 {
-    private const int MaxRoots = 4096;
-    private const int RepairsAtOnce = 8;
     private static readonly TimeSpan CompareTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
 
@@ -80,7 +78,7 @@ internal sealed class Exchange(
     {
         var roots = ImmutableArray.CreateBuilder<PartitionRoot>();
         var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
-        foreach (var partition in shared.TakeWhile(_ => roots.Count < MaxRoots))
+        foreach (var partition in shared.TakeWhile(_ => roots.Count < node.Options.Capacity.ComparedPartitions))
         {
             if (!ledger.Lacks(partition) && records.Trees.TreeOf(partition) is { } tree)
             {
@@ -104,7 +102,7 @@ internal sealed class Exchange(
         }
 
         var leaves = HashTree.Differences(tree, HashTree.FromLeaves(theirs.Leaves));
-        var pageRecords = node.Options.Batches.PageRecords;
+        var pageRecords = node.Options.Capacity.PageRecords;
         Key? after = null;
         var found = 0;
         while (leaves != 0 && !_hasEnded)
@@ -116,7 +114,7 @@ internal sealed class Exchange(
             if (await AskAsync<KeysCompared>(request, stopping) is { } answer)
             {
                 found += answer.Different.Length;
-                foreach (var few in answer.Different.Chunk(RepairsAtOnce))
+                foreach (var few in answer.Different.Chunk(node.Options.Capacity.ConcurrentRepairs))
                 {
                     await Task.WhenAll(few.Select(key => RepairAsync(key, stopping)));
                     await throttle.RestAfterAsync(started, stopping);

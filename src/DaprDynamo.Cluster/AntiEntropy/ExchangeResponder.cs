@@ -13,7 +13,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 internal sealed class ExchangeResponder(NodeContext node, LocalRecords records)
 {
     // An answer stays far below what a batch of messages may weigh.
-    private readonly BatchLimits _limits = node.Options.Batches;
+    private readonly CapacityLimits _limits = node.Options.Capacity;
 
     internal PeerAnswer Compare(CompareRoots request)
     {

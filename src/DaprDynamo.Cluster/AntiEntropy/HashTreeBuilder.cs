@@ -90,7 +90,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
         while (true)
         {
             var started = node.Time.GetTimestamp();
-            var page = await records.ReadPageAsync(partition, after, node.Options.Batches.PageRecords, stopping);
+            var page = await records.ReadPageAsync(partition, after, node.Options.Capacity.PageRecords, stopping);
             foreach (var (key, record) in page)
             {
                 summaries[key] = RecordSummary.Of(key, record);
@@ -101,7 +101,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
                 }
             }
 
-            if (page.Count < node.Options.Batches.PageRecords)
+            if (page.Count < node.Options.Capacity.PageRecords)
             {
                 return summaries;
             }

@@ -21,8 +21,8 @@ public sealed record StorageNodeOptions
     /// <summary>How much one key may hold.</summary>
     public RecordLimits Limits { get; init; } = RecordLimits.Default;
 
-    /// <summary>How much the work in the background takes up at once.</summary>
-    public BatchLimits Batches { get; init; } = new();
+    /// <summary>The capacities of the node's queues, pages and in-memory tables.</summary>
+    public CapacityLimits Capacity { get; init; } = new();
 
     /// <summary>The limits of linearizable operations.</summary>
     public PaxosLimits Paxos { get; init; } = new();

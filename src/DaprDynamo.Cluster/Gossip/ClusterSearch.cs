@@ -10,7 +10,6 @@ namespace DaprDynamo.Cluster.Gossip;
 /// <summary>How a node that belongs to no cluster finds one: asks those it was told of, and forms one itself when that is its part.</summary>
 internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerStatuses statuses, IReplicaTransport transport, Random random)
 {
-    private const int MaxConcurrentRequests = 16;
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IntroductionTimeout = TimeSpan.FromMilliseconds(500);
 
@@ -95,11 +94,11 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
     {
         if (_silentSeeds.Count > 0)
         {
-            var answers = await Task.WhenAll(_silentSeeds.Take(MaxConcurrentRequests).Select(async seed =>
+            var answers = await Task.WhenAll(_silentSeeds.Take(node.Options.Capacity.ConcurrentSeeds).Select(async seed =>
                 (seed, await AskAsync(seed, _election.Question, Deadline.After(IntroductionTimeout, node.Time), stopping))));
 
             // Those that are still silent go to the end of the line.
-            _silentSeeds = [.. _silentSeeds.Skip(MaxConcurrentRequests), .. SilentIn(answers)];
+            _silentSeeds = [.. _silentSeeds.Skip(node.Options.Capacity.ConcurrentSeeds), .. SilentIn(answers)];
         }
     }
 
@@ -114,7 +113,7 @@ internal sealed class ClusterSearch(NodeContext node, LocalReplica local, PeerSt
     private async Task<List<(Seed Seed, PeerAnswer Answer)>> AskAsync(IReadOnlyList<Seed> seeds, CancellationToken stopping)
     {
         var answers = new List<(Seed Seed, PeerAnswer Answer)>();
-        foreach (var some in seeds.Chunk(MaxConcurrentRequests))
+        foreach (var some in seeds.Chunk(node.Options.Capacity.ConcurrentSeeds))
         {
             var askedAt = node.Time.GetTimestamp();
             answers.AddRange(await Task.WhenAll(some.Select(async seed =>

@@ -10,8 +10,6 @@ namespace DaprDynamo.Cluster.Gossip;
 /// </summary>
 internal sealed class SeedSync(NodeContext node, PeerStatuses peers, ClusterSearch search, MemberSync sync)
 {
-    private const int MaxSeedsPerRound = 16;
-
     private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(15);
 
@@ -45,7 +43,7 @@ internal sealed class SeedSync(NodeContext node, PeerStatuses peers, ClusterSear
         var reachable =
             view.Present.Where(nodeId => nodeId != node.SelfId && !IsUnreachable(nodeId)).Select(nodeId => view.Members[nodeId].Address);
         var skipped = reachable.Append(node.Members.Address).ToHashSet();
-        var batches = discovered.Seeds.Where(seed => !skipped.Contains(seed.Address)).Chunk(MaxSeedsPerRound).ToList();
+        var batches = discovered.Seeds.Where(seed => !skipped.Contains(seed.Address)).Chunk(node.Options.Capacity.ConcurrentSeeds).ToList();
         if (batches.Count > 0)
         {
             var round = Interlocked.Increment(ref _rounds) - 1;

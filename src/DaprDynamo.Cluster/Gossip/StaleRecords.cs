@@ -30,7 +30,7 @@ internal sealed class StaleRecords(NodeContext node, LocalReplica local, Replica
     internal async Task DropAsync(ClusterView view, CancellationToken stopping)
     {
         var patience = Deadline.After(TimeSpan.FromMilliseconds((double)node.Options.SyncPatienceMs * PatienceFactor), node.Time);
-        var (space, pageRecords) = (view.Settings.Space, node.Options.Batches.PageRecords);
+        var (space, pageRecords) = (view.Settings.Space, node.Options.Capacity.PageRecords);
         var isHeld = new bool?[space.Count];
         for (var partition = 0; partition < space.Count; partition++)
         {

@@ -25,7 +25,7 @@ internal sealed class ChangeStreams(NodeContext node, ChangeWatchers watchers, C
     /// <returns>The changes; first of all, at once, how it begins.</returns>
     internal async IAsyncEnumerable<ChangeBatch> ReadAsync(Key? prefix, ChangePosition? from, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var watch = new PrefixWatch(node.Options.Batches.WaitingChanges);
+        var watch = new PrefixWatch(node.Options.Capacity.WaitingChanges);
         using var _ = watchers.Add(watch, prefix?.Utf8 ?? default);
         await watchers.WhenAttachedAsync(cancellationToken);
         var told = new ToldStates();
@@ -118,7 +118,7 @@ internal sealed class ChangeStreams(NodeContext node, ChangeWatchers watchers, C
 
             if (left.Count > 0)
             {
-                if (left.Count > node.Options.Batches.WaitingChanges)
+                if (left.Count > node.Options.Capacity.WaitingChanges)
                 {
                     // Too many to remember while their replicas are away. The position is still before them.
                     (isBehind, left) = (true, ImmutableDictionary<Key, PendingChange>.Empty);

@@ -15,9 +15,6 @@ internal delegate Task<OperationResult> ExecuteKey(KeyOperation operation, Deadl
 /// </summary>
 internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCoverage coverage, ExecuteKey execute)
 {
-    /// <summary>After a replica was away, every key of a page may have to be read.</summary>
-    private const int ReadsAtOnce = 32;
-
     /// <summary>Reads the next keys.</summary>
     /// <param name="wanted">Which; its partitions do not matter.</param>
     /// <param name="effort">What is done for it.</param>
@@ -141,7 +138,8 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
         }
 
         // They take from one line, also on many threads.
-        await Task.WhenAll(Enumerable.Range(0, Math.Min(ReadsAtOnce, toRead.Count)).Select(_ => ReadSomeAsync()));
+        var readers = Math.Min(node.Options.Capacity.ConcurrentListReads, toRead.Count);
+        await Task.WhenAll(Enumerable.Range(0, readers).Select(_ => ReadSomeAsync()));
         return settled;
 
         async Task ReadSomeAsync()

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -13,13 +14,10 @@ namespace DaprDynamo.Cluster.Listing;
 /// furthest behind, so that whenever the work ends - by the limit, by the deadline, or because too many deleted keys were passed over -
 /// all keys up to some point are told, and the next page can go on from there.
 /// </summary>
-internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, PartitionSpace space, TimeProvider time, int maxDeleted = KeyLister.DeletedMaxDefault)
+internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, PartitionSpace space, TimeProvider time, CapacityLimits limits)
 {
     /// <summary>At most so many keys a page.</summary>
     internal const int MaxLimit = 500;
-
-    /// <summary>After so many deleted keys a page ends before it is full: the answer would take ever longer, for nothing to see.</summary>
-    private const int DeletedMaxDefault = 20_000;
 
     internal async Task<PeerAnswer> ListAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -50,7 +48,7 @@ internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, Par
         var behind = new PriorityQueue<PartitionKeys, (Key? Position, bool IsKnown)>(Comparer<(Key? Position, bool IsKnown)>.Create(Compare));
         foreach (var partition in request.Partitions)
         {
-            var keys = new PartitionKeys(records, partition, request.Prefix, StartOf(request));
+            var keys = new PartitionKeys(records, partition, request.Prefix, StartOf(request), limits.ListScanKeys);
             behind.Enqueue(keys, keys.Place);
         }
 
@@ -68,7 +66,7 @@ internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, Par
             {
                 listed.Add(next.Take());
             }
-            else if (deadline.HasPassed(time) || (deleted >= maxDeleted && place.Position != start))
+            else if (deadline.HasPassed(time) || (deleted >= limits.ListSkippedKeys && place.Position != start))
             {
                 return place.Position is { } upTo && upTo != start
                     ? new KeysListed(listed.ToImmutable(), upTo)
@@ -100,14 +98,11 @@ internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, Par
         Comparer<Key?>.Default.Compare(one.Position, other.Position) is not 0 and var order ? order : one.IsKnown.CompareTo(other.IsKnown);
 
     /// <summary>The live keys of one partition, one after the other.</summary>
-    private sealed class PartitionKeys(LocalRecords records, int partition, Key? prefix, Key? start)
+    private sealed class PartitionKeys(LocalRecords records, int partition, Key? prefix, Key? start, int maxLook)
     {
         // A first look costs little for the many partitions that it shows to be further on.
         private const int FirstLook = 1;
         private const int LaterLook = 16;
-
-        // Behind a deleted key there may be many more.
-        private const int MaxLook = 512;
 
         private readonly Queue<ListedKey> _ahead = new();
         private Key? _lookedUpTo = start;
@@ -138,7 +133,9 @@ internal sealed class KeyLister(LocalRecords records, TransferLedger ledger, Par
             }
 
             (_lookedUpTo, _isLookedThrough) = found.LookedUpTo is { } upTo && !IsBeyond(upTo) ? (upTo, false) : (null, true);
-            _look = _ahead.Count == 0 ? Math.Clamp(_look * 4, LaterLook, MaxLook) : LaterLook;
+
+            // Behind a deleted key there may be many more.
+            _look = Math.Min(_ahead.Count == 0 ? Math.Max(_look * 4, LaterLook) : LaterLook, maxLook);
             return found.Deleted;
         }
 

@@ -12,14 +12,12 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class BatchOperations(NodeContext node, OperationRouter router, ReplicaClient replicas)
 {
-    /// <summary>How many are under way at once: enough that a message costs next to nothing for each, and no more than as many clients would have.</summary>
-    private const int MaxTogether = 128;
-
     internal async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
         IReadOnlyList<KeyOperation> operations, long maxReadSizeBytes, Deadline deadline, CancellationToken cancellationToken)
     {
+        var maxRunning = node.Options.Capacity.ConcurrentBatchOperations;
         var results = new OperationResult[operations.Count];
-        var running = new List<(int Place, Task<OperationResult> Result)>(Math.Min(operations.Count, MaxTogether));
+        var running = new List<(int Place, Task<OperationResult> Result)>(Math.Min(operations.Count, maxRunning));
         var readSizeBytes = 0L;
         for (var next = 0; next < results.Length; running.Clear())
         {
@@ -27,7 +25,7 @@ internal sealed class BatchOperations(NodeContext node, OperationRouter router, 
             var bundler = replicas.NewBundler();
             using (bundler.Hold())
             {
-                for (; next < results.Length && running.Count < MaxTogether && bundler.ReadSizeBytes <= maxReadSizeBytes; next++)
+                for (; next < results.Length && running.Count < maxRunning && bundler.ReadSizeBytes <= maxReadSizeBytes; next++)
                 {
                     if (NotBegun(operations[next], readSizeBytes > maxReadSizeBytes, deadline) is { } status)
                     {

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Versioning;
@@ -9,19 +10,13 @@ namespace DaprDynamo.Cluster.Operations;
 /// it comes: done twice, a write would stand beside itself as two values, and a delete would take what was written since.
 /// <para>
 /// Of an operation that has ended only its id and a short outcome are kept, and of all together a limited number of bytes. Where that is
-/// too little for all of the last 30 s, the oldest are forgotten, and what was sent before them is refused from then on.
+/// too little for the whole retention period, the oldest are forgotten, and what was sent before them is refused from then on.
 /// </para>
 /// </summary>
-internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 32 * 1024 * 1024)
+internal sealed class ForwardedOperations(NodeClock clock, CapacityLimits limits)
 {
-    /// <summary>Longer than a client is usually given.</summary>
-    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(30);
-
     /// <summary>What one takes besides its bytes: its places in the table and in the line.</summary>
     private const int EntrySizeBytes = 200;
-
-    /// <summary>Of what a key holds, no more is kept: whoever asks again hears how it ended, and no values.</summary>
-    private const int MaxValuesSizeBytes = 128;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<OperationId, TaskCompletionSource<PeerAnswer>> _underWay = [];
@@ -36,7 +31,7 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
         var mine = new TaskCompletionSource<PeerAnswer>();
         lock (_lock)
         {
-            if (!clock.IsFresh(request.Echo, MaxAge))
+            if (!clock.IsFresh(request.Echo, TimeSpan.FromMilliseconds(limits.ForwardedRetentionMs)))
             {
                 return Task.FromResult<PeerAnswer>(new PeerFailure(PeerFailureKind.Stale,
                     "The node rejected the forwarded operation, because it took too long to arrive."));
@@ -105,7 +100,8 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
             _ended.Add(id, outcome);
             _inOrder.Enqueue((id, takenAtMs));
             _sizeBytes += EntrySizeBytes + outcome.Length;
-            while (_inOrder.TryPeek(out var oldest) && (_sizeBytes > maxSizeBytes || clock.Now.ClockMs - oldest.TakenAtMs > MaxAge.TotalMilliseconds))
+            while (_inOrder.TryPeek(out var oldest)
+                && (_sizeBytes > limits.ForwardedSizeBytes || clock.Now.ClockMs - oldest.TakenAtMs > limits.ForwardedRetentionMs))
             {
                 _inOrder.Dequeue();
                 _ended.Remove(oldest.Id, out var forgotten);
@@ -115,8 +111,8 @@ internal sealed class ForwardedOperations(NodeClock clock, long maxSizeBytes = 3
         }
     }
 
-    private static byte[] Pack(PeerAnswer answer) =>
-        (answer is OperationCoordinated { Result: { Versions.ValuesSizeBytes: > MaxValuesSizeBytes } result }
+    private byte[] Pack(PeerAnswer answer) =>
+        (answer is OperationCoordinated { Result: var result } && result.Versions.ValuesSizeBytes > limits.ForwardedValuesSizeBytes
             ? new OperationCoordinated(result with { Versions = DottedVersionVectorSet.Empty })
             : answer).Encode().ToArray();
 }

@@ -36,7 +36,7 @@ internal sealed class OperationRouter(
     /// <summary>With less time left, another attempt would only turn a definite failure into an unknown outcome.</summary>
     private static readonly TimeSpan MinTimeForAttempt = TimeSpan.FromMilliseconds(200);
 
-    private readonly ForwardedOperations _forwarded = new(node.Clock);
+    private readonly ForwardedOperations _forwarded = new(node.Clock, node.Options.Capacity);
     private readonly FullStores _full = new(node.Time);
 
     /// <summary>Carries out an operation of this node's own client.</summary>

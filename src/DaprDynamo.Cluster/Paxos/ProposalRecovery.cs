@@ -80,8 +80,8 @@ internal sealed class ProposalRecovery(NodeContext node, Registers registers, Pr
                 while (true)
                 {
                     var started = node.Time.GetTimestamp();
-                    var page = await registers.ReadPageAsync(partition, after, node.Options.Batches.PageRecords, stopping);
-                    if (page.Count < node.Options.Batches.PageRecords)
+                    var page = await registers.ReadPageAsync(partition, after, node.Options.Capacity.PageRecords, stopping);
+                    if (page.Count < node.Options.Capacity.PageRecords)
                     {
                         break;
                     }

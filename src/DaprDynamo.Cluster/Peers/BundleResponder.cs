@@ -16,15 +16,6 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas)
     /// <summary>How long those that are answered wait for the others.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How many reads may wait for the disk: what they bring is not known before, and may be large.</summary>
-    private const int MaxReadsWaiting = 32;
-
-    /// <summary>How many bytes of values an answer has at most: far less than a link takes. One that is larger goes alone.</summary>
-    private const long MaxAnswerSizeBytes = 4 * RequestBundler.MaxSizeBytes;
-
-    /// <summary>How long the sender may take to ask again: longer than a client is usually given.</summary>
-    private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(30);
-
     // An operation is carried out once, and of its outcome no values are remembered: see ForwardedOperations.
     private readonly ConcurrentDictionary<OperationId, Task<PeerAnswer>> _leftOut = new();
 
@@ -53,7 +44,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas)
         for (var i = 0; i < answers.Length; i++)
         {
             if (answers[i] is { IsCompleted: true } done && await done is var one && SizeBytesOf(one) is var oneBytes
-                && (sizeBytes == 0 || oneBytes == 0 || sizeBytes + oneBytes <= MaxAnswerSizeBytes))
+                && (sizeBytes == 0 || oneBytes == 0 || sizeBytes + oneBytes <= node.Options.Capacity.BundleResponseSizeBytes))
             {
                 there.Add(one);
                 sizeBytes += oneBytes;
@@ -79,7 +70,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas)
 
     private async Task ForgetAsync(OperationId id)
     {
-        await Task.Delay(KeptFor, node.Time, CancellationToken.None);
+        await Task.Delay(TimeSpan.FromMilliseconds(node.Options.Capacity.ForwardedRetentionMs), node.Time, CancellationToken.None);
         _leftOut.TryRemove(id, out _);
     }
 
@@ -91,7 +82,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas)
     };
 
     /// <summary>Begins all requests, but reads no more than fits the answer.</summary>
-    private static async ValueTask<Task<PeerAnswer>?[]> BeginAsync(RequestBundle bundle, Func<PeerRequest, Task<PeerAnswer>> answer)
+    private async ValueTask<Task<PeerAnswer>?[]> BeginAsync(RequestBundle bundle, Func<PeerRequest, Task<PeerAnswer>> answer)
     {
         var answers = new Task<PeerAnswer>?[bundle.Requests.Length];
         var (readSizeBytes, reading) = (0L, new List<Task<PeerAnswer>>());
@@ -102,11 +93,11 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas)
             {
                 answers[i] = answer(request);
             }
-            else if (readSizeBytes < RequestBundler.MaxSizeBytes)
+            else if (readSizeBytes < node.Options.Capacity.BundleSizeBytes)
             {
                 var read = answers[i] = answer(request);
                 reading.Add(read);
-                if ((read.IsCompleted && reading.Count == 1) || reading.Count == MaxReadsWaiting)
+                if ((read.IsCompleted && reading.Count == 1) || reading.Count == node.Options.Capacity.ConcurrentBundleReads)
                 {
                     readSizeBytes += await SizeBytesOfAsync(reading);
                     reading.Clear();

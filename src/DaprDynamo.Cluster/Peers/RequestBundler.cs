@@ -16,9 +16,6 @@ namespace DaprDynamo.Cluster.Peers;
 /// </summary>
 internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport)
 {
-    /// <summary>About how many bytes of values go in one message.</summary>
-    internal const int MaxSizeBytes = 1024 * 1024;
-
     /// <summary>No operation waits longer for others than this, whatever these wait for.</summary>
     private static readonly TimeSpan MaxHold = TimeSpan.FromMilliseconds(20);
 
@@ -133,7 +130,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
             for (var i = 0; i < calls.Count; i++)
             {
                 sizeBytes += SizeBytesOf(calls[i].Request);
-                if (sizeBytes >= MaxSizeBytes || i == calls.Count - 1)
+                if (sizeBytes >= node.Options.Capacity.BundleSizeBytes || i == calls.Count - 1)
                 {
                     _ = SendTogetherAsync(calls[first..(i + 1)]);
                     (first, sizeBytes) = (i + 1, 0);

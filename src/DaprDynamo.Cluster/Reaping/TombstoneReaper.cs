@@ -82,7 +82,7 @@ internal sealed class TombstoneReaper(NodeContext node, LocalReplica local, Repl
     /// <summary>Reaps a batch of what is due; false when nothing is.</summary>
     private async Task<bool> ReapDueAsync(ClusterView view, CancellationToken stopping)
     {
-        var keys = _queue.TakeDue(node.Options.Batches.Tombstones);
+        var keys = _queue.TakeDue(node.Options.Capacity.Tombstones);
         if (keys.Count > 0)
         {
             await ReapAsync(view, await StillDueAsync(view, keys.Distinct(), stopping), stopping);
@@ -141,14 +141,14 @@ internal sealed class TombstoneReaper(NodeContext node, LocalReplica local, Repl
         while (true)
         {
             var started = node.Time.GetTimestamp();
-            var page = await local.Records.ReadPageAsync(partition, after, node.Options.Batches.PageRecords, stopping);
+            var page = await local.Records.ReadPageAsync(partition, after, node.Options.Capacity.PageRecords, stopping);
             foreach (var (key, record) in page.Where(static pair => pair.Value.WillGo))
             {
                 AddTo(due, key, record);
             }
 
-            var isLast = page.Count < node.Options.Batches.PageRecords;
-            if (due.Count >= node.Options.Batches.Tombstones || isLast)
+            var isLast = page.Count < node.Options.Capacity.PageRecords;
+            if (due.Count >= node.Options.Capacity.Tombstones || isLast)
             {
                 await ReapAsync(view, due.DrainToImmutable(), stopping);
             }

@@ -16,9 +16,6 @@ namespace DaprDynamo.Cluster.Reaping;
 /// </summary>
 internal sealed class UnusedRegisters(NodeContext node, LocalReplica local)
 {
-    /// <summary>When there are more, the others go without a grace.</summary>
-    private const int MaxNoted = 1_000_000;
-
     private readonly BackgroundThrottle _throttle = new(node.Time);
 
     // By a number for each key and what its register says: what was found in the last look through all, and what in this one.
@@ -58,7 +55,7 @@ internal sealed class UnusedRegisters(NodeContext node, LocalReplica local)
 
     private async Task LookThroughAsync(int partition, Func<IReadOnlyList<Tombstone>, Task> reapAsync, CancellationToken stopping)
     {
-        var limit = node.Options.Batches.PageRecords;
+        var limit = node.Options.Capacity.PageRecords;
         Key? after = null;
         while (true)
         {
@@ -77,7 +74,7 @@ internal sealed class UnusedRegisters(NodeContext node, LocalReplica local)
                 }
             }
 
-            foreach (var few in unused.Chunk(node.Options.Batches.Tombstones))
+            foreach (var few in unused.Chunk(node.Options.Capacity.Tombstones))
             {
                 await reapAsync(few);
             }
@@ -97,7 +94,7 @@ internal sealed class UnusedRegisters(NodeContext node, LocalReplica local)
     {
         // Closing it is no use.
         var number = key.Position ^ (((register.Promised.Number << 32) + register.Committed.Step) * 0x9E3779B97F4A7C15);
-        if (_found.Count >= MaxNoted)
+        if (_found.Count >= node.Options.Capacity.UnusedRegisters)
         {
             return false;
         }

@@ -15,7 +15,7 @@ internal sealed class OrphanedRegisters(NodeContext node, LocalReplica local, Re
     /// <summary>Drops the registers of a partition whose records are gone.</summary>
     internal async Task LetGoAsync(ClusterView view, int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        var limit = node.Options.Batches.PageRecords;
+        var limit = node.Options.Capacity.PageRecords;
         Key? after = null;
         while (view.Present.All(nodeId => nodeId == node.SelfId || HasAllItNeeds(view, nodeId)))
         {

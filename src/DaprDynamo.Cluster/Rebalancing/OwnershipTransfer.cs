@@ -119,7 +119,7 @@ internal sealed class OwnershipTransfer(
         return !gains.IsEmpty && await hints.AnyAsync(
             ownerId => view.Present.Contains(ownerId) && !confirmations.IsDown(ownerId),
             key => gains.Contains(view.Settings.Space.PartitionOf(key)),
-            node.Options.Batches.PageRecords,
+            node.Options.Capacity.PageRecords,
             stopping);
     }
 

@@ -11,8 +11,6 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <summary>Takes pages of a partition that others hand over into what this node holds: fewer keys at once when its disk is busy.</summary>
 internal sealed class PageIntake(NodeContext node, Registers registers, ReplicaClient replicas)
 {
-    private const int MaxConcurrentMerges = 64;
-    private const int MaxRefusals = 50;
     private static readonly TimeSpan MergeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RestAfterRefusal = TimeSpan.FromMilliseconds(10);
 
@@ -84,7 +82,7 @@ internal sealed class PageIntake(NodeContext node, Registers registers, ReplicaC
         IEnumerable<KeyValuePair<Key, T>> all, Func<Key, T, Task<Intake>> takeAsync, Action<Key, T> onTaken, CancellationToken stopping)
     {
         var left = new Queue<KeyValuePair<Key, T>>(all);
-        var (atOnce, refusals) = (MaxConcurrentMerges, 0);
+        var (atOnce, refusals) = (node.Options.Capacity.ConcurrentTransferMerges, 0);
         while (left.Count > 0)
         {
             var few = Enumerable.Range(0, Math.Min(atOnce, left.Count)).Select(_ => left.Dequeue()).ToList();
@@ -108,7 +106,7 @@ internal sealed class PageIntake(NodeContext node, Registers registers, ReplicaC
 
             if (results.Contains(Intake.Busy))
             {
-                if (++refusals > MaxRefusals)
+                if (++refusals > node.Options.Capacity.TransferRetries)
                 {
                     return false;
                 }

@@ -18,7 +18,6 @@ internal sealed class PartitionCopy(
     NodeContext node, TransferLedger ledger, ReplicaClient replicas, PageIntake intake, ReceiptTransfer receipts,
     Confirmations confirmations)
 {
-    private const int MaxRefusals = 50;
     private static readonly TimeSpan PullTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RestAfterRefusal = TimeSpan.FromMilliseconds(10);
 
@@ -141,7 +140,7 @@ internal sealed class PartitionCopy(
             {
                 var started = node.Time.GetTimestamp();
                 var answer = await replicas.AskAsync(view, sourceId, new PullRecords(partition, after) { SkipsDamaged = true }, Deadline.After(PullTimeout, node.Time), stopping);
-                if (answer is PeerFailure { Kind: PeerFailureKind.Overloaded } && ++refusals <= MaxRefusals)
+                if (answer is PeerFailure { Kind: PeerFailureKind.Overloaded } && ++refusals <= node.Options.Capacity.TransferRetries)
                 {
                     // It reads for others at the moment, or serves clients first.
                     await Task.Delay(RestAfterRefusal * refusals, node.Time, stopping);

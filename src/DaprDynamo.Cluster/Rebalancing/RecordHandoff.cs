@@ -16,7 +16,6 @@ namespace DaprDynamo.Cluster.Rebalancing;
 internal sealed class RecordHandoff(NodeContext node, LocalRecords records, ReplicaClient replicas)
 {
     private const ulong AllLeaves = ulong.MaxValue;
-    private const int MaxRefusals = 20;
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Hands over a partition.</summary>
@@ -35,7 +34,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         BackgroundThrottle throttle,
         CancellationToken stopping)
     {
-        var pageRecords = node.Options.Batches.PageRecords;
+        var pageRecords = node.Options.Capacity.PageRecords;
         var isAllHeld = true;
         Key? after = null;
         while (true)
@@ -98,7 +97,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
     /// </summary>
     private async Task<bool> SendAsync(ClusterView view, string keeperId, Key key, CancellationToken stopping)
     {
-        for (var refusals = 0; refusals < MaxRefusals; refusals++)
+        for (var refusals = 0; refusals < node.Options.Capacity.HandoffAttempts; refusals++)
         {
             var readAt = node.Time.GetTimestamp();
             if (await records.ReadAsync(key, stopping) is not { } current)

@@ -14,8 +14,6 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// </summary>
 internal sealed class TransferSource(NodeContext node, TransferLedger ledger, LocalRecords records, Registers registers)
 {
-    // Records may be large: a page that one of them fills should not have cost the reading of many.
-    private const int RecordsFirst = 8;
     private static readonly TimeSpan RestWhileClientsWait = TimeSpan.FromMilliseconds(20);
 
     private int _pagesBeingRead;
@@ -66,8 +64,8 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
     private async Task<RecordsPulled> ReadPageAsync(PullRecords request, CancellationToken cancellationToken)
     {
         var page = ImmutableArray.CreateBuilder<KeyValuePair<Key, DottedVersionVectorSet>>();
-        var maxRecords = node.Options.Batches.PageRecords;
-        var (after, sizeBytes, limit) = (request.After, 0L, Math.Min(RecordsFirst, maxRecords));
+        var (maxRecords, firstRead) = (node.Options.Capacity.PageRecords, node.Options.Capacity.TransferReadRecords);
+        var (after, sizeBytes, limit) = (request.After, 0L, Math.Min(firstRead, maxRecords));
 
         // First: what leaves a register meanwhile is in the record by then, and what is dropped, in the number that is read last.
         var (promised, upTo, hasDamaged) = await ReadRegistersAsync(request, cancellationToken);
@@ -136,7 +134,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
         var (after, sizeBytes, hasDamaged) = (request.After, 0L, false);
         while (true)
         {
-            var few = await registers.ReadPageAsync(request.Partition, after, RecordsFirst, cancellationToken);
+            var few = await registers.ReadPageAsync(request.Partition, after, node.Options.Capacity.TransferReadRecords, cancellationToken);
             foreach (var (key, register) in few)
             {
                 after = key;
@@ -149,13 +147,13 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
 
                 found.Add(new(key, register));
                 sizeBytes += OwnershipTransfer.SizeBytesOf(key, register);
-                if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= node.Options.Batches.PageRecords)
+                if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= node.Options.Capacity.PageRecords)
                 {
                     return (found, key, hasDamaged);
                 }
             }
 
-            if (few.Count < RecordsFirst)
+            if (few.Count < node.Options.Capacity.TransferReadRecords)
             {
                 return (found, null, hasDamaged);
             }

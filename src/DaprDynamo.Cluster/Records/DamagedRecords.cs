@@ -7,10 +7,8 @@ namespace DaprDynamo.Cluster.Records;
 /// The keys of this node's records that were found unreadable, until they are repaired. Bounded: what does not fit is found again
 /// when it is next read. Safe to use from many threads.
 /// </summary>
-internal sealed class DamagedRecords(TimeProvider time)
+internal sealed class DamagedRecords(TimeProvider time, int maxKeys)
 {
-    private const int MaxKeys = 10_000;
-
     private readonly Lock _lock = new();
     private readonly SortedSet<Key> _keys = [];
 
@@ -33,7 +31,7 @@ internal sealed class DamagedRecords(TimeProvider time)
     {
         lock (_lock)
         {
-            if (_keys.Count >= MaxKeys || !_keys.Add(key))
+            if (_keys.Count >= maxKeys || !_keys.Add(key))
             {
                 return;
             }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Records;
@@ -10,23 +11,21 @@ namespace DaprDynamo.Cluster.Records;
 internal sealed class EpochSource
 {
     private const string MetadataName = "epochs-reserved";
-    private const ulong BlockSize = 1 << 20;
-
-    // More than the writes a node can have under way at once, so that a change never finds the block empty.
-    private const ulong Reserve = 1 << 16;
 
     private readonly IRecordStore _store;
+    private readonly CapacityLimits _limits;
     private ulong _last;
     private ulong _reserved;
     private Task _reserving = Task.CompletedTask;
     private readonly Lock _lock = new();
 
-    private EpochSource(IRecordStore store, ulong reserved) => (_store, _last, _reserved) = (store, reserved, reserved);
+    private EpochSource(IRecordStore store, CapacityLimits limits, ulong reserved) =>
+        (_store, _limits, _last, _reserved) = (store, limits, reserved, reserved);
 
-    internal static async Task<EpochSource> OpenAsync(IRecordStore store, CancellationToken cancellationToken)
+    internal static async Task<EpochSource> OpenAsync(IRecordStore store, CapacityLimits limits, CancellationToken cancellationToken)
     {
         var saved = await store.ReadMetadataAsync(MetadataName, cancellationToken);
-        var source = new EpochSource(store, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
+        var source = new EpochSource(store, limits, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
         try
         {
             await source.EnsureAvailableAsync();
@@ -44,7 +43,7 @@ internal sealed class EpochSource
     {
         lock (_lock)
         {
-            if (_reserved - _last > Reserve)
+            if (_reserved - _last > _limits.SpareEpochs)
             {
                 return Task.CompletedTask;
             }
@@ -67,7 +66,7 @@ internal sealed class EpochSource
         ulong target;
         lock (_lock)
         {
-            target = _reserved + BlockSize;
+            target = _reserved + _limits.EpochsPerBlock;
         }
 
         var bytes = new byte[sizeof(ulong)];

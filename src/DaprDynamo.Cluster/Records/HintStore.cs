@@ -8,11 +8,10 @@ namespace DaprDynamo.Cluster.Records;
 /// <summary>The records the node keeps for members that could not be reached.</summary>
 /// <param name="store">Where they are.</param>
 /// <param name="maxHints">How many may be kept.</param>
+/// <param name="maxDropped">How many corrupt hints one read of a page drops before it fails.</param>
 /// <param name="recent">Told of each for those who watch keys: a write may be on no other disk yet.</param>
-internal sealed class HintStore(IRecordStore store, long maxHints, ChangeLog recent)
+internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, ChangeLog recent)
 {
-    private const int MaxDroppedAtOnce = 64;
-
     private int _changesUnderWay;
     private long _changes;
     private volatile SortedDictionary<string, long>? _lastCounts;
@@ -92,7 +91,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, ChangeLog rec
             {
                 return await ReadPageAsync(ownerId, afterSequence, limit, cancellationToken);
             }
-            catch (StoreDamagedException damage) when (damage.Key is { } key && dropped < MaxDroppedAtOnce)
+            catch (StoreDamagedException damage) when (damage.Key is { } key && dropped < maxDropped)
             {
                 await ChangeAsync(ownerId, key, current => current);
                 onDropped(key);

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
@@ -10,10 +11,8 @@ namespace DaprDynamo.Cluster.Records;
 /// all damage to who repairs it.
 /// </summary>
 internal sealed class LocalRecords(
-    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long tombstoneGraceMs, int maxWaitingTombstones = 1_000_000, long maxChangeLogSizeBytes = 1024 * 1024)
+    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long tombstoneGraceMs, CapacityLimits limits)
 {
-    private const int RemovedAtOnce = 64;
-
     private long _changes;
 
     internal ulong Generation => store.Generation;
@@ -28,16 +27,16 @@ internal sealed class LocalRecords(
     internal HashTrees Trees { get; } = new(space);
 
     /// <summary>The tombstones that are this node's to reap, in the order in which they may be.</summary>
-    internal TombstoneQueue Tombstones { get; } = new(space, time, clusterTime, tombstoneGraceMs, maxWaitingTombstones);
+    internal TombstoneQueue Tombstones { get; } = new(space, time, clusterTime, tombstoneGraceMs, limits);
 
     /// <summary>What changed lately, for those who watch keys.</summary>
-    internal ChangeLog Recent { get; } = new(time, maxChangeLogSizeBytes);
+    internal ChangeLog Recent { get; } = new(time, limits.ChangeLogSizeBytes);
 
     /// <summary>The records whose values end.</summary>
-    internal EndingKeys Ending { get; } = new(maxChangeLogSizeBytes);
+    internal EndingKeys Ending { get; } = new(limits.ChangeLogSizeBytes);
 
     /// <summary>The records that were found unreadable.</summary>
-    internal DamagedRecords Damaged { get; } = new(time);
+    internal DamagedRecords Damaged { get; } = new(time, limits.CorruptKeys);
 
     /// <summary>Has this node count its writes under a new name from now on: see <see cref="Actor"/>.</summary>
     internal Task RenewGenerationAsync(Random random) =>
@@ -129,7 +128,8 @@ internal sealed class LocalRecords(
     {
         for (var partition = 0; partition < space.Count; partition++)
         {
-            while (await ReadPageAsync(partition, null, RemovedAtOnce, cancellationToken) is var page && (page.Count > 0 || Damaged.Keys.Count > 0))
+            while (await ReadPageAsync(partition, null, limits.PageRecords, cancellationToken) is var page
+                && (page.Count > 0 || Damaged.Keys.Count > 0))
             {
                 await Task.WhenAll(page.Select(pair => RemoveAsync(pair.Key, _ => true).AsTask()));
                 foreach (var key in Damaged.Keys)
@@ -139,7 +139,7 @@ internal sealed class LocalRecords(
                 }
             }
 
-            while (await store.ReadRegistersAsync(partition, null, RemovedAtOnce, cancellationToken) is { Count: > 0 } registers)
+            while (await store.ReadRegistersAsync(partition, null, limits.PageRecords, cancellationToken) is { Count: > 0 } registers)
             {
                 await Task.WhenAll(registers.Select(pair =>
                     store.ChangeRegisterAsync(pair.Key, held => held with { Register = null }, cancellationToken).AsTask()));

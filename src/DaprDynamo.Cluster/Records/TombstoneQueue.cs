@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 
@@ -29,15 +30,12 @@ internal enum TombstoneWait
 /// </summary>
 internal sealed class TombstoneQueue
 {
-    /// <summary>Keys have up to 1,024 bytes.</summary>
-    private const long MaxSizeBytes = 64 * 1024 * 1024;
-
     private const long Never = long.MaxValue;
 
     private readonly TimeProvider _time;
     private readonly ClusterTime _clusterTime;
     private readonly PartitionSpace _space;
-    private readonly int _maxKeys;
+    private readonly CapacityLimits _limits;
     private readonly long _graceMs;
     private readonly long _startedAt;
 
@@ -52,9 +50,9 @@ internal sealed class TombstoneQueue
     private int _count;
     private long _sizeBytes;
 
-    internal TombstoneQueue(PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long graceMs, int maxKeys)
+    internal TombstoneQueue(PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long graceMs, CapacityLimits limits)
     {
-        (_space, _time, _clusterTime, _graceMs, _maxKeys) = (space, time, clusterTime, graceMs, maxKeys);
+        (_space, _time, _clusterTime, _graceMs, _limits) = (space, time, clusterTime, graceMs, limits);
         (_startedAt, _slotMs) = (time.GetTimestamp(), Math.Clamp(graceMs / 64, 1, 60_000));
         _partitions = [.. Enumerable.Range(0, space.Count).Select(_ => new Partition())];
     }
@@ -174,7 +172,8 @@ internal sealed class TombstoneQueue
         ? _clusterTime.NowMs - end
         : _time.GetUtcNow().ToUnixTimeMilliseconds() - record.ChangedAtMs;
 
-    private bool HasRoom(int factor) => (long)_count * factor < _maxKeys && _sizeBytes * factor < MaxSizeBytes;
+    private bool HasRoom(int factor) =>
+        (long)_count * factor < _limits.WaitingTombstones && _sizeBytes * factor < _limits.WaitingTombstonesSizeBytes;
 
     private void Add(Key key, long afterMs, TombstoneWait wait)
     {

@@ -20,7 +20,6 @@ namespace DaprDynamo.Cluster.Replication;
 /// </summary>
 internal sealed class HintedHandoff(NodeContext node, EpochTracker views, HintStore hints, ReplicaClient replicas, Confirmations confirmations)
 {
-    private const int PageHints = 64;
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(5);
 
     // Fewer after a refusal: a hint that is passed on needs several replicas which all have room for it at the same moment.
@@ -58,7 +57,7 @@ internal sealed class HintedHandoff(NodeContext node, EpochTracker views, HintSt
             // Owners that have left do not come back, and a node that leaves cannot wait for them.
             var isBack = !replicas.Detector.IsSuspect(ownerId) || !view.Present.Contains(ownerId) || IsLeaving(view);
             // Of an owner that is away only the oldest hint is looked at: it is too old before any other is.
-            var page = await ReadPageAsync(ownerId, last, isBack ? PageHints : 1, stopping);
+            var page = await ReadPageAsync(ownerId, last, isBack ? node.Options.Capacity.PageHints : 1, stopping);
             if (page.Count == 0)
             {
                 return;

@@ -72,7 +72,7 @@ internal static class TroubleDraw
     /// <summary>Small limits alone show nothing: some runs have as many keys in one partition as it takes to pass them.</summary>
     private static RunOptions WithLimits(Random random, RunOptions run)
     {
-        var limits = new BatchLimits
+        var limits = new CapacityLimits
         {
             PageRecords = random.Next(1, 9),
             DifferingKeys = random.Next(1, 9),
@@ -89,7 +89,7 @@ internal static class TroubleDraw
         var isCrowded = random.Chance(CrowdedShare);
         return run with
         {
-            Engine = run.Engine with { Batches = limits },
+            Engine = run.Engine with { Capacity = limits },
             Clients = isCrowded ? run.Clients with { IsCrowded = true, Keys = Math.Max(run.Clients.Keys, random.Next(12, 30)) } : run.Clients,
         };
     }

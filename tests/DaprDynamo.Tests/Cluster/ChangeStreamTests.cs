@@ -111,7 +111,7 @@ public class ChangeStreamTests
     [Fact]
     public async Task Slow_reader_is_told_all_from_the_members_memories()
     {
-        var options = LinkedCluster.Strict with { Batches = new() { WaitingChanges = 5 } };
+        var options = LinkedCluster.Strict with { Capacity = new() { WaitingChanges = 5 } };
         await using var cluster = await LinkedCluster.StartAsync(options: options);
         using var over = new CancellationTokenSource();
         await using var stream = cluster["node-1"].ReadChangesAsync(Key.FromText("k"), null, over.Token).GetAsyncEnumerator(over.Token);

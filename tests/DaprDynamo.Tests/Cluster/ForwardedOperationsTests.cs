@@ -21,7 +21,7 @@ public class ForwardedOperationsTests
     [Fact]
     public async Task Repeated_operation_is_carried_out_once_and_answered_twice()
     {
-        var forwarded = new ForwardedOperations(_clock);
+        var forwarded = new ForwardedOperations(_clock, new());
         var request = Request(1);
 
         var first = ResultOf(await TakeAsync(forwarded, request));
@@ -34,7 +34,7 @@ public class ForwardedOperationsTests
     [Fact]
     public async Task More_than_100000_operations_are_taken_and_their_values_forgotten()
     {
-        var forwarded = new ForwardedOperations(_clock);
+        var forwarded = new ForwardedOperations(_clock, new());
         for (var number = 0; number < 110_000; number++)
         {
             Assert.IsType<OperationCoordinated>(await TakeAsync(forwarded, Request(number)));
@@ -48,7 +48,7 @@ public class ForwardedOperationsTests
     [Fact]
     public async Task Forgotten_operation_is_refused_and_not_carried_out_again()
     {
-        var forwarded = new ForwardedOperations(_clock, maxSizeBytes: 2_000);
+        var forwarded = new ForwardedOperations(_clock, new() { ForwardedSizeBytes = 2_000 });
         var first = Request(0);
         await TakeAsync(forwarded, first);
         for (var number = 1; number <= 50; number++)

@@ -13,7 +13,8 @@ public class TombstoneQueueTests
     private readonly ManualTime _time = new();
     private readonly TombstoneQueue _queue;
 
-    public TombstoneQueueTests() => _queue = new(new PartitionSpace(16), _time, new ClusterTime(_time), graceMs: 10_000, maxKeys: 100);
+    public TombstoneQueueTests() =>
+        _queue = new(new PartitionSpace(16), _time, new ClusterTime(_time), graceMs: 10_000, new() { WaitingTombstones = 100 });
 
     [Fact]
     public void Key_deleted_several_times_is_tried_again_once()

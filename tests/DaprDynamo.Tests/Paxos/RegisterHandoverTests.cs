@@ -21,7 +21,7 @@ public class RegisterHandoverTests
         HeartbeatTimeoutMs = 300,
         DownAfterMs = 2_000,
         ExchangeIntervalMs = 5_000,
-        Batches = new() { PageRecords = 4 },
+        Capacity = new() { PageRecords = 4 },
     };
 
     private static readonly Proposal Accepted = ProposalOf(new Ballot(3, 1), "decided");

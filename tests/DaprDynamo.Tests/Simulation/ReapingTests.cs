@@ -65,8 +65,8 @@ public class ReapingTests
     [Fact]
     public void Tombstones_beyond_the_waiting_list_are_reaped_too()
     {
-        var few = new BatchLimits { Tombstones = 8, WaitingTombstones = 20, PageRecords = 4 };
-        using var scenario = Scenario.Start(Engine with { Batches = few }, nodes: 3);
+        var few = new CapacityLimits { Tombstones = 8, WaitingTombstones = 20, PageRecords = 4 };
+        using var scenario = Scenario.Start(Engine with { Capacity = few }, nodes: 3);
         DeleteAll(scenario, ManyKeys.Of(400));
 
         scenario.Run(Grace + TimeSpan.FromMinutes(1));

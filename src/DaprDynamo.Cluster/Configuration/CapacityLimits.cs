@@ -1,0 +1,124 @@
+namespace DaprDynamo.Cluster.Configuration;
+
+/// <summary>
+/// The capacities and retention limits of the engine, apart from <see cref="PaxosLimits"/>. They are not user settings. The simulator
+/// picks small ones, because its runs have too few keys to reach the defaults.
+/// </summary>
+public sealed record CapacityLimits
+{
+    /// <summary>How many records are read, compared, sent or removed as one page. The rest follow in further pages.</summary>
+    public int PageRecords { get; init; } = 64;
+
+    /// <summary>How many partitions one anti-entropy request compares. The rest follow in further requests.</summary>
+    public int ComparedPartitions { get; init; } = 4096;
+
+    /// <summary>How many differing partitions one anti-entropy response lists. The next request resumes after the last one.</summary>
+    public int DifferingPartitions { get; init; } = 64;
+
+    /// <summary>How many differing keys one anti-entropy response lists. The next request resumes after the last one.</summary>
+    public int DifferingKeys { get; init; } = 512;
+
+    /// <summary>How many keys one anti-entropy exchange repairs concurrently. The others wait.</summary>
+    public int ConcurrentRepairs { get; init; } = 8;
+
+    /// <summary>How many corrupt keys are queued for repair. Further ones are found again when they are next read.</summary>
+    public int CorruptKeys { get; init; } = 10_000;
+
+    /// <summary>How many hints are read as one page for delivery. The rest follow in further pages.</summary>
+    public int PageHints { get; init; } = 64;
+
+    /// <summary>How many corrupt hints one read of a page drops. The read then fails, and a later one continues.</summary>
+    public int CorruptHintsPerRead { get; init; } = 64;
+
+    /// <summary>How many tombstones one message confirms or reaps. The rest follow in further messages.</summary>
+    public int Tombstones { get; init; } = 128;
+
+    /// <summary>How many tombstones are queued for reaping. Further ones are found by scanning their partitions.</summary>
+    public int WaitingTombstones { get; init; } = 1_000_000;
+
+    /// <summary>The same limit as <see cref="WaitingTombstones"/>, in bytes of keys.</summary>
+    public long WaitingTombstonesSizeBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>For how many keys a node rejects older records while their tombstones are reaped. Further tombstones wait.</summary>
+    public int TombstoneFences { get; init; } = 500_000;
+
+    /// <summary>How many unused registers are tracked between two scans. Further ones are removed without a grace period.</summary>
+    public int UnusedRegisters { get; init; } = 1_000_000;
+
+    /// <summary>
+    /// How many records or registers the source of a transfer reads before it checks the size of the page. Few, because one large record
+    /// may fill a page.
+    /// </summary>
+    public int TransferReadRecords { get; init; } = 8;
+
+    /// <summary>How many records of a transferred page are merged concurrently. The others wait.</summary>
+    public int ConcurrentTransferMerges { get; init; } = 64;
+
+    /// <summary>How often a transfer retries after overload. The copy then fails, and is attempted again later.</summary>
+    public int TransferRetries { get; init; } = 50;
+
+    /// <summary>How often a record is sent to a new owner that is overloaded. The node then keeps the record for its next pass.</summary>
+    public int HandoffAttempts { get; init; } = 20;
+
+    /// <summary>How many seeds are contacted concurrently. The others take turns.</summary>
+    public int ConcurrentSeeds { get; init; } = 16;
+
+    /// <summary>How many operations of a client's batch run concurrently. The others wait.</summary>
+    public int ConcurrentBatchOperations { get; init; } = 128;
+
+    /// <summary>
+    /// After how many bytes of values a bundle of requests is split, and its receiver starts no further reads. The sender requests those
+    /// again.
+    /// </summary>
+    public long BundleSizeBytes { get; init; } = 1024 * 1024;
+
+    /// <summary>
+    /// How many bytes of values the response to a bundle holds, unless a single result is larger. The sender requests omitted results
+    /// again. Far less than a link allows.
+    /// </summary>
+    public long BundleResponseSizeBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>How many reads of a bundle wait for the disk concurrently, while their size is still unknown. The others wait.</summary>
+    public int ConcurrentBundleReads { get; init; } = 32;
+
+    /// <summary>
+    /// How long the result of a forwarded operation is retained, in milliseconds; longer than a client's usual timeout. Older requests are
+    /// rejected as stale.
+    /// </summary>
+    public long ForwardedRetentionMs { get; init; } = 30_000;
+
+    /// <summary>
+    /// How many bytes those results take in total. The oldest are then evicted, and requests that were sent before them fail with an
+    /// unknown outcome.
+    /// </summary>
+    public long ForwardedSizeBytes { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>How many bytes of values such a result retains. A larger result is retained without its values.</summary>
+    public int ForwardedValuesSizeBytes { get; init; } = 128;
+
+    /// <summary>How many keys a listing scans in one read of a partition. The rest follow in further reads.</summary>
+    public int ListScanKeys { get; init; } = 512;
+
+    /// <summary>How many deleted keys a listing skips for one page. The page then ends before it is full.</summary>
+    public int ListSkippedKeys { get; init; } = 20_000;
+
+    /// <summary>How many keys a listing reads concurrently when replicas disagree about them. The others wait.</summary>
+    public int ConcurrentListReads { get; init; } = 32;
+
+    /// <summary>How many actor epochs are reserved on disk by one write; more than <see cref="SpareEpochs"/>.</summary>
+    public ulong EpochsPerBlock { get; init; } = 1 << 20;
+
+    /// <summary>
+    /// How many reserved actor epochs are left when writes wait for the next block. It must exceed the number of concurrent writes.
+    /// </summary>
+    public ulong SpareEpochs { get; init; } = 1 << 16;
+
+    /// <summary>
+    /// How many bytes of changed keys a node remembers for those who watch them. With keys of 30 bytes that is the last 10 minutes at 2,600
+    /// changes a second; with more, less.
+    /// </summary>
+    public long ChangeLogSizeBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>How many changed keys wait for a client that is slow to take them; then it is told from the nodes' memories of them.</summary>
+    public int WaitingChanges { get; init; } = 1000;
+}

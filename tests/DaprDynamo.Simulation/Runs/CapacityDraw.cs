@@ -1,0 +1,56 @@
+namespace DaprDynamo.Simulation.Runs;
+
+/// <summary>
+/// Picks each capacity either at its default, or small enough for a run to reach it. <see cref="TroubleDraw"/> picks the page sizes,
+/// together with the number of keys that it takes to fill the pages.
+/// </summary>
+internal static class CapacityDraw
+{
+    private const double SmallShare = 0.4;
+
+    /// <summary>More than the writes that a run's clients can have in progress on one node.</summary>
+    private const ulong SmallSpareEpochs = 1_000;
+
+    internal static RunOptions Of(RunOptions run)
+    {
+        var random = new SeedStreams(run.Seed).Open("capacities");
+        var limits = run.Engine.Capacity;
+        var hasFewEpochs = random.Chance(SmallShare);
+        var picked = limits with
+        {
+            ComparedPartitions = Pick(limits.ComparedPartitions, 1, 6),
+            ConcurrentRepairs = Pick(limits.ConcurrentRepairs, 1, 2),
+            CorruptKeys = Pick(limits.CorruptKeys, 1, 2),
+            PageHints = Pick(limits.PageHints, 1, 4),
+            CorruptHintsPerRead = Pick(limits.CorruptHintsPerRead, 1, 1),
+            WaitingTombstonesSizeBytes = PickLong(limits.WaitingTombstonesSizeBytes, 20, 600),
+            UnusedRegisters = Pick(limits.UnusedRegisters, 0, 2),
+            TransferReadRecords = Pick(limits.TransferReadRecords, 1, 3),
+            ConcurrentTransferMerges = Pick(limits.ConcurrentTransferMerges, 1, 3),
+            TransferRetries = Pick(limits.TransferRetries, 1, 3),
+            HandoffAttempts = Pick(limits.HandoffAttempts, 1, 3),
+            ConcurrentSeeds = Pick(limits.ConcurrentSeeds, 1, 3),
+            ConcurrentBatchOperations = Pick(limits.ConcurrentBatchOperations, 1, 4),
+            BundleSizeBytes = PickLong(limits.BundleSizeBytes, 1, 12),
+            BundleResponseSizeBytes = PickLong(limits.BundleResponseSizeBytes, 1, 12),
+            ConcurrentBundleReads = Pick(limits.ConcurrentBundleReads, 1, 3),
+            ForwardedRetentionMs = PickLong(limits.ForwardedRetentionMs, 2_000, 6_000),
+            ForwardedSizeBytes = PickLong(limits.ForwardedSizeBytes, 1_000, 10_000),
+            ForwardedValuesSizeBytes = Pick(limits.ForwardedValuesSizeBytes, 0, 4),
+            ListScanKeys = Pick(limits.ListScanKeys, 1, 3),
+            ListSkippedKeys = Pick(limits.ListSkippedKeys, 1, 3),
+            ConcurrentListReads = Pick(limits.ConcurrentListReads, 1, 2),
+
+            // The first few writes after each start use up what the block has beyond the spare epochs.
+            SpareEpochs = hasFewEpochs ? SmallSpareEpochs : limits.SpareEpochs,
+            EpochsPerBlock = hasFewEpochs ? SmallSpareEpochs + (ulong)random.Next(1, 5) : limits.EpochsPerBlock,
+            ChangeLogSizeBytes = PickLong(limits.ChangeLogSizeBytes, 500, 5_000),
+            WaitingChanges = Pick(limits.WaitingChanges, 1, 4),
+        };
+        return run with { Engine = run.Engine with { Capacity = picked } };
+
+        int Pick(int usual, int min, int max) => (int)PickLong(usual, min, max);
+
+        long PickLong(long usual, int min, int max) => random.Chance(SmallShare) ? random.Next(min, max + 1) : usual;
+    }
+}

@@ -1,0 +1,35 @@
+using System.Globalization;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Simulation.Runs;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>Simulated runs never reach a limit at its default, so a limit that no seed lowers hides every bug behind it.</summary>
+public class SeedLimitsTests
+{
+    private const int Seeds = 300;
+
+    [Fact]
+    public void Every_limit_is_lowered_by_a_tenth_of_the_seeds_and_kept_by_a_tenth()
+    {
+        var engines = Enumerable.Range(1, Seeds).Select(seed => RunOptionsDraw.Of(seed).Engine).ToList();
+        var records = typeof(StorageNodeOptions).GetProperties()
+            .Where(property => property.PropertyType.Name.EndsWith("Limits", StringComparison.Ordinal)).ToList();
+
+        var notVaried =
+            from record in records
+            from limit in record.PropertyType.GetProperties()
+            let usual = NumberOf(limit.GetValue(record.GetValue(new StorageNodeOptions())))
+            let picked = engines.ConvertAll(engine => NumberOf(limit.GetValue(record.GetValue(engine))))
+            where picked.Count(value => value < usual) < Seeds / 10 || picked.Count(value => value == usual) < Seeds / 10
+            select $"{record.PropertyType.Name}.{limit.Name}";
+
+        Assert.Contains(records, record => record.PropertyType == typeof(CapacityLimits));
+        Assert.Contains(records, record => record.PropertyType == typeof(PaxosLimits));
+        Assert.Empty(notVaried);
+    }
+
+    private static double NumberOf(object? limit) =>
+        limit is TimeSpan time ? time.TotalMilliseconds : Convert.ToDouble(limit, CultureInfo.InvariantCulture);
+}
