@@ -18,7 +18,7 @@ public enum KeyChangeKind
 
 /// <summary>An event of a watch, which reports that a key changed.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Kind">The type of change. It is only an indication and can be wrong, so read the key if you need its current state.</param>
+/// <param name="Kind">The type of change. A repeated event can have another type than the first.</param>
 /// <param name="ETag">The key's current <see cref="Versioned{T}.ETag"/>; null if the key has no value.</param>
 public sealed record ChangedKey(string Key, KeyChangeKind Kind, string? ETag)
 {
@@ -31,7 +31,7 @@ public sealed record ChangedKey(string Key, KeyChangeKind Kind, string? ETag)
 
 /// <summary>
 /// A watch cannot resume, because the nodes no longer retain all changes since its position. Either the position is too old (nodes retain
-/// changes for at most ten minutes), or too many nodes have restarted or are unreachable. List the keys again, and watch from a new
+/// changes for at most ten minutes), or too many nodes have crashed or left the cluster. List the keys again, and watch from a new
 /// position.
 /// </summary>
 public sealed class ChangesForgottenException(string message) : DaprDynamoException(message, System.Net.HttpStatusCode.Gone);

@@ -1,51 +1,59 @@
-using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Peers;
-using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster;
 
-/// <summary>Tells clients and members what changes.</summary>
+/// <summary>Assembles the parts that serve watches. <see cref="ChangeStream"/> states their invariant.</summary>
 internal sealed class ChangeTracking
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeContext _node;
-    private readonly ChangeWatchers _watchers;
-    private readonly ChangeFollower _follower;
-    private readonly ChangeStreams _streams;
+    private readonly WatchHub _hub;
+    private readonly ChangeLogClient _logs;
+    private readonly SharedReads<Key, KeyState> _states;
     private readonly SharedReads<ReadKey, OperationResult> _reads;
 
     internal ChangeTracking(
-        NodeContext node, EpochTracker views, LocalReplica local, ReplicaClient replicas, ReadCoordinator reads, OperationRouter router, BackgroundWork background)
+        NodeContext node, EpochTracker views, LocalRecords records, ChangeLogStore savedLog, ReplicaClient replicas, OperationRouter router,
+        BackgroundWork background, Func<bool> isServing)
     {
         _node = node;
-        _watchers = new ChangeWatchers(node);
-        Source = new ChangeSource(node, local.Records.Recent);
-        _follower = new ChangeFollower(node, replicas, Source, _watchers);
-        Loops = [_follower.RunAsync, new ChangeEnds(node, local.Records).RunAsync];
-        _streams = new ChangeStreams(node, _watchers, _follower, new ChangedStates(node, views, reads, replicas, background));
-        _reads = new(async read => await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None), background, node.Time, node.Logger);
+        _hub = new WatchHub(node);
+        Source = new ChangeSource(node, records.Recorder.Log, savedLog.EarlierFeeds);
+        _logs = new ChangeLogClient(node, replicas, Source);
+        _states = new(new KeyStateReader(node, views, replicas).ReadAsync, background, node.Time, node.Logger);
+        _reads = new(ReadAsync, background, node.Time, node.Logger);
+        var expiries = new ExpiryNotifier(node, records, Source, savedLog.ExpiriesUpToMs);
+        Loops = [new ChangeFollower(node, _logs, _hub, isServing).RunAsync, expiries.AdvanceAsync, expiries.LoadAsync, savedLog.RunAsync];
+
+        async Task<OperationResult?> ReadAsync(ReadKey read) =>
+            await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None);
     }
 
-    /// <summary>Tells members what has changed here.</summary>
+    /// <summary>Serves this node's change log.</summary>
     internal ChangeSource Source { get; }
 
-    /// <summary>The work in the background.</summary>
+    /// <summary>The background loops.</summary>
     internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
 
-    internal KeyWatch Watch(ReadKey read) => new(_node, _watchers, _reads, read);
+    internal KeyWatch Watch(ReadKey read) => new(_node, _hub, _reads, read);
 
     internal IAsyncEnumerable<ChangeBatch> ReadAsync(Key? prefix, ChangePosition? from, CancellationToken cancellationToken) =>
-        _streams.ReadAsync(prefix, from, cancellationToken);
+        new ChangeStream(_node, _hub, _logs, _states, prefix).ReadAsync(from, cancellationToken);
 
-    /// <summary>Where the members are now: from here a stream tells all that whoever reads after this may not see.</summary>
-    internal async Task<ChangePosition> PositionAsync(CancellationToken cancellationToken) =>
-        _watchers.IsAttached
-            ? _watchers.Position
-            : ChangePosition.Of((await _follower.AskForEndsAsync(cancellationToken)).Select(static end => KeyValuePair.Create(end.NodeId, new FeedPosition(end.At.Feed, end.At.UpTo))));
+    /// <summary>Returns the ends of all logs. For an unreachable member, that is the last known position, or else the beginning.</summary>
+    internal async Task<ChangePosition> PositionAsync(CancellationToken cancellationToken)
+    {
+        var ends = await _logs.ReadEndsAsync(cancellationToken);
+        var followed = _hub.Feeds;
+        return ChangePosition.Of(_node.Members.Current.Present.Select(nodeId => KeyValuePair.Create(
+            nodeId, ends.TryGetValue(nodeId, out var end) ? end : followed.GetValueOrDefault(nodeId)?.At ?? default)));
+    }
 }

@@ -7,6 +7,7 @@ using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Watches;
 
 namespace DaprDynamo.Cluster;
 

@@ -13,6 +13,7 @@ using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
@@ -39,11 +40,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly BatchOperations _batches;
     private readonly ClusterScan _scan;
     private readonly ChangeTracking _changes;
+    private readonly ChangeLogStore _changeLog;
     private readonly PeerRequestHandler _peerRequests;
     private readonly BackgroundWork _background;
     private readonly BackgroundLoops _loops;
 
-    private StorageNode(NodeContext node, LocalReplica local, EpochSource epochs, NodePorts ports)
+    private StorageNode(NodeContext node, LocalReplica local, EpochSource epochs, ChangeLogStore changeLog, NodePorts ports)
     {
         var (random, transport) = (ports.Random, ports.Transport);
 
@@ -75,7 +77,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _batches = new BatchOperations(node, _router, _replicas);
         var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         _scan = new ClusterScan(node, views, new KeyCoverage(node, _replicas, lister), _router.ExecuteAsync);
-        _changes = new ChangeTracking(node, views, local, _replicas, reads, _router, _background);
+        _changeLog = changeLog;
+        _changes =
+            new ChangeTracking(node, views, local.Records, changeLog, _replicas, _router, _background, () => NotServingReason is null);
 
         _peerRequests = new PeerRequestHandler(
             new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister,
@@ -148,7 +152,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         var ledger = await TransferLedger.OpenAsync(store, cancellationToken);
         var clusterTime = new ClusterTime(time);
-        var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.TombstoneGraceMs, options.Capacity);
+        var records = new LocalRecords(
+            store, membership.Settings.Space, time, clusterTime, options.TombstoneGraceMs, options.Capacity, options.Watches);
         if (members.Own is { State: MemberState.Left, IsRemoved: false })
         {
             try
@@ -169,9 +174,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Capacity.TombstoneFences);
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await Registers.OpenAsync(store, records, retention, cancellationToken);
-        var hints = new HintStore(store, options.MaxHints, options.Capacity.CorruptHintsPerRead, records.Recent);
+        var hints = new HintStore(store, options.MaxHints, options.Capacity.CorruptHintsPerRead, records.Recorder);
         var local = new LocalReplica(node, ledger, records, registers, hints, fences);
-        var engine = new StorageNode(node, local, epochs, ports);
+        var changeLog = await ChangeLogStore.OpenAsync(node, store, records.Recorder, cancellationToken);
+        var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.BeginAsync();
         engine._loops.Start();
         return engine;
@@ -269,27 +275,28 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// <summary>How many of the node's keys have values that have ended and are not removed yet: its store counts them as if they had not.</summary>
     public long EndedKeys => _local.Records.Trees.CountEnded(_node.ClusterTime.NowMs);
 
-    /// <summary>Whether all members can tell what changes. Else nobody may watch yet.</summary>
+    /// <summary>Whether all members support watches.</summary>
     public bool CanWatch => _node.Members.Current.AllKnow(Feature.ManyKeys);
 
-    /// <summary>Watches a key. Waits cost next to nothing, however many there are.</summary>
-    /// <param name="read">How the key is read when it has changed.</param>
+    /// <summary>Watches one key, for a long poll.</summary>
+    /// <param name="read">How the key is read after a change.</param>
     public KeyWatch Watch(ReadKey read) => _changes.Watch(read);
 
-    /// <summary>Tells which keys change, each with what it holds then, until it is cancelled: every change at least once, and never an older state after a newer one.</summary>
-    /// <param name="prefix">What the keys begin with; null for all.</param>
-    /// <param name="from">Where to go on, which another node may have told; null to begin now.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>The changes; the first batch comes at once, and says whether the node can go on from there.</returns>
+    /// <summary>Streams the newest state of each key that changes. Changes in quick succession may cause only one event.</summary>
+    /// <param name="prefix">The keys' prefix; null for all keys.</param>
+    /// <param name="from">Where to resume, from any node; null to start now.</param>
+    /// <param name="cancellationToken">Ends the stream.</param>
+    /// <returns>
+    /// The batches. The first has no events, and is either a position or a gap. If the stream ends without a gap, even before its first
+    /// batch, this node cannot serve it for now, and the client should resume on another.
+    /// </returns>
     public IAsyncEnumerable<ChangeBatch> ReadChangesAsync(Key? prefix, ChangePosition? from, CancellationToken cancellationToken) =>
         _changes.ReadAsync(prefix, from, cancellationToken);
 
-    /// <summary>
-    /// Where the changes are now. Whoever asks for this first, then lists keys, and goes on from here with <see cref="ReadChangesAsync"/> misses none.
-    /// </summary>
+    /// <summary>Returns a position from which <see cref="ReadChangesAsync"/> reports every change that a later list does not see.</summary>
     public Task<ChangePosition> ReadChangePositionAsync(CancellationToken cancellationToken) => _changes.PositionAsync(cancellationToken);
 
-    /// <summary>Lets no member wait for changes any more, for a node that is about to stop.</summary>
+    /// <summary>Ends the members' long polls of the change log, before this node stops.</summary>
     public void EndChangeWaits() => _changes.Source.EndWaits();
 
     /// <summary>Whether a member does not answer this node at present.</summary>
@@ -308,11 +315,15 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         return _peerRequests.HandleAsync(request, deadline, cancellationToken);
     }
 
-    /// <summary>Ends the work in the background, and waits for the repairs and acknowledgements that outlive their requests. To be called after the last request.</summary>
+    /// <summary>
+    /// Stops the background work, waits for the repairs and acknowledgements that outlive their requests, and saves the change log. Call it
+    /// after the last request, and before the store is closed.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         await _loops.DisposeAsync();
         await WhenIdleAsync();
+        await _changeLog.SaveAsync();
     }
 
     /// <summary>Completes when the repairs and acknowledgements that outlive their requests are done.</summary>

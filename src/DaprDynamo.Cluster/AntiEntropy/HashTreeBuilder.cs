@@ -86,6 +86,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
     private async Task<Dictionary<Key, RecordSummary>> ReadAllAsync(int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
         var summaries = new Dictionary<Key, RecordSummary>();
+        using var expiries = records.Recorder.Expiries.BeginScan(partition);
         Key? after = null;
         while (true)
         {
@@ -94,15 +95,16 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
             foreach (var (key, record) in page)
             {
                 summaries[key] = RecordSummary.Of(key, record);
+                expiries.Load(key, record.Versions);
                 if (record.WillGo)
                 {
                     records.Tombstones.Add(key, record);
-                    records.Ending.Add(key, record.Versions);
                 }
             }
 
             if (page.Count < node.Options.Capacity.PageRecords)
             {
+                expiries.Complete();
                 return summaries;
             }
 

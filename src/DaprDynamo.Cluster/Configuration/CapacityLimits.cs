@@ -112,13 +112,4 @@ public sealed record CapacityLimits
     /// How many reserved actor epochs are left when writes wait for the next block. It must exceed the number of concurrent writes.
     /// </summary>
     public ulong SpareEpochs { get; init; } = 1 << 16;
-
-    /// <summary>
-    /// How many bytes of changed keys a node remembers for those who watch them. With keys of 30 bytes that is the last 10 minutes at 2,600
-    /// changes a second; with more, less.
-    /// </summary>
-    public long ChangeLogSizeBytes { get; init; } = 64 * 1024 * 1024;
-
-    /// <summary>How many changed keys wait for a client that is slow to take them; then it is told from the nodes' memories of them.</summary>
-    public int WaitingChanges { get; init; } = 1000;
 }

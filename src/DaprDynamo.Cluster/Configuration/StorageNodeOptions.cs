@@ -27,6 +27,9 @@ public sealed record StorageNodeOptions
     /// <summary>The limits of linearizable operations.</summary>
     public PaxosLimits Paxos { get; init; } = new();
 
+    /// <summary>The capacities and retention times of watches.</summary>
+    public WatchLimits Watches { get; init; } = new();
+
     /// <summary>How often every peer is asked whether it is there.</summary>
     public int HeartbeatIntervalMs { get; init; } = 500;
 

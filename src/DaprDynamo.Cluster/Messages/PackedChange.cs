@@ -3,7 +3,10 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Messages;
 
-/// <summary>What is known of a change beside its key. Numbers are sent between nodes: only ever add to them.</summary>
+/// <summary>
+/// What a change log entry says about its key. The numbers are sent between nodes and never change. Release 0.2.0 sets 2 on repairs, and
+/// its streams can skip such entries.
+/// </summary>
 [Flags]
 public enum ChangeTraits
 {
@@ -13,16 +16,19 @@ public enum ChangeTraits
     /// <summary>The key had a value before.</summary>
     WasLive = 1,
 
-    /// <summary>The replica was behind and has caught up: mostly others have told of the change before.</summary>
-    IsRepair = 2,
-
-    /// <summary>Nobody wrote: the last of the key's values has ended.</summary>
+    /// <summary>A value has expired.</summary>
     IsExpiry = 4,
+
+    /// <summary>The key has a value afterwards. Release 0.2.0 never sets it.</summary>
+    HasValue = 8,
+
+    /// <summary>Only an expiry was extended. Release 0.2.0 never sets it.</summary>
+    IsRenewal = 16,
 }
 
 /// <summary>
-/// One change of a key as a node remembers it and tells others: a byte of traits, the digest of the record after it (8 bytes, 0 when it is not
-/// known), the key's length (2 bytes) and the key. Little-endian; sent between nodes, so it never changes.
+/// A change log entry: the traits (1 byte), the digest (8 bytes), the key's length (2 bytes) and the key, little-endian. It is sent between
+/// nodes and saved on disk, so the layout never changes.
 /// </summary>
 public readonly ref struct PackedChange
 {
@@ -38,10 +44,13 @@ public readonly ref struct PackedChange
     /// <summary>The key's bytes.</summary>
     public ReadOnlySpan<byte> Key { get; }
 
-    /// <summary>The digest of the record, which is the same on all replicas that hold the same; 0 when it is not known.</summary>
+    /// <summary>
+    /// The digest of the record after the change. For <see cref="ChangeTraits.IsExpiry"/>, the expiry in milliseconds since 1970. 0 if it
+    /// is unknown.
+    /// </summary>
     public ulong Digest { get; }
 
-    /// <summary>What else is known.</summary>
+    /// <summary>What the entry says about the key.</summary>
     public ChangeTraits Traits { get; }
 
     /// <summary>How many bytes a change of this key takes.</summary>

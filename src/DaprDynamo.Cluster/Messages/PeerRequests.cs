@@ -169,6 +169,9 @@ public enum MergeCause
 
     /// <summary>An anti-entropy exchange found the replica behind.</summary>
     Exchange = 4,
+
+    /// <summary>The replica is copying a partition. It merges such records locally, so this value is never sent.</summary>
+    Transfer = 5,
 }
 
 /// <summary>The root of one partition's hash tree.</summary>

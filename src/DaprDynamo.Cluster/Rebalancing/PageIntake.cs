@@ -35,7 +35,7 @@ internal sealed class PageIntake(NodeContext node, Registers registers, ReplicaC
     private Task<bool> TakeRecordsAsync(ClusterView view, RecordsPulled page, long pulledAt, Action<long> onTaken, CancellationToken stopping) => TakeAllAsync(
         page.Records,
         async (key, versions) => await replicas.MergeAsync(
-            view, node.SelfId, key, versions, MergeCause.Handoff, pulledAt, Deadline.After(MergeTimeout, node.Time)) switch
+            view, node.SelfId, key, versions, MergeCause.Transfer, pulledAt, Deadline.After(MergeTimeout, node.Time)) switch
         {
             // Damaged here: the record is repaired by itself, and nobody lets go of it until then.
             ReplicaMerged or PeerFailure { IsDamaged: true } => Intake.Taken,

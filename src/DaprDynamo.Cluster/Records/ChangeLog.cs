@@ -1,4 +1,5 @@
 using System.Buffers;
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
@@ -6,68 +7,82 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// What changed lately in what this node holds, in the order in which it got to the disk, numbered from 1: in memory, for those who watch keys.
-/// It is always written, so that whoever has watched at another node can go on here; a change costs the copy of its key. The oldest go when
-/// they are old enough, or there are too many.
+/// The keys that have recently changed on this node, numbered from 1 in the order in which the changes became durable. The log is in
+/// memory and bounded by size and age. It is written even if this node has no watches, because streams on all nodes read it.
+/// Thread-safe.
 /// </summary>
-/// <param name="time">The clock.</param>
-/// <param name="maxSizeBytes">How many bytes are kept at most.</param>
-internal sealed class ChangeLog(TimeProvider time, long maxSizeBytes)
+internal sealed class ChangeLog(TimeProvider time, WatchLimits limits)
 {
-    /// <summary>Changes are kept for longer than anybody is promised: 10 minutes.</summary>
-    internal static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(15);
-
-    // Below what the runtime takes for a large object. A node that changes little takes little.
+    // Below the threshold of the large object heap. The first chunk is small, so that an idle node uses little memory.
     private const int ChunkSizeBytes = 64 * 1024;
     private const int FirstChunkSizeBytes = 2 * 1024;
+    private const int MinChunks = 4;
 
-    // No call takes long, however much is left out.
-    private const int MaxLookedAtSizeBytes = 2 * 1024 * 1024;
+    // Bounds the time of a read whose prefix matches few entries.
+    private const int MaxScannedSizeBytes = 2 * 1024 * 1024;
 
     private readonly Lock _lock = new();
     private readonly List<Chunk> _chunks = [];
     private List<WakeUp>? _waiting;
     private long _sizeBytes;
+    private long _last;
 
-    /// <summary>The number of the latest change; 0 for none.</summary>
-    internal long Last
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _chunks.Count == 0 ? 0 : _chunks[^1].Last;
-            }
-        }
-    }
+    /// <summary>The number of the latest entry; 0 for none.</summary>
+    internal long Last => Volatile.Read(ref _last);
 
-    /// <summary>Takes note of a change that is on the disk.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="digest">The digest of the record after it; 0 when it is not known.</param>
-    /// <param name="traits">What else is known.</param>
+    /// <summary>Appends an entry. The parameters are those of <see cref="PackedChange"/>.</summary>
     internal void Add(Key key, ulong digest, ChangeTraits traits)
     {
-        List<WakeUp>? waiting;
         lock (_lock)
         {
             var sizeBytes = PackedChange.SizeOf(key);
-            var chunk = _chunks.Count > 0 && _chunks[^1].HasRoomFor(sizeBytes) ? _chunks[^1] : BeginChunk(sizeBytes);
+            var chunk = _chunks.Count > 0 && _chunks[^1].HasSpaceFor(sizeBytes) ? _chunks[^1] : BeginChunk(sizeBytes);
             PackedChange.Write(chunk.Bytes.AsSpan(chunk.End), key, digest, traits);
             chunk.End += sizeBytes;
-            chunk.Last++;
-            (waiting, _waiting) = (_waiting, null);
+            chunk.Last = ++_last;
         }
 
-        waiting?.ForEach(static waiter => waiter.Raise());
+        WakeReaders();
     }
 
-    /// <summary>Completes when there is a change after one of this number, or the time is over.</summary>
-    internal async Task WaitAsync(long after, TimeSpan atMost, CancellationToken cancellationToken)
+    /// <summary>Records that changes went unlogged: every read from an earlier position reports missing entries.</summary>
+    internal void MarkLoss() => RestartAfter(static last => last + 1);
+
+    /// <summary>Fills a new log with what <see cref="Tail"/> returned in an earlier run.</summary>
+    /// <exception cref="InvalidDataException">The entries are malformed.</exception>
+    internal void Restore(long after, ReadOnlySpan<byte> entries)
+    {
+        RestartAfter(_ => after);
+        while (PackedChange.TryTake(ref entries, out var change))
+        {
+            Add(Key.FromUtf8(change.Key), change.Digest, change.Traits);
+        }
+    }
+
+    /// <summary>Returns the newest entries that fit in a size, and the number of the entry before them.</summary>
+    internal (long After, byte[] Entries) Tail(int maxSizeBytes)
+    {
+        lock (_lock)
+        {
+            var first = _chunks.Count;
+            for (var sizeBytes = 0; first > 0 && sizeBytes + _chunks[first - 1].End <= maxSizeBytes; first--)
+            {
+                sizeBytes += _chunks[first - 1].End;
+            }
+
+            var entries = new ArrayBufferWriter<byte>();
+            _chunks[first..].ForEach(chunk => entries.Write(chunk.Bytes.AsSpan(0, chunk.End)));
+            return (first < _chunks.Count ? _chunks[first].First - 1 : _last, entries.WrittenSpan.ToArray());
+        }
+    }
+
+    /// <summary>Completes when the log has grown past an entry, or the timeout has elapsed.</summary>
+    internal async Task WaitAsync(long after, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var waiter = new WakeUp();
         lock (_lock)
         {
-            if (_chunks.Count > 0 && _chunks[^1].Last != after)
+            if (_last != after)
             {
                 return;
             }
@@ -77,7 +92,7 @@ internal sealed class ChangeLog(TimeProvider time, long maxSizeBytes)
 
         try
         {
-            await waiter.WaitAsync(atMost, time, cancellationToken);
+            await waiter.WaitAsync(timeout, time, cancellationToken);
         }
         finally
         {
@@ -88,28 +103,25 @@ internal sealed class ChangeLog(TimeProvider time, long maxSizeBytes)
         }
     }
 
-    /// <summary>Reads the changes after one of this number.</summary>
-    /// <param name="after">The number.</param>
-    /// <param name="prefix">What their keys begin with; empty for all.</param>
-    /// <param name="maxSizeBytes">So many bytes, and one more change, at most.</param>
+    /// <summary>Reads one page of entries.</summary>
+    /// <param name="after">The number of the last entry that the reader has.</param>
+    /// <param name="prefix">The prefix of the keys to return; empty for all.</param>
+    /// <param name="maxSizeBytes">The page ends with the entry that reaches this size.</param>
     internal LoggedChanges Read(long after, ReadOnlySpan<byte> prefix, int maxSizeBytes)
     {
-        // What is written once stays as it is, so that it can be read without the lock.
-        List<(Chunk Chunk, int End, long Last)> chunks;
+        // Entries are immutable, so they can be read outside the lock.
+        List<(Chunk Chunk, int End)> chunks;
+        long last;
         lock (_lock)
         {
-            chunks = [.. _chunks.Where(chunk => chunk.Last > after).Select(static chunk => (chunk, chunk.End, chunk.Last))];
+            chunks = [.. _chunks.Where(chunk => chunk.Last > after).Select(static chunk => (chunk, chunk.End))];
+            last = _last;
         }
 
-        if (chunks.Count == 0)
-        {
-            return new(ReadOnlyMemory<byte>.Empty, after, IsMissing: false, HasMore: false);
-        }
-
-        var isMissing = chunks[0].Chunk.First > after + 1;
+        var isMissing = (chunks.Count == 0 ? last : chunks[0].Chunk.First - 1) > after;
         var found = new ArrayBufferWriter<byte>();
-        var (upTo, lookedAt) = (after, 0);
-        foreach (var (chunk, end, _) in chunks)
+        var scannedSizeBytes = 0;
+        foreach (var (chunk, end) in chunks)
         {
             var number = chunk.First;
             ReadOnlySpan<byte> left = chunk.Bytes.AsSpan(0, end);
@@ -122,38 +134,68 @@ internal sealed class ChangeLog(TimeProvider time, long maxSizeBytes)
 
                 if (change.Key.StartsWith(prefix))
                 {
-                    found.Write(before[..(before.Length - left.Length)]);
+                    found.Write(before[..^left.Length]);
                 }
 
-                upTo = number;
-                lookedAt += before.Length - left.Length;
-                if (found.WrittenCount >= maxSizeBytes || lookedAt >= MaxLookedAtSizeBytes)
+                scannedSizeBytes += before.Length - left.Length;
+                if (found.WrittenCount >= maxSizeBytes || scannedSizeBytes >= MaxScannedSizeBytes)
                 {
-                    return new(found.WrittenMemory, upTo, isMissing, HasMore: upTo < chunks[^1].Last);
+                    return new(found.WrittenMemory, number, isMissing, HasMore: number < last);
                 }
             }
         }
 
-        return new(found.WrittenMemory, upTo, isMissing, HasMore: false);
+        return new(found.WrittenMemory, last, isMissing, HasMore: false);
     }
 
-    private Chunk BeginChunk(int sizeBytes)
+    private void RestartAfter(Func<long, long> lastOf)
+    {
+        lock (_lock)
+        {
+            _chunks.Clear();
+            _sizeBytes = 0;
+            _last = lastOf(_last);
+        }
+
+        WakeReaders();
+    }
+
+    private void WakeReaders()
+    {
+        if (Volatile.Read(ref _waiting) is null)
+        {
+            return;
+        }
+
+        List<WakeUp>? waiting;
+        lock (_lock)
+        {
+            waiting = _waiting;
+            _waiting = null;
+        }
+
+        waiting?.ForEach(static waiter => waiter.Raise());
+    }
+
+    private Chunk BeginChunk(int entrySizeBytes)
     {
         var now = time.GetTimestamp();
-        var first = _chunks.Count == 0 ? 1 : _chunks[^1].Last + 1;
-        var chunk = new Chunk(first, new byte[Math.Max(sizeBytes, _chunks.Count == 0 ? FirstChunkSizeBytes : ChunkSizeBytes)], now);
+        var sizeBytes = (int)Math.Min(limits.LogSizeBytes / MinChunks, _chunks.Count == 0 ? FirstChunkSizeBytes : ChunkSizeBytes);
+        var chunk = new Chunk(_last + 1, new byte[Math.Max(entrySizeBytes, sizeBytes)], now);
         _chunks.Add(chunk);
         _sizeBytes += chunk.Bytes.Length;
 
-        // All in a chunk is older than the next one.
-        var gone = 0;
-        while (gone < _chunks.Count - 1 && (_sizeBytes > maxSizeBytes || time.GetElapsedTime(_chunks[gone + 1].BegunAt, now) > KeptFor))
+        // A chunk's entries are all older than the next chunk.
+        var truncated = 0;
+        while (truncated < _chunks.Count - 1 && (_sizeBytes > limits.LogSizeBytes || IsPastRetention(_chunks[truncated + 1])))
         {
-            _sizeBytes -= _chunks[gone++].Bytes.Length;
+            _sizeBytes -= _chunks[truncated++].Bytes.Length;
         }
 
-        _chunks.RemoveRange(0, gone);
+        _chunks.RemoveRange(0, truncated);
         return chunk;
+
+        bool IsPastRetention(Chunk next) => time.GetElapsedTime(next.BegunAt, now).TotalMilliseconds > limits.LogRetentionMs;
     }
 
     private sealed class Chunk(long first, byte[] bytes, long begunAt)
@@ -168,13 +210,13 @@ internal sealed class ChangeLog(TimeProvider time, long maxSizeBytes)
 
         internal int End { get; set; }
 
-        internal bool HasRoomFor(int sizeBytes) => bytes.Length - End >= sizeBytes;
+        internal bool HasSpaceFor(int sizeBytes) => bytes.Length - End >= sizeBytes;
     }
 }
 
-/// <summary>Some of the changes that a node remembers.</summary>
-/// <param name="Changes">The changes, one <see cref="PackedChange"/> after the other.</param>
-/// <param name="UpTo">The number of the last that was looked at.</param>
-/// <param name="IsMissing">Whether the node has forgotten some of those asked for.</param>
-/// <param name="HasMore">Whether there are more.</param>
+/// <summary>One page of a change log.</summary>
+/// <param name="Changes">The entries, as consecutive <see cref="PackedChange"/> values.</param>
+/// <param name="UpTo">The number of the last entry that was scanned.</param>
+/// <param name="IsMissing">Whether some of the requested entries are no longer retained.</param>
+/// <param name="HasMore">Whether there is another page.</param>
 internal readonly record struct LoggedChanges(ReadOnlyMemory<byte> Changes, long UpTo, bool IsMissing, bool HasMore);

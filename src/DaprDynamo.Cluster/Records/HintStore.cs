@@ -1,5 +1,3 @@
-using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -9,8 +7,8 @@ namespace DaprDynamo.Cluster.Records;
 /// <param name="store">Where they are.</param>
 /// <param name="maxHints">How many may be kept.</param>
 /// <param name="maxDropped">How many corrupt hints one read of a page drops before it fails.</param>
-/// <param name="recent">Told of each for those who watch keys: a write may be on no other disk yet.</param>
-internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, ChangeLog recent)
+/// <param name="recorder">Logs each hint for watches.</param>
+internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, ChangeRecorder recorder)
 {
     private int _changesUnderWay;
     private long _changes;
@@ -65,7 +63,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
             var after = await store.ChangeHintAsync(ownerId, key, current => change(before = current), CancellationToken.None);
             if (after is not null && !ReferenceEquals(before, after))
             {
-                recent.Add(key, RecordDigest.Of(key, after.Versions), before is { Versions.IsLive: true } ? ChangeTraits.WasLive : ChangeTraits.None);
+                recorder.OnHintStored(key, after.Versions);
             }
 
             return after;

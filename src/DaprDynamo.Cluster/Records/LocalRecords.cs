@@ -11,7 +11,8 @@ namespace DaprDynamo.Cluster.Records;
 /// all damage to who repairs it.
 /// </summary>
 internal sealed class LocalRecords(
-    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long tombstoneGraceMs, CapacityLimits limits)
+    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long tombstoneGraceMs, CapacityLimits limits,
+    WatchLimits watchLimits)
 {
     private long _changes;
 
@@ -29,11 +30,8 @@ internal sealed class LocalRecords(
     /// <summary>The tombstones that are this node's to reap, in the order in which they may be.</summary>
     internal TombstoneQueue Tombstones { get; } = new(space, time, clusterTime, tombstoneGraceMs, limits);
 
-    /// <summary>What changed lately, for those who watch keys.</summary>
-    internal ChangeLog Recent { get; } = new(time, limits.ChangeLogSizeBytes);
-
-    /// <summary>The records whose values end.</summary>
-    internal EndingKeys Ending { get; } = new(limits.ChangeLogSizeBytes);
+    /// <summary>Logs the changes for watches.</summary>
+    internal ChangeRecorder Recorder { get; } = new(space, time, clusterTime, watchLimits);
 
     /// <summary>The records that were found unreadable.</summary>
     internal DamagedRecords Damaged { get; } = new(time, limits.CorruptKeys);
@@ -95,7 +93,7 @@ internal sealed class LocalRecords(
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="change">The change.</param>
-    /// <param name="cause">Why. What others hand over they have told of before, to those who watch keys.</param>
+    /// <param name="cause">Why it changes.</param>
     internal ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, MergeCause cause = MergeCause.Write) =>
         ChangeAsync(key, change, both: null, mayRemove: false, cause);
 
@@ -181,16 +179,19 @@ internal sealed class LocalRecords(
             Interlocked.Add(ref _changes, isSame ? 0 : 1);
             var summaries = !done || isSame ? default : (Before: RecordSummary.Of(key, before), After: RecordSummary.Of(key, after));
             Trees.Leave(partition, key, done ? summaries : null);
-            if (!isSame && (after is not null || !done) && cause != MergeCause.Handoff)
+            if (!done)
             {
-                Recent.Add(key, summaries.After.Digest, TraitsOf(before, cause));
+                Recorder.OnPossiblyChanged(key, before, after);
+            }
+            else if (!isSame)
+            {
+                Recorder.OnChanged(key, before, after, summaries.After.Digest, cause);
             }
         }
 
         if (!ReferenceEquals(before, after) && after is not null)
         {
             Tombstones.AddChanged(key, before, after);
-            Ending.Add(key, after.Versions);
         }
 
         return after;
@@ -238,11 +239,11 @@ internal sealed class LocalRecords(
         if (mayBeReplaced && record is not null)
         {
             Tombstones.AddChanged(key, before: null, record);
+
+            // The record is restored from the other replicas, which have logged it.
+            Recorder.OnChanged(key, before: null, record, digest: 0, MergeCause.Transfer);
         }
 
         return mayBeReplaced;
     }
-
-    private static ChangeTraits TraitsOf(StoredRecord? before, MergeCause cause) =>
-        (before is { Versions.IsLive: true } ? ChangeTraits.WasLive : ChangeTraits.None) | (cause == MergeCause.Write ? ChangeTraits.None : ChangeTraits.IsRepair);
 }

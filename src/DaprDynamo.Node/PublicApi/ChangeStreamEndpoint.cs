@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using DaprDynamo.Cluster.Listing;
+using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Dapr;
 using DaprDynamo.Node.Configuration;
@@ -59,7 +59,13 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
         try
         {
             await using var batches = running.Node.ReadChangesAsync(request!.Prefix, from, over.Token).GetAsyncEnumerator(over.Token);
-            await batches.MoveNextAsync();
+            var isServed = await batches.MoveNextAsync();
+            if (!isServed)
+            {
+                await Problem.NotServing("The node reaches too few members to serve watches.").WriteAsync(context);
+                return;
+            }
+
             context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
 
             // Sidecars pass on streams only, and make a failure of their own of any refusal: there the stream begins, and says the same.

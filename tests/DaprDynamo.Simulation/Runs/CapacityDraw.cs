@@ -44,10 +44,20 @@ internal static class CapacityDraw
             // The first few writes after each start use up what the block has beyond the spare epochs.
             SpareEpochs = hasFewEpochs ? SmallSpareEpochs : limits.SpareEpochs,
             EpochsPerBlock = hasFewEpochs ? SmallSpareEpochs + (ulong)random.Next(1, 5) : limits.EpochsPerBlock,
-            ChangeLogSizeBytes = PickLong(limits.ChangeLogSizeBytes, 500, 5_000),
-            WaitingChanges = Pick(limits.WaitingChanges, 1, 4),
         };
-        return run with { Engine = run.Engine with { Capacity = picked } };
+        var watches = run.Engine.Watches;
+        watches = watches with
+        {
+            LogSizeBytes = PickLong(watches.LogSizeBytes, 2_000, 20_000),
+            LogRetentionMs = Pick(watches.LogRetentionMs, 10_000, 60_000),
+            SavedLogSizeBytes = Pick(watches.SavedLogSizeBytes, 500, 5_000),
+            PageSizeBytes = Pick(watches.PageSizeBytes, 20, 200),
+            ExpiryQueueSizeBytes = PickLong(watches.ExpiryQueueSizeBytes, 0, 600),
+            PendingKeys = Pick(watches.PendingKeys, 1, 4),
+            EmittedKeys = Pick(watches.EmittedKeys, 1, 3),
+            ConcurrentReads = Pick(watches.ConcurrentReads, 2, 4),
+        };
+        return run with { Engine = run.Engine with { Capacity = picked, Watches = watches } };
 
         int Pick(int usual, int min, int max) => (int)PickLong(usual, min, max);
 

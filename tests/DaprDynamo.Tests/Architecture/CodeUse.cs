@@ -51,8 +51,10 @@ internal sealed record CodeUse(string From, string To)
 
     public override string ToString() => $"{From} uses {To}";
 
+    /// <summary>Type parameters are skipped, because the loader can attribute one to any type that has a parameter of that name.</summary>
     private static IEnumerable<string> TargetsOf(ITypeDependency dependency) =>
-        dependency.TargetGenericArguments.SelectMany(TypesOf).Prepend(dependency.Target).Select(type => type.FullName);
+        dependency.TargetGenericArguments.SelectMany(TypesOf).Prepend(dependency.Target)
+            .Where(type => !type.IsGenericParameter).Select(type => type.FullName);
 
     private static IEnumerable<IType> TypesOf(GenericArgument argument) => argument.GenericArguments.SelectMany(TypesOf).Prepend(argument.Type);
 }

@@ -14,7 +14,7 @@ public class LayerTests
         ["DaprDynamo.Cluster"] =
         [
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
-            "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Operations",
+            "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Watches", "Operations",
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],

@@ -42,7 +42,7 @@ public class ClusterScanTests
     /// <summary>A cluster in which two stand in for the key's slow replicas, and know nothing of it before these are read.</summary>
     private static async Task<(ClusterScan Scan, List<KeyOperation> Asked)> ScanAsync(bool isThere)
     {
-        var node = await ChangeWatchersTests.NodeAsync();
+        var node = await IdleNode.CreateAsync();
         var walk = node.Members.Current.PreferenceListOf(SomeKey).Walk;
         var (asked, isRepaired) = (new List<KeyOperation>(), false);
         return (new ClusterScan(node, views: null!, coverage: null!, ExecuteAsync), asked);

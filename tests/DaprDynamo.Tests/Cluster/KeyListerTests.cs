@@ -73,7 +73,7 @@ public sealed class KeyListerTests : IAsyncDisposable
     }
 
     private async Task<KeyLister> ListerAsync(int maxDeleted) => new(
-        new LocalRecords(_store, Space, _time, new ClusterTime(_time), tombstoneGraceMs: 1000, new()),
+        new LocalRecords(_store, Space, _time, new ClusterTime(_time), tombstoneGraceMs: 1000, new(), new()),
         await TransferLedger.OpenAsync(_store, CancellationToken.None), Space, _time, new() { ListSkippedKeys = maxDeleted });
 
     private async Task<List<string>> AllAsync(string? prefix, int limit, int maxDeleted)

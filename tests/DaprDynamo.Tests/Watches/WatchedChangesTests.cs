@@ -1,16 +1,12 @@
-using System.Text;
 using DaprDynamo.Cluster.Configuration;
-using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
-using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
-using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
-using DaprDynamo.Tests.Cluster;
+using DaprDynamo.Tests.Simulation;
 using Xunit;
 
-namespace DaprDynamo.Tests.Simulation;
+namespace DaprDynamo.Tests.Watches;
 
 /// <summary>Clients watch keys while nodes die and return, and the ring changes.</summary>
 public class WatchedChangesTests
@@ -18,43 +14,43 @@ public class WatchedChangesTests
     private static readonly StorageNodeOptions Engine = new() { HeartbeatIntervalMs = 200, HeartbeatTimeoutMs = 300, DownAfterMs = 2_000 };
 
     [Fact]
-    public void Stream_tells_every_key_while_a_member_dies_and_returns()
+    public void Stream_emits_every_key_while_a_member_dies_and_returns()
     {
         using var scenario = Scenario.Start(Engine);
         var (nodes, keys) = (scenario.Cluster.Nodes, ManyKeys.Of(60));
-        var reader = Open(scenario, nodes[0]);
+        var reader = scenario.Watch(nodes[0]);
 
-        WriteAll(scenario, keys, "1", nodes[1]);
+        scenario.WriteAll(nodes[1], keys, "1");
         nodes[3].Crash();
-        WriteAll(scenario, keys, "2", nodes[1]);
+        scenario.WriteAll(nodes[1], keys, "2");
         nodes[3].Start();
-        WriteAll(scenario, keys, "3", nodes[2]);
+        scenario.WriteAll(nodes[2], keys, "3");
 
-        RunUntilTold(scenario, reader, keys);
+        scenario.RunUntilEmitted(reader, keys);
         Assert.False(reader.HasGap);
     }
 
     [Fact]
-    public void Stream_tells_every_key_while_members_join_and_leave()
+    public void Stream_emits_every_key_while_members_join_and_leave()
     {
         using var scenario = Scenario.Start(Engine);
         var (nodes, keys) = (scenario.Cluster.Nodes, ManyKeys.Of(60));
-        var reader = Open(scenario, nodes[0]);
+        var reader = scenario.Watch(nodes[0]);
 
-        WriteAll(scenario, keys, "1", nodes[1]);
+        scenario.WriteAll(nodes[1], keys, "1");
         var newcomer = scenario.Join();
-        WriteAll(scenario, keys, "2", nodes[1]);
+        scenario.WriteAll(nodes[1], keys, "2");
         scenario.RunUntil(() => scenario.Cluster.View.Members.GetValueOrDefault(newcomer.NodeId) is { State: MemberState.Ready }, "the newcomer has joined");
-        var before = reader.Told.Count;
+        var before = reader.Events.Count;
         scenario.Leave(nodes[4]);
-        WriteAll(scenario, keys, "3", newcomer);
+        scenario.WriteAll(newcomer, keys, "3");
         scenario.RunUntil(() => nodes[4].Engine!.HasLeft, "it has left");
         scenario.Destroy(nodes[4]);
-        WriteAll(scenario, keys, "4", newcomer);
+        scenario.WriteAll(newcomer, keys, "4");
 
-        RunUntilTold(scenario, reader, keys);
+        scenario.RunUntilEmitted(reader, keys);
         Assert.False(reader.HasGap);
-        Assert.InRange(reader.Told.Count - before, keys.Count, 4 * keys.Count);
+        Assert.InRange(reader.Events.Count - before, keys.Count, 4 * keys.Count);
     }
 
     [Fact]
@@ -62,25 +58,25 @@ public class WatchedChangesTests
     {
         using var scenario = Scenario.Start(Engine);
         var keys = ManyKeys.Of(60);
-        WriteAll(scenario, keys, "1", scenario.Cluster.Nodes[1]);
+        scenario.WriteAll(scenario.Cluster.Nodes[1], keys, "1");
         scenario.Run(TimeSpan.FromSeconds(1));
-        var reader = Open(scenario, scenario.Cluster.Nodes[0]);
+        var reader = scenario.Watch(scenario.Cluster.Nodes[0]);
 
         var newcomer = scenario.Join();
         scenario.RunUntil(() => scenario.Cluster.View.Members.GetValueOrDefault(newcomer.NodeId) is { State: MemberState.Ready }, "the newcomer has joined");
         scenario.Run(TimeSpan.FromSeconds(10));
 
-        Assert.Empty(reader.Told);
+        Assert.Empty(reader.Events);
     }
 
     [Fact]
-    public void States_are_told_in_their_order_when_the_node_of_the_stream_dies()
+    public void States_are_emitted_in_order_when_the_node_of_the_stream_dies()
     {
         using var scenario = Scenario.Start(Engine);
         var nodes = scenario.Cluster.Nodes;
-        var reader = Open(scenario, nodes[0], "some");
+        var reader = scenario.Watch(nodes[0], "some");
         var tags = new List<RecordTag?>();
-        var told = new List<RecordTag?>();
+        var emitted = new List<RecordTag?>();
         var seen = VersionVector.Empty;
         for (var i = 0; i < 40; i++)
         {
@@ -91,11 +87,11 @@ public class WatchedChangesTests
             if (i % 10 == 9)
             {
                 // The next one begins while this one's node is down, and that node is back when the next dies.
-                told.AddRange(reader.Told.Select(change => change.Tag));
+                emitted.AddRange(reader.Events.Select(change => change.Tag));
                 var (died, next) = (nodes[(i / 10) % 2 * 4], nodes[((i / 10) + 1) % 2 * 4]);
                 var position = reader.Position;
                 died.Crash();
-                reader = Open(scenario, next, "some", position);
+                reader = scenario.Watch(next, "some", position);
                 scenario.Run(TimeSpan.FromSeconds(40));
                 died.Start();
                 scenario.RunUntil(() => died.Engine?.NotServingReason is null && died.IsUp, "it is back");
@@ -103,11 +99,11 @@ public class WatchedChangesTests
             }
         }
 
-        scenario.RunUntil(() => reader.Told is [.., var last] && last.Tag == tags[^1], "the last state is told");
-        told.AddRange(reader.Told.Select(change => change.Tag));
-        var places = told.ConvertAll(tag => tags.IndexOf(tag));
-        Assert.Equal(places.Order(), places);
-        Assert.DoesNotContain(-1, places);
+        scenario.RunUntil(() => reader.Events is [.., var last] && last.Tag == tags[^1], "the last state is emitted");
+        emitted.AddRange(reader.Events.Select(change => change.Tag));
+        var indexes = emitted.ConvertAll(tag => tags.IndexOf(tag));
+        Assert.Equal(indexes.Order(), indexes);
+        Assert.DoesNotContain(-1, indexes);
     }
 
     [Fact]
@@ -115,24 +111,24 @@ public class WatchedChangesTests
     {
         using var scenario = Scenario.Start(Engine);
         var (nodes, keys) = (scenario.Cluster.Nodes, ManyKeys.Of(30));
-        var first = Open(scenario, nodes[0]);
+        var first = scenario.Watch(nodes[0]);
         scenario.Run(TimeSpan.FromSeconds(1));
         nodes[0].Crash();
-        WriteAll(scenario, keys, "1", nodes[1]);
+        scenario.WriteAll(nodes[1], keys, "1");
         scenario.Run(TimeSpan.FromMinutes(10));
 
-        var second = Open(scenario, nodes[2], "key", first.Position);
+        var second = scenario.Watch(nodes[2], "key", first.Position);
 
-        RunUntilTold(scenario, second, keys);
+        scenario.RunUntilEmitted(second, keys);
         Assert.False(second.HasGap);
     }
 
     [Fact]
-    public void Write_that_only_a_dead_member_had_is_told_when_it_spreads()
+    public void Write_that_only_a_dead_member_had_is_emitted_when_it_spreads()
     {
         using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 2_000, SloppyQuorum = false });
         var walk = scenario.Walk;
-        var reader = Open(scenario, walk[4], "some");
+        var reader = scenario.Watch(walk[4], "some");
         HashSet<string> one = [walk[0].NodeId];
         var others = scenario.Cluster.Nodes.Select(node => node.NodeId).Except(one).ToHashSet();
         List<Action> heal = [scenario.Cluster.Network.Conditions.Cut(one, others), scenario.Cluster.Network.Conditions.Cut(others, one)];
@@ -142,27 +138,6 @@ public class WatchedChangesTests
 
         walk[0].Start();
 
-        scenario.RunUntil(() => reader.Told is [.., var last] && last.Tag == RecordTag.Of(put.Versions), "the write is told");
-    }
-
-    private static ChangeReader Open(Scenario scenario, SimulatedNode at, string? prefix = "key", ChangePosition? from = null) =>
-        scenario.Ask(at, node => ChangeReader.OpenAsync(node.Engine!, prefix, from));
-
-    private static void WriteAll(Scenario scenario, IReadOnlyList<Key> keys, string value, SimulatedNode at)
-    {
-        foreach (var key in keys)
-        {
-            var seen = scenario.Do(at, new ReadKey(key, null)).Seen;
-            Assert.Equal(OperationStatus.Written, scenario.Do(at, WriteKey.Put(key, null, Encoding.UTF8.GetBytes(value), seen)).Status);
-        }
-    }
-
-    private static void RunUntilTold(Scenario scenario, ChangeReader reader, IReadOnlyList<Key> keys)
-    {
-        foreach (var key in keys)
-        {
-            var tag = RecordTag.Of(scenario.Do(scenario.Cluster.Nodes[1], new ReadKey(key, 3)).Versions);
-            scenario.RunUntil(() => reader.Of(key) is [.., var last] && last.Tag == tag, $"{key} is told as it is");
-        }
+        scenario.RunUntil(() => reader.Events is [.., var last] && last.Tag == RecordTag.Of(put.Versions), "the write is emitted");
     }
 }

@@ -4,18 +4,14 @@ using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 
-namespace DaprDynamo.Cluster.Listing;
-
-/// <summary>How far a member's memory of changes has been read.</summary>
-/// <param name="Feed">Which of the member's lives it is of.</param>
-/// <param name="Number">The last change.</param>
-public readonly record struct FeedPosition(ulong Feed, long Number);
+namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>
-/// Up to where changes have been told: a position in what each member remembers. Any node can go on from there. Clients hold it as the id of an
-/// event.
+/// How far a stream has delivered changes: a position in each member's change log. Clients hold it as an event ID, and can resume from it
+/// on any node. Release 0.2.0 uses the same encoding.
 /// </summary>
 public sealed class ChangePosition
 {
@@ -27,12 +23,14 @@ public sealed class ChangePosition
 
     internal ChangePosition(ImmutableSortedDictionary<string, FeedPosition> feeds) => Feeds = feeds;
 
-    /// <summary>The positions by node id.</summary>
+    /// <summary>The positions by node ID.</summary>
     public ImmutableSortedDictionary<string, FeedPosition> Feeds { get; }
 
-    internal static ChangePosition Of(IEnumerable<KeyValuePair<string, FeedPosition>> feeds) => new(feeds.ToImmutableSortedDictionary(StringComparer.Ordinal));
+    internal static ChangePosition Of(IEnumerable<KeyValuePair<string, FeedPosition>> feeds) =>
+        new(feeds.ToImmutableSortedDictionary(StringComparer.Ordinal));
 
-    /// <summary>Reads what <see cref="ToString"/> has written; false for anything else.</summary>
+    /// <summary>Parses the result of <see cref="ToString"/>.</summary>
+    /// <returns>False for any other text.</returns>
     public static bool TryParse(string text, [NotNullWhen(true)] out ChangePosition? position)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -73,7 +71,7 @@ public sealed class ChangePosition
         return position.ToString() == text;
     }
 
-    /// <summary>The position in URL-safe base64. It means nothing to clients.</summary>
+    /// <summary>The position in URL-safe base64. It is opaque to clients.</summary>
     public override string ToString() => _text ??= Write();
 
     private string Write()

@@ -1,36 +1,37 @@
 using System.Text;
 using DaprDynamo.Cluster;
-using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Tests.Cluster;
 using Xunit;
 
-namespace DaprDynamo.Tests.Cluster;
+namespace DaprDynamo.Tests.Watches;
 
 /// <summary>Streams of changes and watches of keys, on real threads.</summary>
 public class ChangeStreamTests
 {
     [Fact]
-    public async Task Stream_tells_a_key_that_is_created_updated_and_deleted_elsewhere()
+    public async Task Stream_emits_a_key_that_is_created_updated_and_deleted_elsewhere()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         await using var reader = await ChangeReader.OpenAsync(cluster[cluster.Walk[4]], "some");
 
         var created = await cluster.CreateAsync(cluster.Walk[0], "1");
-        await ToldAsync(reader, 1);
+        await EmittedAsync(reader, 1);
         var updated = await cluster.PutAsync(cluster.Walk[1], "2", created.Seen);
-        await ToldAsync(reader, 2);
+        await EmittedAsync(reader, 2);
         await cluster.DeleteAsync(cluster.Walk[2], updated.Seen);
-        await ToldAsync(reader, 3);
+        await EmittedAsync(reader, 3);
 
-        Assert.Equal([ChangeKind.Created, ChangeKind.Updated, ChangeKind.Deleted], reader.Told.Select(change => change.Kind));
-        Assert.Equal([RecordTag.Of(created.Versions), RecordTag.Of(updated.Versions), null], reader.Told.Select(change => change.Tag));
+        Assert.Equal([ChangeKind.Created, ChangeKind.Updated, ChangeKind.Deleted], reader.Events.Select(change => change.Kind));
+        Assert.Equal([RecordTag.Of(created.Versions), RecordTag.Of(updated.Versions), null], reader.Events.Select(change => change.Tag));
     }
 
     [Fact]
-    public async Task Stream_tells_only_keys_with_its_prefix()
+    public async Task Stream_emits_only_keys_with_its_prefix()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         await using var orders = await ChangeReader.OpenAsync(cluster["node-1"], "orders/");
@@ -38,21 +39,21 @@ public class ChangeStreamTests
 
         await WriteAsync(cluster["node-2"], "carts/1");
         await WriteAsync(cluster["node-2"], "orders/1");
-        await ToldAsync(all, 2);
-        await ToldAsync(orders, 1);
+        await EmittedAsync(all, 2);
+        await EmittedAsync(orders, 1);
 
-        Assert.Equal("orders/1", Assert.Single(orders.Told).Key.ToString());
+        Assert.Equal("orders/1", Assert.Single(orders.Events).Key.ToString());
     }
 
     [Fact]
-    public async Task Client_that_goes_on_at_another_node_misses_nothing()
+    public async Task Client_that_resumes_on_another_node_misses_nothing()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         ChangePosition? position;
         await using (var first = await ChangeReader.OpenAsync(cluster["node-1"], "k"))
         {
             await WriteAsync(cluster["node-2"], "k0");
-            await ToldAsync(first, 1);
+            await EmittedAsync(first, 1);
             position = first.Position;
         }
 
@@ -62,25 +63,9 @@ public class ChangeStreamTests
         await WriteAsync(cluster["node-3"], "k201");
 
         await Poll.UntilAsync(
-            () => second.Told.Select(change => change.Key.ToString()).ToHashSet().IsSupersetOf(Enumerable.Range(1, 201).Select(number => $"k{number}")),
-            () => $"Only {second.Told.Count} keys are told.");
+            () => second.Events.Select(change => change.Key.ToString()).ToHashSet().IsSupersetOf(Enumerable.Range(1, 201).Select(number => $"k{number}")),
+            () => $"Only {second.Events.Count} keys were emitted.");
         Assert.False(second.HasGap);
-    }
-
-    [Fact]
-    public async Task Stream_from_a_position_that_too_many_members_forgot_says_so()
-    {
-        await using var cluster = await LinkedCluster.StartAsync();
-        var position = await cluster["node-1"].ReadChangePositionAsync(CancellationToken.None);
-        foreach (var nodeId in (string[])["node-2", "node-3"])
-        {
-            await cluster.StopNodeAsync(nodeId);
-            await cluster.StartNodeAsync(nodeId);
-        }
-
-        await using var reader = await ChangeReader.OpenAsync(cluster["node-1"], "k", position);
-
-        Assert.True(reader.HasGap);
     }
 
     [Fact]
@@ -104,45 +89,32 @@ public class ChangeStreamTests
             var tag = RecordTag.Of((await ExecuteAsync(cluster["node-2"], new ReadKey(key, 3))).Versions);
             await Poll.UntilAsync(
                 () => one.Of(key) is [.., { Tag: var last }] && last == tag && other.Of(key) is [.., { Tag: var otherLast }] && otherLast == tag,
-                () => $"The last change told of {key} is not what it holds.");
+                () => $"The last event of {key} is not its newest state.");
         }
     }
 
     [Fact]
-    public async Task Slow_reader_is_told_all_from_the_members_memories()
+    public async Task Slow_reader_catches_up_from_the_change_logs()
     {
-        var options = LinkedCluster.Strict with { Capacity = new() { WaitingChanges = 5 } };
+        var options = LinkedCluster.Strict with { Watches = new() { PendingKeys = 5 } };
         await using var cluster = await LinkedCluster.StartAsync(options: options);
         using var over = new CancellationTokenSource();
         await using var stream = cluster["node-1"].ReadChangesAsync(Key.FromText("k"), null, over.Token).GetAsyncEnumerator(over.Token);
         await stream.MoveNextAsync();
 
         await Task.WhenAll(Enumerable.Range(0, 100).Select(number => WriteAsync(cluster["node-3"], $"k{number}")));
-        var told = new HashSet<string>(StringComparer.Ordinal);
-        while (told.Count < 100 && await stream.MoveNextAsync())
+        var emitted = new HashSet<string>(StringComparer.Ordinal);
+        while (emitted.Count < 100 && await stream.MoveNextAsync())
         {
-            told.UnionWith(stream.Current.Changes.Select(change => change.Key.ToString()));
+            emitted.UnionWith(stream.Current.Changes.Select(change => change.Key.ToString()));
         }
 
-        Assert.Equal(100, told.Count);
+        Assert.Equal(100, emitted.Count);
         await over.CancelAsync();
     }
 
     [Fact]
-    public async Task Stream_tells_what_members_wrote_that_were_silent_when_it_began()
-    {
-        await using var cluster = await LinkedCluster.StartAsync();
-        cluster.OnTheWay = answer => answer is ChangesRead ? new PeerFailure(PeerFailureKind.Overloaded, "It is busy.") : answer;
-        await using var reader = await ChangeReader.OpenAsync(cluster[cluster.Walk[4]], "some");
-
-        await cluster.CreateAsync(cluster.Walk[0], "1", quorum: 3);
-        cluster.OnTheWay = answer => answer;
-
-        await ToldAsync(reader, 1);
-    }
-
-    [Fact]
-    public async Task Position_is_told_without_waiting_for_suspects()
+    public async Task Position_starts_a_suspect_at_its_beginning_without_asking_it()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         cluster.Down.Add("node-2");
@@ -150,7 +122,7 @@ public class ChangeStreamTests
 
         var position = await cluster["node-1"].ReadChangePositionAsync(CancellationToken.None);
 
-        Assert.Equal(["node-1", "node-3", "node-4", "node-5"], position.Feeds.Keys);
+        Assert.Equal(["node-2"], position.Feeds.Where(feed => feed.Value == default).Select(feed => feed.Key));
         Assert.DoesNotContain(cluster.Sent, sent => sent is { Target: "node-2", Request: ReadChanges });
     }
 
@@ -168,8 +140,8 @@ public class ChangeStreamTests
         Assert.Equal(["1"], LinkedCluster.ValuesOf((await watch.ReadAsync())!));
     }
 
-    private static Task ToldAsync(ChangeReader reader, int count) =>
-        Poll.UntilAsync(() => reader.Told.Count >= count, () => $"Only {reader.Told.Count} changes are told, not {count}.");
+    private static Task EmittedAsync(ChangeReader reader, int count) =>
+        Poll.UntilAsync(() => reader.Events.Count >= count, () => $"Only {reader.Events.Count} changes were emitted, not {count}.");
 
     private static async Task WriteAsync(StorageNode node, string key)
     {

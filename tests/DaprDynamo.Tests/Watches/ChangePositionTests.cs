@@ -1,7 +1,8 @@
-using DaprDynamo.Cluster.Listing;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Watches;
 using Xunit;
 
-namespace DaprDynamo.Tests.Cluster;
+namespace DaprDynamo.Tests.Watches;
 
 /// <summary>The ids of events.</summary>
 public class ChangePositionTests

@@ -1,38 +1,38 @@
 using DaprDynamo.Cluster.Scheduling;
 using Microsoft.Extensions.Logging;
 
-namespace DaprDynamo.Cluster.Listing;
+namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>
-/// Lets all who want to know the same at the same time share one read: one change wakes thousands. Nobody is given a read that had begun
-/// before they asked, and of one thing no two reads are under way, so that a later one never knows less.
+/// Coalesces concurrent reads of the same key, because one change can wake thousands of watches. A caller never gets a read that began
+/// before its call, and reads of one key run sequentially, so results are in order.
 /// </summary>
-/// <param name="readAsync">Reads. Must end in time.</param>
-/// <param name="background">Where the reads run, as whoever asked first may go.</param>
+/// <param name="readAsync">Performs a read, with its own timeout.</param>
+/// <param name="background">Runs the reads, because the first caller may cancel.</param>
 /// <param name="time">The clock.</param>
-/// <param name="logger">Told of failures.</param>
+/// <param name="logger">Logs failures.</param>
 internal sealed class SharedReads<TKey, T>(Func<TKey, Task<T?>> readAsync, BackgroundWork background, TimeProvider time, ILogger logger)
     where TKey : notnull
     where T : class
 {
-    /// <summary>For so long others may join. Meanwhile a change gets from the first replica to the others, so that there is nothing to repair.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(2);
+    /// <summary>How long other callers can join. A write usually reaches all replicas in that time, so nothing needs repair.</summary>
+    private static readonly TimeSpan JoinDelay = TimeSpan.FromMilliseconds(2);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<TKey, SharedRead> _underWay = [];
+    private readonly Dictionary<TKey, SharedRead> _inFlight = [];
 
-    /// <summary>Reads; null when it failed, or too much is under way.</summary>
+    /// <returns>Null if the read failed, or the node is overloaded.</returns>
     internal Task<T?> ReadAsync(TKey key)
     {
         SharedRead read;
         lock (_lock)
         {
-            if (_underWay.TryGetValue(key, out var current))
+            if (_inFlight.TryGetValue(key, out var current))
             {
                 return (current.HasBegun ? current.Next ??= new() : current).Task;
             }
 
-            _underWay.Add(key, read = new());
+            _inFlight.Add(key, read = new());
         }
 
         if (!background.TryStart(() => RunAsync(key, read)))
@@ -50,7 +50,7 @@ internal sealed class SharedReads<TKey, T>(Func<TKey, Task<T?>> readAsync, Backg
             T? result = null;
             try
             {
-                await Task.Delay(Gathering, time, CancellationToken.None);
+                await Task.Delay(JoinDelay, time, CancellationToken.None);
                 lock (_lock)
                 {
                     read.HasBegun = true;
@@ -60,7 +60,7 @@ internal sealed class SharedReads<TKey, T>(Func<TKey, Task<T?>> readAsync, Backg
             }
             catch (Exception failure)
             {
-                // Whoever waits tries again, and others may wait for the next.
+                // The callers retry, and the next read must still run.
                 logger.LogWarning("Failed to read a changed key for a watch: {Reason}", failure.Message);
             }
 
@@ -68,8 +68,8 @@ internal sealed class SharedReads<TKey, T>(Func<TKey, Task<T?>> readAsync, Backg
         }
     }
 
-    /// <summary>Gives the result to all who wait for it.</summary>
-    /// <returns>The read that others have asked for meanwhile; null for none.</returns>
+    /// <summary>Completes a read.</summary>
+    /// <returns>The next read of the key; null if none was requested in the meantime.</returns>
     private SharedRead? End(TKey key, SharedRead read, T? result)
     {
         SharedRead? next;
@@ -78,11 +78,11 @@ internal sealed class SharedReads<TKey, T>(Func<TKey, Task<T?>> readAsync, Backg
             next = read.Next;
             if (next is null)
             {
-                _underWay.Remove(key);
+                _inFlight.Remove(key);
             }
             else
             {
-                _underWay[key] = next;
+                _inFlight[key] = next;
             }
         }
 

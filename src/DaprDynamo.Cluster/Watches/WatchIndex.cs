@@ -1,8 +1,10 @@
 using System.Runtime.InteropServices;
 
-namespace DaprDynamo.Cluster.Listing;
+namespace DaprDynamo.Cluster.Watches;
 
-/// <summary>Finds who watches a key: those who watch it alone, and those who watch what it begins with. What that costs depends on how many lengths of prefixes there are, not on how many watch.</summary>
+/// <summary>
+/// Finds the watches of a key and of its prefixes. A lookup costs one probe per distinct prefix length, however many watches there are.
+/// </summary>
 internal sealed class WatchIndex
 {
     private readonly Dictionary<byte[], List<ChangeWatch>> _keys = new(BytesComparer.Instance);
@@ -35,9 +37,9 @@ internal sealed class WatchIndex
         }
     }
 
-    /// <summary>Who watches a key.</summary>
+    /// <summary>Finds the watches that match a key.</summary>
     /// <param name="key">The key's bytes.</param>
-    /// <param name="found">Where they are added.</param>
+    /// <param name="found">Receives the watches.</param>
     internal void Find(ReadOnlySpan<byte> key, List<ChangeWatch> found)
     {
         if (_keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var watches))

@@ -2,11 +2,12 @@ using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Tests.Cluster;
 using Xunit;
 
-namespace DaprDynamo.Tests.Cluster;
+namespace DaprDynamo.Tests.Watches;
 
-/// <summary>What a node remembers of changes.</summary>
+/// <summary>The change log pages, filters and truncates its entries.</summary>
 public class ChangeLogTests
 {
     private readonly ManualTime _time = new();
@@ -40,7 +41,7 @@ public class ChangeLogTests
     }
 
     [Fact]
-    public void Log_leaves_out_keys_with_another_prefix_and_counts_them()
+    public void Log_skips_keys_with_another_prefix_and_advances_past_them()
     {
         var (names, page) = Read(LogOf(200), after: 0, prefix: "key-19");
 
@@ -49,9 +50,9 @@ public class ChangeLogTests
     }
 
     [Fact]
-    public void Full_log_forgets_the_oldest_and_says_so()
+    public void Full_log_truncates_the_oldest_entries_and_reports_them_missing()
     {
-        var log = new ChangeLog(_time, maxSizeBytes: 200_000);
+        var log = new ChangeLog(_time, new() { LogSizeBytes = 200_000 });
         Fill(log, 50_000);
 
         var (names, page) = Read(log, after: 0);
@@ -63,7 +64,7 @@ public class ChangeLogTests
     }
 
     [Fact]
-    public void Log_keeps_changes_for_ten_minutes_and_not_for_ever()
+    public void Log_retains_entries_for_ten_minutes_but_not_for_thirty()
     {
         var log = LogOf(10_000);
         _time.Advance(TimeSpan.FromMinutes(10));
@@ -99,7 +100,7 @@ public class ChangeLogTests
 
     private ChangeLog LogOf(int count)
     {
-        var log = new ChangeLog(_time, maxSizeBytes: 10_000_000);
+        var log = new ChangeLog(_time, new());
         Fill(log, count);
         return log;
     }

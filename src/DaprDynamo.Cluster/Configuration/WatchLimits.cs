@@ -1,0 +1,32 @@
+namespace DaprDynamo.Cluster.Configuration;
+
+/// <summary>The capacities and retention times of watches. They are not user settings; the simulator varies them.</summary>
+public sealed record WatchLimits
+{
+    /// <summary>
+    /// The size of a node's change log in bytes; the oldest entries are truncated. With keys of 30 bytes, the default holds ten minutes at
+    /// 2,600 changes per second.
+    /// </summary>
+    public long LogSizeBytes { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>How long the change log retains an entry, in milliseconds. Clients are promised ten minutes.</summary>
+    public int LogRetentionMs { get; init; } = 15 * 60_000;
+
+    /// <summary>How many bytes of the newest log entries survive a graceful restart.</summary>
+    public int SavedLogSizeBytes { get; init; } = 4 * 1024 * 1024;
+
+    /// <summary>How many bytes of log entries one response carries.</summary>
+    public int PageSizeBytes { get; init; } = 64 * 1024;
+
+    /// <summary>The memory for upcoming expiries in bytes. Later expiries are dropped, and loaded from the store when due.</summary>
+    public long ExpiryQueueSizeBytes { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>How many changed keys wait for one stream. A stream that falls further behind catches up from the change logs.</summary>
+    public int PendingKeys { get; init; } = 1000;
+
+    /// <summary>How many keys a stream remembers at least, to suppress duplicate events. Other keys may be reported again.</summary>
+    public int EmittedKeys { get; init; } = 1024;
+
+    /// <summary>How many changed keys one stream reads concurrently.</summary>
+    public int ConcurrentReads { get; init; } = 64;
+}

@@ -1,0 +1,87 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>
+/// Logs each change of this node's records and hints for watches, whether a client, a hint or a repair caused it. Only changes that no
+/// client can observe are left out: copying a record to a new owner, dropping a copy, and cleaning up after an expiry that was logged.
+/// </summary>
+internal sealed class ChangeRecorder
+{
+    private readonly ClusterTime _clusterTime;
+
+    internal ChangeRecorder(PartitionSpace space, TimeProvider time, ClusterTime clusterTime, WatchLimits limits)
+    {
+        _clusterTime = clusterTime;
+        Log = new(time, limits);
+        Expiries = new(space, Log, limits.ExpiryQueueSizeBytes);
+    }
+
+    internal ChangeLog Log { get; }
+
+    internal ExpiryQueue Expiries { get; }
+
+    /// <summary>Records a durable change of a record.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="before">The record before the change; null for none.</param>
+    /// <param name="after">The record after it; null if it was removed.</param>
+    /// <param name="digest">The digest of <paramref name="after"/>.</param>
+    /// <param name="cause">Why it changed.</param>
+    internal void OnChanged(Key key, StoredRecord? before, StoredRecord? after, ulong digest, MergeCause cause)
+    {
+        var loggedUpToMs = Expiries.Replace(key, VersionsOf(before), VersionsOf(after));
+        var isCopy = cause == MergeCause.Transfer && before is null;
+        if (!isCopy)
+        {
+            Append(key, VersionsOf(before), VersionsOf(after), digest, loggedUpToMs);
+        }
+    }
+
+    /// <summary>Records a change that failed in a way that leaves open whether it is stored.</summary>
+    internal void OnPossiblyChanged(Key key, StoredRecord? before, StoredRecord? after)
+    {
+        var loggedUpToMs = Expiries.Replace(key, DottedVersionVectorSet.Empty, VersionsOf(after));
+        Append(key, VersionsOf(before), VersionsOf(after), digest: 0, loggedUpToMs);
+    }
+
+    /// <summary>Records a stored hint, because it counts towards a write's quorum.</summary>
+    internal void OnHintStored(Key key, DottedVersionVectorSet hint)
+    {
+        // A fallback does not know the key's earlier state. But a first write knows of no other.
+        var isFirstWrite = hint.Siblings is [var only] && hint.Context.Equals(VersionVector.Empty.With(only.Dot));
+        Log.Add(key, RecordDigest.Of(key, hint), If(!isFirstWrite, ChangeTraits.WasLive) | If(hint.IsLive, ChangeTraits.HasValue));
+    }
+
+    private void Append(Key key, DottedVersionVectorSet before, DottedVersionVectorSet after, ulong digest, long loggedUpToMs)
+    {
+        var mayExpire = before.FirstExpiresAtMs != 0 || after.FirstExpiresAtMs != 0;
+        var nowMs = mayExpire && _clusterTime.IsKnown ? _clusterTime.NowMs : 0;
+        var was = before.At(nowMs);
+        var now = after.At(nowMs);
+        var hasNewWrites = !after.IsEmpty && !after.Context.Equals(before.Context);
+        if (now.IsLive)
+        {
+            var isRenewal = !hasNewWrites && was.Siblings.Length == now.Siblings.Length && before.Siblings.Length == after.Siblings.Length;
+            Log.Add(key, digest, ChangeTraits.HasValue | If(was.IsLive, ChangeTraits.WasLive) | If(isRenewal, ChangeTraits.IsRenewal));
+        }
+        else if (hasNewWrites || (was.IsLive && !after.IsEmpty))
+        {
+            // Even if this node missed the value that is gone now, a client may have seen it elsewhere.
+            Log.Add(key, digest, ChangeTraits.WasLive);
+        }
+        else if (!was.IsLive && before.At(loggedUpToMs).IsLive)
+        {
+            // The expired value is removed before the queue has reached it.
+            Log.Add(key, (ulong)before.ExpiresAtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry);
+        }
+    }
+
+    private static DottedVersionVectorSet VersionsOf(StoredRecord? record) => record?.Versions ?? DottedVersionVectorSet.Empty;
+
+    private static ChangeTraits If(bool condition, ChangeTraits trait) => condition ? trait : ChangeTraits.None;
+}

@@ -1,0 +1,38 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>How a key has changed.</summary>
+public enum ChangeKind
+{
+    /// <summary>The key had no value, and has one now.</summary>
+    Created,
+
+    /// <summary>The key has different values.</summary>
+    Updated,
+
+    /// <summary>The key was deleted.</summary>
+    Deleted,
+
+    /// <summary>The key's last value expired.</summary>
+    Expired,
+}
+
+/// <summary>An event of a stream.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Kind">How the key has changed.</param>
+/// <param name="Tag">The key's current ETag; null if it has no value.</param>
+public sealed record KeyChange(Key Key, ChangeKind Kind, RecordTag? Tag);
+
+/// <summary>The events that a stream emits together.</summary>
+/// <param name="Changes">The events; none for a keep-alive.</param>
+/// <param name="UpTo">Where a client can resume once it has processed this batch; null for a gap.</param>
+public sealed record ChangeBatch(ImmutableArray<KeyChange> Changes, ChangePosition? UpTo)
+{
+    /// <summary>Whether changes may have been missed, so that the client must list the keys again. The stream ends with it.</summary>
+    public bool IsGap => UpTo is null;
+
+    internal static ChangeBatch Gap { get; } = new([], null);
+}

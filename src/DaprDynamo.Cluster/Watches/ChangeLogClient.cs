@@ -1,0 +1,60 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>Reads the change logs of members, including this node's own.</summary>
+internal sealed class ChangeLogClient(NodeContext node, ReplicaClient replicas, ChangeSource own)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
+
+    /// <summary>Shorter, because a client is waiting.</summary>
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>Reads the page after a position, and waits up to <paramref name="waitMs"/> for a first entry.</summary>
+    /// <returns>Null if the request failed.</returns>
+    internal Task<ChangesRead?> ReadAsync(string nodeId, FeedPosition after, Key? prefix, int waitMs, CancellationToken cancellationToken) =>
+        SendAsync(nodeId, new(after.Feed, after.Number, prefix, waitMs), Timeout, cancellationToken);
+
+    /// <returns>The end of a member's log; null if the request failed.</returns>
+    internal async Task<FeedPosition?> ReadEndAsync(string nodeId, CancellationToken cancellationToken) =>
+        await SendAsync(nodeId, new(Feed: 0, ReadChanges.End, Prefix: null, WaitMs: 0), EndTimeout, cancellationToken) is { } end
+            ? new(end.Feed, end.UpTo)
+            : null;
+
+    /// <returns>The ends of the logs of all members that respond. Suspects are not asked.</returns>
+    internal async Task<IReadOnlyDictionary<string, FeedPosition>> ReadEndsAsync(CancellationToken cancellationToken)
+    {
+        var requests = node.Members.Current.Present
+            .Where(nodeId => nodeId == node.SelfId || !replicas.Detector.IsSuspect(nodeId))
+            .Select(nodeId => (NodeId: nodeId, End: ReadEndAsync(nodeId, cancellationToken)))
+            .ToList();
+        var ends = new SortedDictionary<string, FeedPosition>(StringComparer.Ordinal);
+        foreach (var (nodeId, request) in requests)
+        {
+            if (await request is { } end)
+            {
+                ends.Add(nodeId, end);
+            }
+        }
+
+        return ends;
+    }
+
+    private async Task<ChangesRead?> SendAsync(string nodeId, ReadChanges request, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        var view = node.Members.Current;
+        var deadline = Deadline.After(timeout, node.Time);
+        if (nodeId == node.SelfId)
+        {
+            return await own.ReadAsync(request, deadline, cancellationToken) as ChangesRead;
+        }
+
+        return view.Present.Contains(nodeId)
+            ? await replicas.AskAsync(view, nodeId, request, deadline, cancellationToken) as ChangesRead
+            : null;
+    }
+}

@@ -1,0 +1,125 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using Microsoft.Extensions.Logging;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>
+/// Carries the change log over a graceful restart, so that a rolling restart causes no gap. The saved log is cleared at the start: after a
+/// crash, it would hide that later entries were lost. Each run has its own feed ID, so a restored backup cannot pass for the latest log.
+/// </summary>
+internal sealed class ChangeLogStore
+{
+    private const string MetadataName = "change-log";
+    private const int MaxFeeds = 16;
+    private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly NodeContext _node;
+    private readonly IRecordStore _store;
+    private readonly ChangeRecorder _recorder;
+    private bool _needsClearing;
+    private bool _isSaved;
+
+    private ChangeLogStore(NodeContext node, IRecordStore store, ChangeRecorder recorder, SavedChangeLog? saved)
+    {
+        _node = node;
+        _store = store;
+        _recorder = recorder;
+        _needsClearing = saved is not null;
+        EarlierFeeds = saved?.Feeds ?? [];
+        ExpiriesUpToMs = saved?.ExpiriesUpToMs ?? 0;
+    }
+
+    /// <summary>Where the earlier runs ended whose entries the log continues.</summary>
+    internal ImmutableArray<FeedPosition> EarlierFeeds { get; }
+
+    /// <summary>The time up to which those runs logged all expiries, in milliseconds since 1970; 0 if it is unknown.</summary>
+    internal long ExpiriesUpToMs { get; }
+
+    /// <summary>Restores the log. Call it before any record changes.</summary>
+    /// <exception cref="StoreException">The store failed for another reason than a full disk.</exception>
+    internal static async Task<ChangeLogStore> OpenAsync(
+        NodeContext node, IRecordStore store, ChangeRecorder recorder, CancellationToken cancellationToken)
+    {
+        var saved = await ReadAsync(store, cancellationToken);
+        if (saved is not null)
+        {
+            recorder.Log.Restore(saved.After, saved.Entries.Span);
+        }
+        else if (node.Members.Formation is not null)
+        {
+            // The node has been a member before, so even a read from the beginning misses entries.
+            recorder.Log.MarkLoss();
+        }
+
+        var opened = new ChangeLogStore(node, store, recorder, saved);
+        await opened.ClearAsync(cancellationToken);
+        return opened;
+    }
+
+    /// <summary>Clears the saved log later if the disk was full at the start.</summary>
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(_needsClearing ? RetryInterval : Timeout.InfiniteTimeSpan, _node.Time, stopping);
+            await ClearAsync(stopping);
+        }
+    }
+
+    /// <summary>Saves the log, once. Call it after the last change. If it fails, the restart counts as a crash.</summary>
+    internal async Task SaveAsync()
+    {
+        if (_isSaved)
+        {
+            return;
+        }
+
+        _isSaved = true;
+        var expiriesUpToMs = Math.Max(ExpiriesUpToMs, _recorder.Expiries.LoggedUpToMs);
+        var (after, entries) = _recorder.Log.Tail(_node.Options.Watches.SavedLogSizeBytes);
+        var feeds = EarlierFeeds.Append(new(_node.Clock.Session, _recorder.Log.Last)).TakeLast(MaxFeeds);
+        var saved = new SavedChangeLog([.. feeds], expiriesUpToMs, after, entries);
+        try
+        {
+            await _store.WriteMetadataAsync(MetadataName, saved.Encode(), CancellationToken.None)
+                .AsTask().WaitAsync(SaveTimeout, _node.Time, CancellationToken.None);
+        }
+        catch (Exception failure) when (failure is StoreException or TimeoutException)
+        {
+            _node.Logger.LogWarning("Failed to save the change log, so watches may report a gap after the restart: {Reason}", failure.Message);
+        }
+    }
+
+    private static async Task<SavedChangeLog?> ReadAsync(IRecordStore store, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return SavedChangeLog.Decode(await store.ReadMetadataAsync(MetadataName, cancellationToken));
+        }
+        catch (StoreDamagedException)
+        {
+            // The log is not worth failing the start for.
+            return null;
+        }
+    }
+
+    private async Task ClearAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (_needsClearing)
+            {
+                await _store.WriteMetadataAsync(MetadataName, ReadOnlyMemory<byte>.Empty, cancellationToken);
+                _needsClearing = false;
+            }
+        }
+        catch (StoreFullException)
+        {
+            // No record can change either until there is space.
+        }
+    }
+}

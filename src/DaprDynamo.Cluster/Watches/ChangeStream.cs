@@ -1,0 +1,185 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>
+/// One client's stream of events for a prefix. It delivers each key's newest state, or reports a gap, or ends.
+/// <para>
+/// Invariant: every member logs every change of what it stores, including expiry (<see cref="Records.ChangeRecorder"/>). The stream reads
+/// all logs (<see cref="StreamCursor"/>), reads the key after each entry (<see cref="KeyStateReader"/>), and emits an event unless it knows
+/// that the client has that state (<see cref="EmittedStates"/>). Each replica that responds to the read either has the newest state or will
+/// log it later, so the last event of a key reports its newest state. A position never passes an entry whose key has not been read
+/// (<see cref="PendingKeys"/>), so all this holds across a resume on any node.
+/// </para>
+/// </summary>
+internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClient logs, SharedReads<Key, KeyState> states, Key? prefix)
+{
+    /// <summary>Short enough that proxies and clients do not time out.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>The stream ends if a key stays unreadable for this long, because another node may be able to read it.</summary>
+    private static readonly TimeSpan MaxFailureTime = TimeSpan.FromSeconds(20);
+
+    private readonly PrefixWatch _watch = new(node.Options.Watches.PendingKeys);
+    private readonly PendingKeys _pending = new();
+    private readonly EmittedStates _emitted = new(node.Options.Watches.EmittedKeys);
+    private readonly List<(PendingKeys.Item Item, Task<KeyState?> State)> _reads = [];
+    private Deadline _catchUpAfter;
+    private bool _isStuck;
+
+    private bool HasCapacity => _pending.Count < node.Options.Watches.PendingKeys;
+
+    /// <summary>Runs the stream; see <see cref="StorageNode.ReadChangesAsync"/>. Call it once.</summary>
+    internal async IAsyncEnumerable<ChangeBatch> ReadAsync(ChangePosition? from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        using var registration = hub.Add(_watch, prefix?.Utf8 ?? default);
+        await hub.WhenAttachedAsync(cancellationToken);
+        var cursor = new StreamCursor(from, hub.Take(_watch).Feeds, node.Members.Current.Settings.Quorum);
+        var position = cursor.Position;
+        Deadline? keepAlive = null;
+        while (!hub.IsInterrupted && !_isStuck)
+        {
+            if (HasCapacity)
+            {
+                _pending.BeginRound(position);
+                await ReceiveAsync(cursor, cancellationToken);
+                position = cursor.Position;
+            }
+
+            if (cursor.HasGap)
+            {
+                yield return ChangeBatch.Gap;
+                yield break;
+            }
+
+            var events = await CompleteReadsAsync();
+            StartReads();
+            if (!events.IsEmpty || keepAlive?.HasPassed(node.Time) != false)
+            {
+                yield return new(events, _pending.Position ?? position);
+                keepAlive = Deadline.After(KeepAliveInterval, node.Time);
+            }
+
+            await _watch.Changed.WaitAsync(DelayOf(cursor, keepAlive.Value), node.Time, cancellationToken);
+        }
+    }
+
+    /// <summary>Takes the hub's entries, and one page from each log in which the stream is behind.</summary>
+    private async Task ReceiveAsync(StreamCursor cursor, CancellationToken cancellationToken)
+    {
+        var (changes, feeds) = hub.Take(_watch);
+        cursor.OnFeeds(feeds, hasOverflowed: changes is null, node.Time.GetTimestamp());
+        foreach (var (key, change) in changes ?? [])
+        {
+            _pending.Add(key, change);
+        }
+
+        if (cursor.IsSteady || !_catchUpAfter.HasPassed(node.Time))
+        {
+            return;
+        }
+
+        var requests = cursor.Behind.Select(log => (log.NodeId, logs.ReadAsync(log.NodeId, log.After, prefix, waitMs: 0, cancellationToken)));
+        foreach (var (nodeId, request) in requests.ToList())
+        {
+            if (await request is not { } page)
+            {
+                _catchUpAfter = Deadline.After(RetryDelay, node.Time);
+                continue;
+            }
+
+            AddEntries([nodeId], page.Changes.Span);
+            cursor.OnPage(nodeId, page, node.Time.GetTimestamp());
+        }
+    }
+
+    private void AddEntries(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
+    {
+        var nowMs = node.ClusterTime.NowMs;
+        while (PackedChange.TryTake(ref entries, out var entry))
+        {
+            _pending.Add(Key.FromUtf8(entry.Key), PendingChange.Of(entry, reporter, nowMs));
+        }
+    }
+
+    private void StartReads()
+    {
+        // Retries may be slow, so they get only half of the reads.
+        var limit = node.Options.Watches.ConcurrentReads;
+        var hadCapacity = HasCapacity;
+        while (_reads.Count < limit)
+        {
+            var retries = _reads.Count(static read => read.Item.FailingSince is not null);
+            var item = _pending.Take(node.Time.GetTimestamp(), mayRetry: retries * 2 < limit);
+            if (item is null)
+            {
+                break;
+            }
+
+            // A read in flight may emit a newer state, and the next read must follow it.
+            if (!_emitted.NeedsRead(item.Key, item.Change) && !_reads.Exists(read => read.Item.Key == item.Key))
+            {
+                _pending.Complete(item);
+                continue;
+            }
+
+            var state = states.ReadAsync(item.Key);
+            state.GetAwaiter().UnsafeOnCompleted(_watch.Changed.Raise);
+            _reads.Add((item, state));
+        }
+
+        if (HasCapacity && !hadCapacity)
+        {
+            _watch.Changed.Raise();
+        }
+    }
+
+    private async Task<ImmutableArray<KeyChange>> CompleteReadsAsync()
+    {
+        var events = ImmutableArray.CreateBuilder<KeyChange>();
+
+        // Reads of one key complete in order. Checking backwards never finds a later one complete without the earlier ones.
+        var completed = _reads.AsEnumerable().Reverse().Where(static read => read.State.IsCompleted).ToList();
+        completed.Reverse();
+        foreach (var read in completed)
+        {
+            _reads.Remove(read);
+            var state = await read.State;
+            long? nowMs = node.ClusterTime.IsKnown ? node.ClusterTime.NowMs : null;
+            if (state is null || !EmittedStates.IsConclusive(read.Item.Change, state, nowMs))
+            {
+                _pending.Defer(read.Item, node.Time.GetTimestamp(), Deadline.After(RetryDelay, node.Time).Timestamp);
+                _isStuck |= node.Time.GetElapsedTime(read.Item.FailingSince!.Value) > MaxFailureTime;
+                continue;
+            }
+
+            if (_emitted.Emit(read.Item.Key, read.Item.Change, state, nowMs ?? 0) is { } change)
+            {
+                events.Add(change);
+            }
+
+            _pending.Complete(read.Item);
+        }
+
+        return events.DrainToImmutable();
+    }
+
+    /// <summary>How long to wait if nothing wakes the stream.</summary>
+    private TimeSpan DelayOf(StreamCursor cursor, Deadline keepAlive)
+    {
+        if (cursor.IsSteady && !_pending.HasDeferred)
+        {
+            return keepAlive.Remaining(node.Time);
+        }
+
+        var hasNextPage = HasCapacity && _catchUpAfter.HasPassed(node.Time) && cursor.Behind.Count > 0;
+        return hasNextPage ? TimeSpan.Zero : RetryDelay;
+    }
+}

@@ -1,0 +1,132 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>Drives the <see cref="ExpiryQueue"/>: advances it with cluster time, and loads the expiries that did not fit.</summary>
+/// <param name="node">This node.</param>
+/// <param name="records">Its records.</param>
+/// <param name="source">Knows whether any stream may need the expiries.</param>
+/// <param name="earlierUpToMs">See <see cref="ChangeLogStore.ExpiriesUpToMs"/>.</param>
+internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, ChangeSource source, long earlierUpToMs)
+{
+    /// <summary>An expiry is logged this late, so that no node whose clock is slightly behind still lists the key afterwards.</summary>
+    private const long DelayMs = 1000;
+
+    private const int MaxPerLock = 1024;
+    private const string OverflowAlert = "expiry queue";
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private bool _hasStarted;
+
+    private ExpiryQueue Queue => records.Recorder.Expiries;
+
+    internal async Task AdvanceAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, node.Time, stopping);
+            if (!node.ClusterTime.IsKnown)
+            {
+                continue;
+            }
+
+            var nowMs = node.ClusterTime.NowMs;
+            StartOnce(nowMs);
+            Queue.RewindTo(nowMs);
+            for (var isDone = false; !isDone;)
+            {
+                isDone = Queue.AdvanceTo(nowMs - DelayMs, MaxPerLock);
+            }
+        }
+    }
+
+    internal async Task LoadAsync(CancellationToken stopping)
+    {
+        var throttle = new BackgroundThrottle(node.Time);
+        while (true)
+        {
+            await Task.Delay(Interval, node.Time, stopping);
+            List<int> partitions = [.. Enumerable.Range(0, node.Space.Count).Where(NeedsScan)];
+            if (partitions.Count == 0)
+            {
+                continue;
+            }
+
+            if (source.IsIdle && Queue.Dropped > 0)
+            {
+                // Nothing is watched, so save the scans. The loss rejects any old position.
+                Queue.SkipTo(node.ClusterTime.NowMs - DelayMs);
+                records.Recorder.Log.MarkLoss();
+                continue;
+            }
+
+            if (Queue.Dropped > 0)
+            {
+                node.Alerts.Warn(OverflowAlert, "This node stores more values with a TTL than its expiry queue holds. "
+                    + "It finds the others by scanning its store, so watches may receive 'expired' events late.");
+            }
+
+            foreach (var partition in partitions)
+            {
+                await ScanAsync(partition, throttle, stopping);
+            }
+        }
+    }
+
+    /// <summary>Continues where the previous run stopped. Expiries from before a crash or a long stop count as lost entries.</summary>
+    private void StartOnce(long nowMs)
+    {
+        if (_hasStarted)
+        {
+            return;
+        }
+
+        _hasStarted = true;
+        var startedAtMs = nowMs - node.Clock.Now.ClockMs - DelayMs;
+        var isRecent = startedAtMs - earlierUpToMs <= node.Options.Watches.LogRetentionMs;
+        Queue.SkipTo(isRecent ? earlierUpToMs : startedAtMs);
+        if (earlierUpToMs != 0 && !isRecent)
+        {
+            records.Recorder.Log.MarkLoss();
+        }
+    }
+
+    /// <summary>Building a replica's hash tree reads the partition anyway, and loads its expiries too.</summary>
+    private bool NeedsScan(int partition) =>
+        _hasStarted && Queue.NeedsScan(partition)
+        && (records.Trees.TreeOf(partition) is not null || !node.Members.Current.IsReplica(node.SelfId, partition));
+
+    private async Task ScanAsync(int partition, BackgroundThrottle throttle, CancellationToken stopping)
+    {
+        using var scan = Queue.BeginScan(partition);
+        var limit = node.Options.Capacity.PageRecords;
+        try
+        {
+            for (Key? after = null; ;)
+            {
+                var started = node.Time.GetTimestamp();
+                var page = await records.ReadPageAsync(partition, after, limit, stopping);
+                foreach (var (key, record) in page)
+                {
+                    scan.Load(key, record.Versions);
+                }
+
+                if (page.Count < limit)
+                {
+                    scan.Complete();
+                    return;
+                }
+
+                after = page[^1].Key;
+                await throttle.RestAfterAsync(started, stopping);
+            }
+        }
+        catch (StoreException)
+        {
+            // Disk health reports the failure. The partition still needs its scan, so it is retried.
+        }
+    }
+}

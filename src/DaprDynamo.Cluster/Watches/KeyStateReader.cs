@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>A key's state, as read after a log entry.</summary>
+/// <param name="Record">The merged record, including expired values, but without the bytes of any value.</param>
+/// <param name="Digest">Its digest.</param>
+/// <param name="Responders">The members whose records it includes.</param>
+/// <param name="HasMajority">Whether those include a majority of the key's replicas.</param>
+internal sealed record KeyState(DottedVersionVectorSet Record, ulong Digest, ImmutableArray<string> Responders, bool HasMajority);
+
+/// <summary>
+/// Reads a changed key from all its replicas, because the change may have reached only one so far. Fallbacks replace unreachable
+/// replicas. The result is written back until a majority stores it, so a client that reads the key after the event sees no older state.
+/// </summary>
+internal sealed class KeyStateReader(NodeContext node, EpochTracker views, ReplicaClient replicas)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    /// <returns>Null if the state could not be written back.</returns>
+    internal async Task<KeyState?> ReadAsync(Key key)
+    {
+        using var use = views.Enter();
+        var view = use.View;
+        var startedAt = node.Time.GetTimestamp();
+        var deadline = Deadline.After(Timeout, node.Time);
+        var primaries = view.PreferenceListOf(key).Primaries;
+        var majority = (primaries.Length / 2) + 1;
+
+        var candidates = node.Options.SloppyQuorum ? view.PreferenceListOf(key).Walk : primaries;
+        var reads = candidates.Where(nodeId => nodeId == node.SelfId || !replicas.Detector.IsSuspect(nodeId)).Take(primaries.Length)
+            .ToDictionary(static nodeId => nodeId, nodeId => replicas.ReadAsync(view, nodeId, key, deadline, CancellationToken.None));
+        var responses = await CollectAsync(reads, Deadline.After(replicas.Detector.MaxHedgeDelay, node.Time).Or(deadline), _ => false);
+        if (!HasMajority(responses))
+        {
+            responses = await CollectAsync(reads, deadline, HasMajority);
+        }
+
+        var records = responses.Where(static response => response.Value is ReplicaRead)
+            .ToDictionary(static response => response.Key, static response => ((ReplicaRead)response.Value).Versions);
+        var merged = records.Values.Aggregate(DottedVersionVectorSet.Empty, static (all, record) => all.Merge(record));
+        List<string> responding = [.. primaries.Where(records.ContainsKey)];
+        List<string> stale = [.. responding.Where(nodeId => !records[nodeId].Equals(merged))];
+        var missing = Math.Min(majority, responding.Count) - (responding.Count - stale.Count);
+        if (missing > 0)
+        {
+            var writes = stale.ToDictionary(
+                static nodeId => nodeId, nodeId => replicas.MergeAsync(view, nodeId, key, merged, MergeCause.ReadRepair, startedAt, deadline));
+            var written = await CollectAsync(writes, deadline, IsWrittenBack);
+            if (!IsWrittenBack(written))
+            {
+                return null;
+            }
+        }
+
+        return new(merged.WithoutValues(), RecordDigest.Of(key, merged), [.. records.Keys], responding.Count >= majority);
+
+        bool HasMajority(Dictionary<string, PeerAnswer> soFar) =>
+            primaries.Count(nodeId => soFar.GetValueOrDefault(nodeId) is ReplicaRead) >= majority;
+
+        // A retry would not help with a full disk, and the event must not wait for an operator.
+        bool IsWrittenBack(Dictionary<string, PeerAnswer> soFar) =>
+            soFar.Values.Count(static response => response is ReplicaMerged or PeerFailure { Kind: PeerFailureKind.StoreFull }) >= missing;
+    }
+
+    /// <summary>Waits until all requests have completed, the responses are enough, or the deadline has passed.</summary>
+    private async Task<Dictionary<string, PeerAnswer>> CollectAsync(
+        Dictionary<string, Task<PeerAnswer>> requests, Deadline deadline, Func<Dictionary<string, PeerAnswer>, bool> areEnough)
+    {
+        var responded = new AnswerSignal(node.Waits);
+        var responses = new Dictionary<string, PeerAnswer>(StringComparer.Ordinal);
+        foreach (var request in requests.Values)
+        {
+            responded.Follow(request);
+        }
+
+        while (true)
+        {
+            foreach (var (nodeId, request) in requests.Where(static request => request.Value.IsCompleted))
+            {
+                responses[nodeId] = await request;
+            }
+
+            if (responses.Count == requests.Count || areEnough(responses) || deadline.HasPassed(node.Time))
+            {
+                return responses;
+            }
+
+            await responded.WaitAsync(deadline, CancellationToken.None);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>Lets a long poll wait for a change of one key on any member. Dispose of it afterwards.</summary>
+public sealed class KeyWatch : IDisposable
+{
+    private readonly NodeContext _node;
+    private readonly WatchHub _hub;
+    private readonly SharedReads<ReadKey, OperationResult> _reads;
+    private readonly ReadKey _read;
+    private readonly SingleKeyWatch _watch = new();
+    private readonly IDisposable _registration;
+
+    internal KeyWatch(NodeContext node, WatchHub hub, SharedReads<ReadKey, OperationResult> reads, ReadKey read)
+    {
+        _node = node;
+        _hub = hub;
+        _reads = reads;
+        _read = read;
+        _registration = hub.Add(_watch, read.Key.Utf8);
+    }
+
+    /// <summary>Whether changes would be missed, because this node has left the cluster or reaches too few members.</summary>
+    public bool IsInterrupted => _hub.IsInterrupted;
+
+    /// <summary>Completes once the watch is active. It reports every change that a later read does not see.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task BeginAsync(CancellationToken cancellationToken) => _hub.WhenAttachedAsync(cancellationToken);
+
+    /// <summary>Completes when the key may have changed, the watch is interrupted, or the deadline has passed.</summary>
+    /// <returns>False if the deadline has passed.</returns>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<bool> WaitAsync(Deadline until, CancellationToken cancellationToken) =>
+        IsInterrupted ? Task.FromResult(true) : _watch.Changed.WaitAsync(until.Remaining(_node.Time), _node.Time, cancellationToken);
+
+    /// <summary>Reads the key again, sharing the read with all watches that the same change has woken.</summary>
+    /// <returns>Null if the read failed.</returns>
+    public Task<OperationResult?> ReadAsync() => _reads.ReadAsync(_read);
+
+    /// <inheritdoc/>
+    public void Dispose() => _registration.Dispose();
+}

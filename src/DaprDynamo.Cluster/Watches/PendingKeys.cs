@@ -1,0 +1,118 @@
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>
+/// The keys that a stream has yet to emit. Each waits, is read and is retried independently, so that no key blocks another. Only the
+/// stream's position waits for the oldest. Pure; times are timestamps.
+/// </summary>
+internal sealed class PendingKeys
+{
+    private readonly Dictionary<Key, Item> _waiting = [];
+    private readonly Queue<Item> _ready = new();
+    private readonly Queue<Item> _deferred = new();
+    private readonly Queue<Round> _rounds = new();
+    private Round? _current;
+
+    /// <summary>How many keys wait for a read.</summary>
+    internal int Count => _waiting.Count;
+
+    /// <summary>Whether any key waits for a retry.</summary>
+    internal bool HasDeferred => _deferred.Count > 0;
+
+    /// <summary>The position before the entries of all incomplete keys; null if there are none.</summary>
+    internal ChangePosition? Position => _rounds.TryPeek(out var oldest) ? oldest.Before : null;
+
+    /// <summary>Sets the position that precedes the changes that are added next.</summary>
+    internal void BeginRound(ChangePosition before) => _current = new(before, (_current?.Number ?? 0) + 1);
+
+    internal void Add(Key key, PendingChange change)
+    {
+        if (_waiting.GetValueOrDefault(key) is { } waiting)
+        {
+            waiting.Change = waiting.Change.Merge(change);
+            return;
+        }
+
+        var round = _current ?? throw new InvalidOperationException("No round has begun.");
+        if (round.Incomplete == 0)
+        {
+            _rounds.Enqueue(round);
+        }
+
+        round.Incomplete++;
+        var item = new Item(key, round) { Change = change };
+        _waiting.Add(key, item);
+        _ready.Enqueue(item);
+    }
+
+    /// <summary>Takes a key to read. Pass it to <see cref="Complete"/> or <see cref="Defer"/> afterwards.</summary>
+    /// <param name="now">The time.</param>
+    /// <param name="mayRetry">Whether a deferred key may be returned.</param>
+    /// <returns>Null if no key is due.</returns>
+    internal Item? Take(long now, bool mayRetry)
+    {
+        var queue = mayRetry && HasDeferred && _deferred.Peek().RetryAt <= now ? _deferred : _ready;
+        if (!queue.TryDequeue(out var item))
+        {
+            return null;
+        }
+
+        _waiting.Remove(item.Key);
+        return item;
+    }
+
+    internal void Complete(Item item)
+    {
+        item.Round.Incomplete--;
+        while (_rounds.TryPeek(out var oldest) && oldest.Incomplete == 0)
+        {
+            _rounds.Dequeue();
+        }
+    }
+
+    internal void Defer(Item item, long now, long retryAt)
+    {
+        item.FailingSince ??= now;
+        if (_waiting.GetValueOrDefault(item.Key) is not { } waiting)
+        {
+            item.RetryAt = retryAt;
+            _waiting.Add(item.Key, item);
+            _deferred.Enqueue(item);
+            return;
+        }
+
+        // The key has changed again during the read. The waiting item takes over both changes, and holds the older position.
+        waiting.Change = waiting.Change.Merge(item.Change);
+        waiting.FailingSince ??= item.FailingSince;
+        if (item.Round.Number < waiting.Round.Number)
+        {
+            (waiting.Round, item.Round) = (item.Round, waiting.Round);
+        }
+
+        Complete(item);
+    }
+
+    internal sealed class Item(Key key, Round round)
+    {
+        internal Key Key => key;
+
+        internal PendingChange Change { get; set; }
+
+        internal Round Round { get; set; } = round;
+
+        /// <summary>When a read of the key first failed; null if none has.</summary>
+        internal long? FailingSince { get; set; }
+
+        internal long RetryAt { get; set; }
+    }
+
+    internal sealed class Round(ChangePosition before, long number)
+    {
+        internal ChangePosition Before => before;
+
+        internal long Number => number;
+
+        internal int Incomplete { get; set; }
+    }
+}

@@ -1,0 +1,163 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Quorum;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>
+/// Tracks how far one stream has read each member's change log, and decides whether it has a gap. Pure.
+/// <para>
+/// For each member, the stream either is behind and reads the log itself, or receives the entries from the <see cref="WatchHub"/>. An
+/// acknowledged write is in the logs of W members, so there is a gap only if W members have lost entries that the stream has not read. A
+/// member that is merely unreachable has lost nothing. A loss stops counting once all other logs have been read past it. Until then,
+/// <see cref="Position"/> stays before the loss, so that a resumed stream counts it too.
+/// </para>
+/// </summary>
+internal sealed class StreamCursor
+{
+    private readonly SortedDictionary<string, Member> _members = new(StringComparer.Ordinal);
+    private readonly QuorumSettings _quorum;
+
+    // The cluster's size when nothing was lost yet. A cluster with fewer than W members acknowledges writes with fewer.
+    private int _clusterSize;
+    private long _lastLossAt;
+
+    /// <param name="from">Where the stream resumes; null to start at <paramref name="feeds"/>.</param>
+    /// <param name="feeds">The state after which the hub's entries begin.</param>
+    /// <param name="quorum">N and W.</param>
+    internal StreamCursor(ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, QuorumSettings quorum)
+    {
+        foreach (var (nodeId, at) in from?.Feeds ?? feeds.Select(static feed => KeyValuePair.Create(feed.Key, feed.Value.At)))
+        {
+            var segment = feeds.GetValueOrDefault(nodeId) is { } feed && feed.At == at ? feed.Segment : 0;
+            _members.Add(nodeId, new() { At = at, Segment = segment, IsBehind = segment == 0 });
+        }
+
+        _quorum = quorum;
+        _clusterSize = Math.Max(1, _members.Count);
+    }
+
+    /// <summary>Where a client can resume once all entries so far have been processed.</summary>
+    internal ChangePosition Position =>
+        ChangePosition.Of(_members.Select(static member => KeyValuePair.Create(member.Key, member.Value.LostAfter ?? member.Value.At)));
+
+    /// <summary>
+    /// Whether changes may have been missed. A member that was unreachable when the stream began is read from its beginning, which is
+    /// usually truncated. Such losses alone are no gap while a replica of each key remains: it logs the writes when it receives them.
+    /// </summary>
+    internal bool HasGap
+    {
+        get
+        {
+            var losses = _members.Values.Count(static member => member.LostAfter is not null);
+            var areAllAtBeginning = _members.Values.All(static member => member.LostAfter.GetValueOrDefault() == default);
+            return losses >= Math.Min(areAllAtBeginning ? _quorum.Replicas : _quorum.WriteQuorum, _clusterSize);
+        }
+    }
+
+    /// <summary>Whether no member is behind, and no loss counts.</summary>
+    internal bool IsSteady => _members.Values.All(static member => !member.IsBehind && member.LostAfter is null);
+
+    /// <summary>The logs that the stream must read itself, and can.</summary>
+    internal IReadOnlyList<(string NodeId, FeedPosition After)> Behind =>
+        [.. _members.Where(static member => member.Value is { IsBehind: true, IsResponding: true }).Select(static m => (m.Key, m.Value.At))];
+
+    /// <summary>Advances to the hub's state.</summary>
+    /// <param name="feeds">The state.</param>
+    /// <param name="hasOverflowed">Whether entries since the last call were dropped.</param>
+    /// <param name="now">A timestamp.</param>
+    internal void OnFeeds(IReadOnlyDictionary<string, FeedState> feeds, bool hasOverflowed, long now)
+    {
+        foreach (var nodeId in feeds.Keys.Where(nodeId => !_members.ContainsKey(nodeId)))
+        {
+            // It has joined since the stream's position, so all of its log is new.
+            _members.Add(nodeId, new() { IsBehind = true });
+        }
+
+        foreach (var (nodeId, member) in _members)
+        {
+            if (feeds.GetValueOrDefault(nodeId) is { } feed)
+            {
+                member.Follow(feed, hasOverflowed);
+            }
+            else if (!member.HasLeft)
+            {
+                member.Leave();
+                OnLoss(member, now);
+            }
+        }
+
+        var areOthersRead = _members.All(member => member.Value.HasLeft || IsReadPastLosses(member.Value, feeds[member.Key]));
+        if (areOthersRead && !HasGap)
+        {
+            ForgetLosses();
+        }
+    }
+
+    /// <summary>Advances past a page that the stream has read itself, from a position in <see cref="Behind"/>.</summary>
+    internal void OnPage(string nodeId, ChangesRead page, long now)
+    {
+        var member = _members[nodeId];
+        if (page.IsMissing)
+        {
+            OnLoss(member, now);
+        }
+
+        member.At = new(page.Feed, page.UpTo);
+        member.IsBehind = page.HasMore;
+    }
+
+    private bool IsReadPastLosses(Member member, FeedState feed) =>
+        !member.IsBehind && (member.LostAfter is not null || feed.CompleteAt > _lastLossAt);
+
+    private void OnLoss(Member member, long now)
+    {
+        member.LostAfter ??= member.At;
+        _lastLossAt = now;
+    }
+
+    private void ForgetLosses()
+    {
+        foreach (var (nodeId, member) in _members.Where(static member => member.Value.LostAfter is not null).ToList())
+        {
+            member.LostAfter = null;
+            if (member.HasLeft)
+            {
+                _members.Remove(nodeId);
+            }
+        }
+
+        _clusterSize = _members.Count;
+    }
+
+    private sealed class Member
+    {
+        internal FeedPosition At { get; set; }
+
+        /// <summary>The hub's segment whose entries the stream receives.</summary>
+        internal long Segment { get; set; }
+
+        internal bool IsBehind { get; set; }
+
+        /// <summary>The position after which entries were lost; null if no loss counts.</summary>
+        internal FeedPosition? LostAfter { get; set; }
+
+        internal bool IsResponding { get; private set; }
+
+        internal bool HasLeft { get; private set; }
+
+        internal void Follow(FeedState feed, bool hasOverflowed)
+        {
+            IsBehind |= hasOverflowed || feed.Segment != Segment;
+            Segment = feed.Segment;
+            IsResponding = feed.IsResponding;
+            HasLeft = false;
+            At = IsBehind ? At : feed.At;
+        }
+
+        internal void Leave()
+        {
+            HasLeft = true;
+            IsResponding = false;
+        }
+    }
+}

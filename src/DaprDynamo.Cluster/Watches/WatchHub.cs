@@ -1,0 +1,221 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Watches;
+
+/// <summary>What a stream takes from the hub. The changes are exactly the entries between its previous feeds and these.</summary>
+/// <param name="Changes">The changes; null if the stream's buffer has overflowed.</param>
+/// <param name="Feeds">The state of each member's feed.</param>
+internal readonly record struct BufferedChanges(
+    IEnumerable<KeyValuePair<Key, PendingChange>>? Changes, ImmutableSortedDictionary<string, FeedState> Feeds);
+
+/// <summary>Distributes the log entries that the <see cref="ChangeFollower"/> receives to this node's watches. Thread-safe.</summary>
+internal sealed class WatchHub(NodeContext node)
+{
+    /// <summary>The members are followed for this long after the last watch, because most clients reconnect.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(30);
+
+    /// <summary>A member counts as unreachable after failing for this long.</summary>
+    private static readonly TimeSpan MaxFailureTime = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan AttachPollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly ImmutableSortedDictionary<string, FeedState> NoFeeds =
+        ImmutableSortedDictionary.Create<string, FeedState>(StringComparer.Ordinal);
+
+    private readonly Lock _lock = new();
+    private readonly WatchIndex _index = new();
+    private readonly HashSet<ChangeWatch> _watches = [];
+    private readonly List<ChangeWatch> _found = [];
+    private readonly AsyncPulse _attached = new(node.Time);
+    private volatile ImmutableSortedDictionary<string, FeedState> _feeds = NoFeeds;
+    private volatile bool _isAttached;
+    private volatile bool _isInterrupted;
+    private long _segments;
+    private long _lastRemovedAt;
+
+    /// <summary>Raised when a watch is added.</summary>
+    internal WakeUp Wanted { get; } = new();
+
+    internal bool HasWatches
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _watches.Count > 0;
+            }
+        }
+    }
+
+    /// <summary>The feeds of all members; empty while nothing is watched.</summary>
+    internal ImmutableSortedDictionary<string, FeedState> Feeds => _feeds;
+
+    /// <summary>Whether watches would miss changes, because this node has left the cluster or reaches too few members.</summary>
+    internal bool IsInterrupted => _isInterrupted;
+
+    /// <summary>Adds a watch until the result is disposed of.</summary>
+    /// <param name="watch">The watch.</param>
+    /// <param name="bytes">Its key or prefix.</param>
+    internal IDisposable Add(ChangeWatch watch, ReadOnlyMemory<byte> bytes)
+    {
+        var copy = bytes.ToArray();
+        lock (_lock)
+        {
+            _index.Add(watch, copy, isPrefix: watch is PrefixWatch);
+            _watches.Add(watch);
+        }
+
+        Wanted.Raise();
+        return new Registration(this, watch, copy);
+    }
+
+    /// <summary>Completes once the members are followed. Only a caller that has added a watch may wait.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    internal async Task WhenAttachedAsync(CancellationToken cancellationToken)
+    {
+        while (!_isAttached)
+        {
+            await _attached.WaitAsync(AttachPollInterval, cancellationToken);
+        }
+    }
+
+    internal BufferedChanges Take(PrefixWatch watch)
+    {
+        lock (_lock)
+        {
+            return new(watch.Take(), _feeds);
+        }
+    }
+
+    internal void Attach()
+    {
+        _isAttached = true;
+        _attached.PulseAll();
+    }
+
+    /// <returns>False if the members must still be followed.</returns>
+    internal bool TryDetach()
+    {
+        lock (_lock)
+        {
+            if (_watches.Count > 0 || node.Time.GetElapsedTime(_lastRemovedAt) < Linger)
+            {
+                return false;
+            }
+
+            _feeds = NoFeeds;
+            _isAttached = false;
+            _isInterrupted = false;
+            return true;
+        }
+    }
+
+    /// <summary>Updates the set of members, and <see cref="IsInterrupted"/>.</summary>
+    internal void OnMembers(ImmutableArray<string> present, bool isServing)
+    {
+        lock (_lock)
+        {
+            var hadSameMembers = _feeds.Count == present.Length && present.All(_feeds.ContainsKey);
+            _feeds = NoFeeds.AddRange(present.Select(id => KeyValuePair.Create(id, _feeds.GetValueOrDefault(id) ?? new(default, 0))));
+            var reachable = _feeds.Values.Count(IsReachable);
+            var wasInterrupted = _isInterrupted;
+            _isInterrupted = !isServing || reachable * 2 < present.Length || reachable < Math.Min(2, present.Length);
+            if (!hadSameMembers || wasInterrupted != _isInterrupted)
+            {
+                WakeAll();
+            }
+        }
+    }
+
+    /// <summary>Continues at the end of a member's log. Each watch recovers the skipped entries in its own way.</summary>
+    internal void OnSkippedTo(string nodeId, FeedPosition end)
+    {
+        lock (_lock)
+        {
+            _feeds = _feeds.SetItem(nodeId, new(end, ++_segments));
+            WakeAll();
+        }
+    }
+
+    /// <summary>Offers the next page of a member's log to the watches.</summary>
+    /// <exception cref="InvalidDataException">The entries are malformed.</exception>
+    internal void OnPage(string nodeId, ChangesRead page, long requestedAt)
+    {
+        lock (_lock)
+        {
+            if (_feeds.GetValueOrDefault(nodeId) is not { } feed)
+            {
+                return;
+            }
+
+            Distribute([nodeId], page.Changes.Span);
+            var completeAt = page.HasMore ? feed.CompleteAt : requestedAt;
+            _feeds = _feeds.SetItem(nodeId, new(new(page.Feed, page.UpTo), feed.Segment) { CompleteAt = completeAt });
+        }
+    }
+
+    internal void OnFailure(string nodeId)
+    {
+        lock (_lock)
+        {
+            if (_feeds.GetValueOrDefault(nodeId) is { FailingSince: null } feed)
+            {
+                _feeds = _feeds.SetItem(nodeId, feed with { FailingSince = node.Time.GetTimestamp() });
+            }
+        }
+    }
+
+    private bool IsReachable(FeedState feed) =>
+        feed.Segment != 0 && (feed.FailingSince is not { } since || node.Time.GetElapsedTime(since) < MaxFailureTime);
+
+    private void Distribute(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
+    {
+        var nowMs = node.ClusterTime.NowMs;
+        while (_watches.Count > 0 && PackedChange.TryTake(ref entries, out var entry))
+        {
+            _index.Find(entry.Key, _found);
+            if (_found.Count == 0)
+            {
+                continue;
+            }
+
+            var key = Key.FromUtf8(entry.Key);
+            var change = PendingChange.Of(entry, reporter, nowMs);
+            foreach (var watch in _found)
+            {
+                watch.Offer(key, change);
+            }
+
+            _found.Clear();
+        }
+    }
+
+    private void WakeAll()
+    {
+        foreach (var watch in _watches)
+        {
+            watch.Changed.Raise();
+        }
+    }
+
+    private void Remove(ChangeWatch watch, byte[] bytes)
+    {
+        lock (_lock)
+        {
+            var isRemoved = _watches.Remove(watch);
+            if (isRemoved)
+            {
+                _index.Remove(watch, bytes, isPrefix: watch is PrefixWatch);
+                _lastRemovedAt = node.Time.GetTimestamp();
+            }
+        }
+    }
+
+    private sealed class Registration(WatchHub hub, ChangeWatch watch, byte[] bytes) : IDisposable
+    {
+        public void Dispose() => hub.Remove(watch, bytes);
+    }
+}

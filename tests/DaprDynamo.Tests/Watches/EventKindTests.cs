@@ -1,0 +1,164 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Watches;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.Tests.Simulation;
+using Xunit;
+
+namespace DaprDynamo.Tests.Watches;
+
+/// <summary>Each change causes one event of the right kind, and nothing else causes any.</summary>
+public class EventKindTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+    private static readonly Key TheKey = Scenario.SomeKey;
+
+    [Fact]
+    public void New_key_that_has_reached_only_one_replica_is_reported_as_created()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var walk = scenario.Walk;
+        var reader = scenario.Watch(walk[1]);
+        scenario.Cluster.Network.Conditions.Cut(new HashSet<string> { walk[2].NodeId }, new HashSet<string> { walk[0].NodeId });
+        scenario.Cluster.Network.Conditions.Slow(walk[0].NodeId, TimeSpan.FromMilliseconds(20));
+        walk[1].Disk.IsFull = true;
+
+        scenario.Put(walk[2], "1", VersionVector.Empty, quorum: 1);
+        scenario.RunSeconds(3);
+        walk[1].Disk.IsFull = false;
+        scenario.Cluster.Network.Conditions.Heal();
+        scenario.RunSeconds(60);
+
+        Assert.Equal([ChangeKind.Created], reader.Kinds);
+    }
+
+    [Fact]
+    public void Concurrent_creates_are_each_reported_once_on_every_node()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        var readers = nodes.Select(node => scenario.Watch(node)).ToList();
+
+        scenario.DoAll(ManyKeys.Of(300).Select(key => (nodes[0], (KeyOperation)WriteKey.Create(key, null, "1"u8.ToArray()))));
+        scenario.RunSeconds(3);
+
+        Assert.All(readers, reader => Assert.Equal(Enumerable.Repeat(ChangeKind.Created, 300), reader.Kinds));
+    }
+
+    [Theory]
+    [InlineData(2.1)]
+    [InlineData(10)]
+    public void Write_after_an_expiry_is_reported_as_created(double afterSeconds)
+    {
+        using var scenario = Scenario.Start(Engine);
+        var earlier = scenario.Watch(scenario.Walk[3]);
+        scenario.Write(scenario.Walk[0], TheKey, ttlSeconds: 2);
+        scenario.RunSeconds(afterSeconds);
+        var later = scenario.Watch(scenario.Walk[4]);
+
+        scenario.Write(scenario.Walk[0], TheKey, "2");
+        scenario.RunSeconds(5);
+
+        Assert.Equal([ChangeKind.Created], later.Kinds);
+        Assert.Equal(ChangeKind.Created, earlier.Kinds[^1]);
+    }
+
+    [Fact]
+    public void Deleted_key_is_not_reported_again_at_its_old_expiry()
+    {
+        using var scenario = Scenario.Start(Engine);
+        scenario.Write(scenario.Walk[0], TheKey, ttlSeconds: 12);
+        scenario.Delete(scenario.Walk[0]);
+        scenario.RunSeconds(1);
+        var reader = scenario.Watch(scenario.Walk[4]);
+
+        scenario.RunSeconds(30);
+
+        Assert.Empty(reader.Events);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Restart_replays_no_old_expiry(bool isGraceful)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        scenario.WriteAll(nodes[0], ManyKeys.Of(20), ttlSeconds: 1);
+        scenario.RunSeconds(8);
+        var reader = scenario.Watch(nodes[1]);
+
+        Action<Scenario, SimulatedNode, double> restart = isGraceful ? WatchScenario.RestartGracefully : WatchScenario.RestartAfterCrash;
+        restart(scenario, nodes[2], 0);
+        scenario.RunSeconds(20);
+
+        Assert.Empty(reader.Events);
+        Assert.False(reader.HasEnded);
+    }
+
+    [Fact]
+    public void Renewals_cause_no_event_and_the_final_expiry_causes_one()
+    {
+        using var scenario = Scenario.Start(Engine);
+        scenario.Write(scenario.Walk[0], TheKey, ttlSeconds: 5);
+        scenario.RunSeconds(1);
+        var reader = scenario.Watch(scenario.Walk[4]);
+
+        for (var i = 0; i < 10; i++)
+        {
+            scenario.Renew(scenario.Walk[i % 5], TheKey, ttlSeconds: 5);
+            scenario.RunSeconds(2);
+        }
+
+        Assert.Empty(reader.Events);
+        scenario.RunSeconds(10);
+        Assert.Equal([ChangeKind.Expired], reader.Kinds);
+    }
+
+    [Fact]
+    public void Expiry_that_a_strong_read_records_is_reported_once_as_expired()
+    {
+        using var scenario = Scenario.Start(Engine);
+        scenario.Write(scenario.Walk[0], TheKey, ttlSeconds: 3);
+        scenario.RunSeconds(1);
+        var reader = scenario.Watch(scenario.Walk[4]);
+        scenario.RunSeconds(2.1);
+
+        Assert.Equal(OperationStatus.NotFound, scenario.Do(scenario.Walk[0], new ReadKey(TheKey, null) { IsDecided = true }).Status);
+        scenario.RunSeconds(10);
+
+        Assert.Equal([ChangeKind.Expired], reader.Kinds);
+    }
+
+    [Fact]
+    public void Every_expiry_is_reported_when_the_queue_holds_only_a_few()
+    {
+        using var scenario = Scenario.Start(Engine with { Watches = new() { ExpiryQueueSizeBytes = 1000 } }, nodes: 3);
+        var (nodes, keys) = (scenario.Cluster.Nodes, ManyKeys.Of(100));
+        var reader = scenario.Watch(nodes[1]);
+
+        scenario.WriteAll(nodes[0], keys, ttlSeconds: 10);
+        scenario.RunSeconds(30);
+
+        Assert.All(keys, key => Assert.Equal([ChangeKind.Created, ChangeKind.Expired], reader.Of(key).Select(change => change.Kind)));
+    }
+
+    [Fact]
+    public void Value_that_expires_while_its_only_node_is_stopped_is_reported()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Write(node, TheKey, ttlSeconds: 10);
+        scenario.RunSeconds(2);
+        var position = scenario.PositionAt(node);
+
+        scenario.RestartGracefully(node, downSeconds: 30);
+        var reader = scenario.Watch(node, from: position);
+        scenario.RunSeconds(5);
+
+        Assert.Equal([ChangeKind.Expired], reader.Kinds);
+    }
+}

@@ -1,0 +1,102 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Tests.Cluster;
+using DaprDynamo.Tests.Storage;
+using Xunit;
+
+namespace DaprDynamo.Tests.Watches;
+
+/// <summary>The queue's size follows the live values, and it never skips an expiry silently.</summary>
+public class ExpiryQueueTests
+{
+    private static readonly Key TheKey = Key.FromText("session");
+    private static readonly DottedVersionVectorSet None = DottedVersionVectorSet.Empty;
+    private static readonly DottedVersionVectorSet Value = StoreSamples.Ending(1_000).Versions;
+
+    private readonly ChangeLog _log = new(new ManualTime(), new());
+
+    [Fact]
+    public void Renewals_replace_the_queued_expiry()
+    {
+        var queue = LoadedQueue(maxSizeBytes: 1_000);
+        queue.Replace(TheKey, None, Value);
+
+        for (var expiry = 1_000; expiry < 101_000; expiry++)
+        {
+            queue.Replace(TheKey, Value.PutOff(expiry), Value.PutOff(expiry + 1));
+        }
+
+        queue.AdvanceTo(200_000, limit: 10);
+        Assert.Equal([101_000UL], LoggedExpiries());
+        Assert.Equal(0, queue.Dropped);
+    }
+
+    [Fact]
+    public void Changes_that_are_reported_out_of_order_leave_only_the_newest_expiry()
+    {
+        var queue = LoadedQueue(maxSizeBytes: 1_000);
+
+        queue.Replace(TheKey, Value.PutOff(2_000), Value.PutOff(3_000));
+        queue.Replace(TheKey, Value, Value.PutOff(2_000));
+        queue.Replace(TheKey, None, Value);
+        queue.AdvanceTo(10_000, limit: 10);
+
+        Assert.Equal([3_000UL], LoggedExpiries());
+    }
+
+    [Fact]
+    public void Dropped_expiry_is_logged_by_a_scan_even_if_an_earlier_scan_failed()
+    {
+        var queue = LoadedQueue(maxSizeBytes: 0);
+        queue.Replace(TheKey, None, Value);
+        Assert.False(queue.NeedsScan(0));
+        queue.AdvanceTo(5_000, limit: 10);
+        queue.BeginScan(0).Dispose();
+        Assert.Equal((true, 999), (queue.NeedsScan(0), queue.LoggedUpToMs));
+
+        using (var scan = queue.BeginScan(0))
+        {
+            scan.Load(TheKey, Value);
+            scan.Complete();
+        }
+
+        Assert.Equal([1_000UL], LoggedExpiries());
+        Assert.Equal((false, 5_000), (queue.NeedsScan(0), queue.LoggedUpToMs));
+    }
+
+    [Fact]
+    public void Clock_that_is_set_back_before_a_logged_expiry_records_a_loss()
+    {
+        var queue = LoadedQueue(maxSizeBytes: 1_000);
+        queue.Replace(TheKey, None, Value);
+        queue.AdvanceTo(5_000, limit: 10);
+
+        queue.RewindTo(2_000);
+        Assert.False(_log.Read(after: 1, [], int.MaxValue).IsMissing);
+
+        queue.RewindTo(500);
+        Assert.True(_log.Read(after: 1, [], int.MaxValue).IsMissing);
+    }
+
+    private ExpiryQueue LoadedQueue(long maxSizeBytes)
+    {
+        var queue = new ExpiryQueue(new PartitionSpace(1), _log, maxSizeBytes);
+        using var scan = queue.BeginScan(0);
+        scan.Complete();
+        return queue;
+    }
+
+    private List<ulong> LoggedExpiries()
+    {
+        var expiries = new List<ulong>();
+        var entries = _log.Read(after: 0, [], int.MaxValue).Changes.Span;
+        while (PackedChange.TryTake(ref entries, out var entry))
+        {
+            expiries.Add(entry.Digest);
+        }
+
+        return expiries;
+    }
+}

@@ -1,0 +1,228 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Watches;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.Tests.Simulation;
+using Xunit;
+
+namespace DaprDynamo.Tests.Watches;
+
+/// <summary>Through partitions and restarts, a stream delivers each key's newest state, or reports a gap, or ends.</summary>
+public class StreamFaultTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+    private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(40);
+
+    [Fact]
+    public void Writes_from_the_other_side_of_a_partition_are_emitted_after_it_heals()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var nodes = scenario.Cluster.Nodes;
+        scenario.WriteAll(nodes[0], Keys);
+        var clocks = Keys.ToDictionary(static key => key, key => scenario.Do(nodes[0], new ReadKey(key, null)).Seen);
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { nodes[0].NodeId, nodes[1].NodeId });
+        scenario.RunSeconds(10);
+        var written = Keys.Where(key => scenario.Do(nodes[0], WriteKey.Put(key, null, "2"u8.ToArray(), clocks[key])).HasWritten).ToList();
+        scenario.Run(TimeSpan.FromMinutes(16));
+        var reader = scenario.Watch(nodes[2]);
+
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        scenario.RunSeconds(30);
+
+        Assert.NotEmpty(written);
+        scenario.RunUntilEmitted(reader, written);
+    }
+
+    [Fact]
+    public void Hint_delivery_is_emitted_when_the_write_is_older_than_the_stream()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var walk = scenario.Walk;
+        scenario.Run(TimeSpan.FromMinutes(16));
+        HashSet<string> writers = [walk[0].NodeId, walk[3].NodeId];
+        HashSet<string> watchers = [walk[1].NodeId, walk[2].NodeId];
+        scenario.Cluster.Network.Conditions.Cut(writers, watchers);
+        scenario.Cluster.Network.Conditions.Cut(watchers, writers);
+        scenario.RunSeconds(10);
+        scenario.Write(walk[0], Scenario.SomeKey);
+        scenario.RunSeconds(1);
+
+        // This node reaches everyone, so the position is past the write's own entries.
+        var position = scenario.PositionAt(walk[4]);
+        var reader = scenario.Watch(walk[1], from: position);
+        scenario.Cluster.Network.Conditions.Heal();
+
+        scenario.RunUntil(() => reader.Kinds is [ChangeKind.Created], "the write is emitted");
+    }
+
+    [Fact]
+    public void Renewed_lease_does_not_stall_a_resumed_stream()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        var position = scenario.PositionAt(nodes[2]);
+        RenewFor(seconds: 15);
+
+        var reader = scenario.Watch(nodes[2], from: position);
+        scenario.Write(nodes[0], Keys[0]);
+        RenewFor(seconds: 3);
+
+        Assert.Single(reader.Of(Keys[0]));
+
+        void RenewFor(int seconds)
+        {
+            for (var i = 0; i < seconds; i += 3)
+            {
+                scenario.Write(nodes[0], Scenario.SomeKey, ttlSeconds: 10);
+                scenario.RunSeconds(3);
+            }
+        }
+    }
+
+    [Fact]
+    public void Unreadable_key_delays_no_other_and_holds_the_position_until_the_stream_ends()
+    {
+        using var scenario = Scenario.Start(Engine with { SloppyQuorum = false }, nodes: 7);
+        var walk = scenario.Walk;
+        var reader = scenario.Watch(walk[6]);
+        var replicas = walk.Take(3).Select(static node => node.NodeId).ToHashSet();
+        var other = Keys.First(key => scenario.Cluster.View.PreferenceListOf(key).Primaries.Count(replicas.Contains) <= 1);
+        scenario.Cluster.Network.Sending = (from, _, request) =>
+        {
+            if (from == walk[6].NodeId && request is ReadReplica)
+            {
+                scenario.Cluster.Network.Conditions.Isolate(replicas);
+            }
+        };
+        scenario.Write(walk[0], Scenario.SomeKey);
+        scenario.RunSeconds(8);
+        scenario.Cluster.Network.Sending = null;
+
+        scenario.Write(walk[6], other);
+        scenario.RunSeconds(1);
+        Assert.Equal([other], reader.Events.Select(change => change.Key));
+
+        scenario.RunUntil(() => reader.HasEnded, "the stream ends");
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        scenario.RunSeconds(5);
+        scenario.RunUntilEmitted(scenario.Watch(walk[5], from: reader.Position), [Scenario.SomeKey]);
+    }
+
+    [Fact]
+    public void Streams_and_long_polls_end_on_a_node_that_is_cut_off()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var node = scenario.Cluster.Nodes[0];
+        var reader = scenario.Watch(node);
+        using var poll = node.Engine!.Watch(new ReadKey(Scenario.SomeKey, null));
+
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { node.NodeId });
+        scenario.RunSeconds(10);
+
+        Assert.Equal((true, false, true), (reader.HasEnded, reader.HasGap, poll.IsInterrupted));
+        Assert.Null(scenario.Watch(node).Position);
+
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        scenario.RunSeconds(10);
+        Assert.False(scenario.Watch(node, from: reader.Position).HasEnded);
+    }
+
+    [Fact]
+    public void Stream_ends_on_a_node_that_has_left()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var leaver = scenario.Cluster.Nodes[4];
+        var reader = scenario.Watch(leaver);
+
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => leaver.Engine!.HasLeft, "it has left");
+        scenario.RunSeconds(2);
+
+        Assert.Equal((true, false), (reader.HasEnded, reader.HasGap));
+    }
+
+    [Fact]
+    public void Position_survives_a_graceful_restart_of_every_node()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        var position = scenario.PositionAt(nodes[0]);
+        scenario.WriteAll(nodes[0], Keys);
+
+        foreach (var node in nodes.Concat(nodes))
+        {
+            scenario.RestartGracefully(node);
+        }
+
+        scenario.RunSeconds(2);
+        scenario.RunUntilEmitted(scenario.Watch(nodes[1], from: position), Keys);
+    }
+
+    [Fact]
+    public void Crash_after_a_graceful_restart_is_not_hidden_by_the_saved_log()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+        var position = scenario.PositionAt(node);
+        scenario.RestartGracefully(node);
+        scenario.Write(node, Scenario.SomeKey);
+
+        scenario.RestartAfterCrash(node);
+
+        Assert.True(scenario.Watch(node, from: position).HasGap);
+    }
+
+    [Fact]
+    public void Connected_stream_survives_crashes_that_are_seconds_apart()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        var reader = scenario.Watch(nodes[0]);
+
+        for (var i = 0; i < 4; i++)
+        {
+            scenario.WriteAll(nodes[0], Keys, $"{i}");
+            scenario.RestartAfterCrash(nodes[1 + (i % 2)]);
+            scenario.RunSeconds(5);
+        }
+
+        scenario.RunUntilEmitted(reader, Keys);
+    }
+
+    [Fact]
+    public void Fresh_position_works_right_after_a_gap()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        var reader = scenario.Watch(nodes[0]);
+        nodes[1].Crash();
+        scenario.RestartAfterCrash(nodes[2]);
+        scenario.RestartAfterCrash(nodes[1]);
+        scenario.RunUntil(() => reader.HasGap, "the gap is reported");
+
+        var resumed = scenario.Watch(nodes[0], from: scenario.PositionAt(nodes[0]));
+        scenario.WriteAll(nodes[0], Keys);
+
+        scenario.RunUntilEmitted(resumed, Keys);
+    }
+
+    [Fact]
+    public void Old_and_fresh_positions_work_while_two_of_five_nodes_are_unreachable()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var nodes = scenario.Cluster.Nodes;
+        var old = scenario.PositionAt(nodes[0]);
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { nodes[3].NodeId, nodes[4].NodeId });
+        scenario.RunSeconds(10);
+        ChangeReader[] readers = [scenario.Watch(nodes[0], from: old), scenario.Watch(nodes[1], from: scenario.PositionAt(nodes[2]))];
+
+        scenario.WriteAll(nodes[0], Keys);
+        scenario.RunSeconds(2);
+        Assert.All(readers, reader => Assert.Equal(Enumerable.Repeat(ChangeKind.Created, Keys.Count), reader.Kinds));
+
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        scenario.RunSeconds(60);
+        Assert.All(readers, reader => Assert.Equal((Keys.Count, false), (reader.Events.Count, reader.HasEnded)));
+    }
+}

@@ -1,0 +1,76 @@
+using System.Text;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Watches;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Watches;
+
+/// <summary>Steps that the simulated watch tests share.</summary>
+internal static class WatchScenario
+{
+    internal static ChangeReader Watch(this Scenario scenario, SimulatedNode at, string? prefix = null, ChangePosition? from = null) =>
+        scenario.Ask(at, node => ChangeReader.OpenAsync(node.Engine!, prefix, from));
+
+    internal static ChangePosition PositionAt(this Scenario scenario, SimulatedNode at) =>
+        scenario.Ask(at, static node => node.Engine!.ReadChangePositionAsync(CancellationToken.None));
+
+    internal static void RunSeconds(this Scenario scenario, double seconds) => scenario.Run(TimeSpan.FromSeconds(seconds));
+
+    /// <summary>Replaces whatever a quorum read finds. A TTL of 0 means none.</summary>
+    internal static void Write(this Scenario scenario, SimulatedNode at, Key key, string value = "1", int ttlSeconds = 0)
+    {
+        var seen = scenario.Do(at, new ReadKey(key, null)).Seen;
+        var put = WriteKey.Put(key, null, Encoding.UTF8.GetBytes(value), seen) with { ExpiresAtMs = ExpiryAt(at, ttlSeconds) };
+        Assert.Equal(OperationStatus.Written, scenario.Do(at, put).Status);
+    }
+
+    internal static void WriteAll(this Scenario scenario, SimulatedNode at, IEnumerable<Key> keys, string value = "1", int ttlSeconds = 0)
+    {
+        foreach (var key in keys)
+        {
+            scenario.Write(at, key, value, ttlSeconds);
+        }
+    }
+
+    internal static void Renew(this Scenario scenario, SimulatedNode at, Key key, int ttlSeconds) =>
+        Assert.Equal(OperationStatus.Found, scenario.Do(at, new ReadKey(key, null) { PutsOffToMs = ExpiryAt(at, ttlSeconds) }).Status);
+
+    /// <summary>Stops a node as its host does, and waits until its next process serves clients.</summary>
+    internal static void RestartGracefully(this Scenario scenario, SimulatedNode node, double downSeconds = 0)
+    {
+        scenario.Cluster.Network.StopListening(node.Host);
+        scenario.Ask(node, static async stopping =>
+        {
+            await stopping.Engine!.DisposeAsync();
+            return true;
+        });
+        scenario.RestartAfterCrash(node, downSeconds);
+    }
+
+    internal static void RestartAfterCrash(this Scenario scenario, SimulatedNode node, double downSeconds = 0)
+    {
+        node.Crash();
+        scenario.RunSeconds(downSeconds);
+        node.Start();
+        scenario.RunUntil(() => node.Engine is { NotServingReason: null }, $"{node.NodeId} serves clients again");
+    }
+
+    /// <summary>Runs until the last event of each key has the ETag that all its replicas report.</summary>
+    internal static void RunUntilEmitted(this Scenario scenario, ChangeReader reader, IEnumerable<Key> keys)
+    {
+        foreach (var key in keys)
+        {
+            var at = scenario.Cluster.Nodes.First(static node => node.IsUp);
+            var tag = RecordTag.Of(scenario.Do(at, new ReadKey(key, 3)).Versions);
+            scenario.RunUntil(() => reader.Of(key) is [.., var last] && last.Tag == tag, $"the newest state of {key} is emitted");
+        }
+
+        Assert.False(reader.HasEnded);
+    }
+
+    private static long ExpiryAt(SimulatedNode at, int ttlSeconds) => ttlSeconds == 0 ? 0 : at.Engine!.TimeMs!.Value + (ttlSeconds * 1000L);
+}
