@@ -73,6 +73,7 @@ internal sealed class PeerRequestHandler(
                 BeginRebalance => await ring.Changes.BeginRebalanceAsync(),
                 PullRecords pull => await ring.Source.ReadAsync(pull, cancellationToken),
                 PullReceipts pull => await ring.Receipts.ReadAsync(pull, cancellationToken),
+                PushReceipts push => await ring.Receipts.StoreAsync(push, cancellationToken),
                 _ => throw new ArgumentException($"Unknown request {request.GetType().Name}.", nameof(request)),
             };
         }

@@ -17,9 +17,9 @@ internal sealed class RingMaintenance
         NodeContext node, EpochTracker views, LocalReplica local, ReplicaClient replicas, Confirmations confirmations, MemberGossip gossip, Random random)
     {
         var handoff = new RecordHandoff(node, local.Records, replicas);
-        var leaveHandoff = new LeaveHandoff(node, confirmations, handoff);
         (_node, _views, _ledger) = (node, views, local.Ledger);
         Receipts = new ReceiptTransfer(node, local.Registers, replicas);
+        var leaveHandoff = new LeaveHandoff(node, confirmations, handoff, Receipts);
         var copy =
             new PartitionCopy(node, local.Ledger, replicas, new PageIntake(node, local.Registers, replicas), Receipts, confirmations);
         Transfer = new OwnershipTransfer(

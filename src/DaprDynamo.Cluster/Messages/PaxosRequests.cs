@@ -41,3 +41,7 @@ public sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho Echo) :
 /// <param name="AfterRequestId">Its request id; 0 for the first page.</param>
 public sealed record PullReceipts(int Partition, ulong AfterPosition, ulong AfterRequestId)
     : PeerRequest(maxMissedSteps: 0, asksForRecords: true);
+
+/// <summary>Asks a replica to store receipts that the sender is about to drop. The response is <see cref="ReplicaMerged"/>.</summary>
+/// <param name="Receipts">The receipts, each with the ring position of its key.</param>
+public sealed record PushReceipts(ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts) : PeerRequest(maxMissedSteps: 0);

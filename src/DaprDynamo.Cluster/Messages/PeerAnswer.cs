@@ -87,7 +87,7 @@ public abstract record PeerAnswer
         Retry = f.Choice(9, m?.Retry),
     };
 
-    private static KeyValuePair<ulong, Receipt> PositionedReceipt(ref FieldWalk f, KeyValuePair<ulong, Receipt> m) =>
+    internal static KeyValuePair<ulong, Receipt> PositionedReceipt(ref FieldWalk f, KeyValuePair<ulong, Receipt> m) =>
         new(f.Fixed(1, m.Key), f.Item(2, m.Value, Plain.Receipt));
 
     private static MemberStatus Status(ref FieldWalk f, MemberStatus? m) => new(

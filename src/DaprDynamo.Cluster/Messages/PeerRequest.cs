@@ -119,6 +119,7 @@ public abstract record PeerRequest
                 new(f.Fixed(1, m?.Feed), f.Signed(2, m?.After), f.OptionalKey(3, m?.Prefix), f.Number(4, m?.WaitMs)))
             ?? Kind(ref f, 29, m as PullReceipts, (ref f, m) =>
                 new(f.Number(1, m?.Partition), f.Fixed(2, m?.AfterPosition), f.Fixed(3, m?.AfterRequestId)))
+            ?? Kind(ref f, 30, m as PushReceipts, (ref f, m) => new(f.List(1, m?.Receipts, PeerAnswer.PositionedReceipt)))
             ?? throw new InvalidDataException("Unknown request from a peer.");
         return m ?? request with { TraceParent = traceParent, Epoch = epoch };
     }

@@ -14,7 +14,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <item>When the node itself leaves, all that its disk holds of partitions it no longer keeps: the ring may have changed while it was cut off.</item>
 /// </list>
 /// </summary>
-internal sealed class LeaveHandoff(NodeContext node, Confirmations confirmations, RecordHandoff handoff)
+internal sealed class LeaveHandoff(NodeContext node, Confirmations confirmations, RecordHandoff handoff, ReceiptTransfer receipts)
 {
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private readonly HashSet<int> _handedOver = [];
@@ -34,6 +34,12 @@ internal sealed class LeaveHandoff(NodeContext node, Confirmations confirmations
         {
             ImmutableArray<string> keeperIds = [.. view.Ring.To.PreferenceListOf(partition).Primaries.Where(nodeId => !confirmations.IsDown(nodeId))];
             if (!await handoff.HandOverAsync(view, partition, keeperIds, onHeld: _ => Task.CompletedTask, _throttle, stopping))
+            {
+                return false;
+            }
+
+            var hasPushedReceipts = await receipts.PushAsync(view, partition, keeperIds, _throttle, stopping);
+            if (!hasPushedReceipts)
             {
                 return false;
             }

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Rebalancing;
 
@@ -13,7 +15,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// </summary>
 internal sealed class ReceiptTransfer(NodeContext node, Registers registers, ReplicaClient replicas)
 {
-    private static readonly TimeSpan PullTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(10);
 
     // The next request of each interrupted copy. A busy partition has hundreds of pages, and might never finish if it had to start over.
     private readonly ConcurrentDictionary<(ulong Epoch, int Partition, string SourceId, ulong Life), PullReceipts> _resumeWith = [];
@@ -35,6 +37,47 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
             [.. page.Select(static row => KeyValuePair.Create(row.Position, row.Receipt))], IsLast: page.Count < limit);
     }
 
+    /// <summary>Stores a page that a peer has pushed.</summary>
+    /// <exception cref="StoreException">The receipts cannot be stored.</exception>
+    internal async Task<PeerAnswer> StoreAsync(PushReceipts request, CancellationToken cancellationToken)
+    {
+        await registers.AddReceiptsAsync(request.Receipts, cancellationToken);
+        return ReplicaMerged.Instance;
+    }
+
+    /// <summary>
+    /// Sends all receipts of a partition to its remaining replicas, when no new replica copies them. Otherwise a shrinking cluster could
+    /// end up with only the replicas that missed them.
+    /// </summary>
+    /// <returns>False if it must be retried.</returns>
+    /// <exception cref="StoreException">The receipts cannot be read.</exception>
+    internal async Task<bool> PushAsync(
+        ClusterView view, int partition, ImmutableArray<string> replicaIds, BackgroundThrottle throttle, CancellationToken stopping)
+    {
+        var next = new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
+        while (true)
+        {
+            var started = node.Time.GetTimestamp();
+            if (await ReadAsync(next, stopping) is not ReceiptsPulled { Receipts: [.., var last] } page)
+            {
+                return true;
+            }
+
+            foreach (var replicaId in replicaIds.Where(replicaId => view.Members[replicaId].Knows >= Feature.Receipts))
+            {
+                var deadline = Deadline.After(PageTimeout, node.Time);
+                var response = await replicas.AskAsync(view, replicaId, new PushReceipts(page.Receipts), deadline, stopping);
+                if (response is not ReplicaMerged)
+                {
+                    return false;
+                }
+            }
+
+            next = next with { AfterPosition = last.Key, AfterRequestId = last.Value.RequestId };
+            await throttle.RestAfterAsync(started, stopping, node.Foreground.Slowdown);
+        }
+    }
+
     /// <summary>Copies all pages from a peer.</summary>
     /// <returns>False if the copy must be retried.</returns>
     /// <exception cref="StoreException">The receipts cannot be stored.</exception>
@@ -51,7 +94,7 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
         while (true)
         {
             var started = node.Time.GetTimestamp();
-            var response = await replicas.AskAsync(view, sourceId, request, Deadline.After(PullTimeout, node.Time), stopping);
+            var response = await replicas.AskAsync(view, sourceId, request, Deadline.After(PageTimeout, node.Time), stopping);
             if (response is not ReceiptsPulled page)
             {
                 return false;

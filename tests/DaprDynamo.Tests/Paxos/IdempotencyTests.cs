@@ -132,6 +132,26 @@ public class IdempotencyTests
     }
 
     [Fact]
+    public void Retry_is_replayed_after_the_cluster_shrinks_to_the_replica_that_missed_it()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (first, second, last) = (scenario.Walk[0], scenario.Walk[1], scenario.Walk[2]);
+        last.Crash();
+        Assert.All(Enumerable.Range(1, 7), id => Assert.True(scenario.Do(first, Write(id, Condition.None)).HasWritten));
+        last.Start();
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        foreach (var leaver in (SimulatedNode[])[first, second])
+        {
+            scenario.Leave(leaver);
+            scenario.RunUntil(() => leaver.Engine!.HasLeft, "it has left");
+        }
+
+        Assert.All(Enumerable.Range(1, 6), id => Assert.Equal(RetryKind.Replay, scenario.Do(last, Write(id, Condition.None)).Retry));
+        Assert.Equal(["7"], ReadDecided(scenario, last, Scenario.SomeKey));
+    }
+
+    [Fact]
     public void Replay_reports_the_original_expiry()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -98,6 +98,7 @@ internal sealed class MessageDraw(ulong seed)
         new AcceptRequest(Key(), Proposal() with { Receipts = Some(Receipt) }, new(Record().Context, Record().Context), Echo()),
         new RegisterAnswer(Flag(), Ballot()) { Receipts = Some(Receipt), HasReceipts = Flag() },
         new PullReceipts(Small(), Number(), Number()),
+        new PushReceipts(Some(() => KeyValuePair.Create(Number(), Receipt()))),
         new ReceiptsPulled(Some(() => KeyValuePair.Create(Number(), Receipt())), Flag()),
         new RequestBundle([new ReadReplica(Key()) { Epoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
         new AnswerBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], Some(Small)),
