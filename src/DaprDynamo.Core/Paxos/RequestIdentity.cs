@@ -60,9 +60,14 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
             return (KindOf(receipt), receipt);
         }
 
-        if (AliasId != 0 && find(AliasId) is { } alias && KindOf(alias) is not RetryKind.KeyReused and var kind)
+        if (AliasId != 0 && find(AliasId) is { } alias)
         {
-            return (kind, alias);
+            // A write that was first sent alone could be any of several identical ones.
+            var kind = GroupId == 0 ? KindOf(alias) : RetryKind.Ambiguous;
+            if (kind != RetryKind.KeyReused)
+            {
+                return (kind, alias);
+            }
         }
 
         var isFromOtherBatch = GroupId != 0 && find(GroupId) is { } group && group != GroupReceipt;

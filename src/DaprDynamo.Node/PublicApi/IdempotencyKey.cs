@@ -50,7 +50,9 @@ internal static class IdempotencyKey
     {
         var id = Hash(FormattableString.Invariant($"{index} of {count}"), seed: shared.Id);
         var fingerprint = FingerprintOf(Hash(FormattableString.Invariant($"{count}"), seed: shared.Id));
-        return new(id, fingerprint, LegacyId: index == 0 ? shared.LegacyId : id) { GroupId = shared.Id };
+
+        // Release 0.2.0 executes such writes once and reports that outcome for all of them, so they share its receipt.
+        return shared with { Id = id, Fingerprint = fingerprint, GroupId = shared.Id };
     }
 
     /// <summary>Never 0, which means "no id".</summary>

@@ -88,6 +88,15 @@ public class IdempotencyKeyTests
         Assert.Equal(RetryKind.Ambiguous, KindAfter([three[2]], alone));
         Assert.Equal(RetryKind.Ambiguous, KindAfter([three[2]], IdempotencyKey.IdentifyCopy(alone, 0, 2)));
         Assert.Equal(RetryKind.Ambiguous, KindAfter([alone], three[1]));
+        Assert.Equal(RetryKind.Ambiguous, KindAfter([Identify("a")], three[1]));
+    }
+
+    [Fact]
+    public void Identical_writes_that_release_0_2_0_executed_are_all_replayed()
+    {
+        var alone = Identify("a", isShared: true);
+
+        Assert.Equal(RetryKind.Replay, KindAfter([alone.ToLegacy()], IdempotencyKey.IdentifyCopy(alone, index: 1, count: 2)));
     }
 
     [Theory]
