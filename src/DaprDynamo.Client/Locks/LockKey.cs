@@ -13,6 +13,12 @@ namespace DaprDynamo.Client.Locks;
 /// <param name="time">The clock of the lease terms.</param>
 internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, TimeProvider time)
 {
+    /// <summary>
+    /// A conditional write is on a majority whatever its quorum. The cluster's default could be larger, and would then make the lock
+    /// unavailable while one replica is down.
+    /// </summary>
+    private const int MajorityOnly = 1;
+
     private readonly long _origin = time.GetTimestamp();
 
     internal string Name => name;
@@ -41,7 +47,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// </returns>
     internal async Task<(bool IsCreated, LockValue? Value)> CreateAsync(string owner, CancellationToken cancellationToken)
     {
-        var create = new KeyRequest(HttpMethod.Post, name, Quorum: null)
+        var create = new KeyRequest(HttpMethod.Post, name, MajorityOnly)
         {
             Body = Encoding.UTF8.GetBytes($$"""{"value":"{{JsonEncodedText.Encode(owner)}}"}"""),
             IsFirst = true,
@@ -85,7 +91,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// <summary>Deletes the key if it still has this ETag.</summary>
     internal async Task ReleaseAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
     {
-        var release = new KeyRequest(HttpMethod.Delete, name, Quorum: null) { IfMatch = tag };
+        var release = new KeyRequest(HttpMethod.Delete, name, MajorityOnly) { IfMatch = tag };
         using var answer = await SendAsync(release, cancellationToken).ConfigureAwait(false);
     }
 

@@ -24,6 +24,25 @@ public sealed class LockTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
+    public async Task Lock_does_not_wait_for_a_write_quorum_beyond_the_majority()
+    {
+        var writes = new List<string>();
+        var client = store.Client(new Intercepting((request, forward) =>
+        {
+            if (request.Method != HttpMethod.Get)
+            {
+                writes.Add(request.RequestUri!.Query);
+            }
+
+            return forward();
+        }));
+
+        await (await client.AcquireLockAsync("locks/majority", Ttl)).DisposeAsync();
+
+        Assert.Equal(2, writes.Count(query => query.Contains("quorum=1", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Waiter_acquires_the_lock_after_its_release()
     {
         var polling = new TaskCompletionSource();
