@@ -127,10 +127,10 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
     {
         var (operation, conditions) = asked;
         var (hasValue, isMet) = (result.Versions.IsLive, conditions.AreMetBy(result.Versions));
-        if (isMet && operation is WriteKey { Expected.HasValue: { } expected } && expected != hasValue)
+        if (isMet && operation is WriteKey { Expected.HasValue: { } expected } && (expected != hasValue || !conditions.AreGiven))
         {
-            // It is the method alone that wants a value, or none.
-            return hasValue ? AlreadyExists(operation, result) : NotFound;
+            // Only the method requires a value, or none. For a replayed rejection, the key may have changed since.
+            return expected ? NotFound : AlreadyExists(operation, result);
         }
 
         var (type, detail) = (isMet, hasValue) switch

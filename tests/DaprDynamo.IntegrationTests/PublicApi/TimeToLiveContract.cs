@@ -146,5 +146,18 @@ public abstract class TimeToLiveContract(IApiUnderTest target, ITestOutputHelper
         (await Api.GetAsync(key)).ShouldBeProblem(404);
     }
 
+    [Fact]
+    public async Task Retry_of_a_rejected_overwrite_that_keeps_the_expiry_gets_404_again()
+    {
+        var key = NewKey();
+        (await OverwriteAsync()).ShouldBeProblem(404);
+        await CreatedAsync(key, "1");
+
+        (await OverwriteAsync()).ShouldBeProblem(404);
+
+        Task<ApiAnswer> OverwriteAsync() =>
+            Api.SendAsync(HttpMethod.Put, KeyApi.PathOf(key) + "?overwrite=true&ttl=keep", """{"value":2}""", ("Idempotency-Key", "once"));
+    }
+
     private static DateTime EndOf(ApiAnswer answer) => answer.Json.GetProperty("expiresAt").GetDateTime();
 }
