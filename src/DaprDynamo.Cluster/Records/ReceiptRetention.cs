@@ -8,12 +8,14 @@ namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
 /// Timestamps receipts and deletes them after the retention period. A wrong clock must not shorten that period, so timestamps advance
-/// with the monotonic clock, and nothing is deleted until the process has run for a whole period. By then, every receipt of an earlier
-/// run is old enough, whatever its timestamp says.
+/// with the monotonic clock. Once the process has run for a whole period, every receipt of an earlier run is old enough, whatever its
+/// timestamp says. A long period can exceed the time between restarts, so after an hour, receipts that are a day overdue are deleted too.
 /// </summary>
 internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, TimeProvider time, ILogger logger)
 {
     private const int SweepsPerPeriod = 2;
+    private const long MaxClockErrorMs = 24 * 60 * 60 * 1000;
+    private static readonly TimeSpan MaxSweepInterval = TimeSpan.FromHours(1);
 
     private readonly long _startedAt = time.GetTimestamp();
     private readonly long _startedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -47,7 +49,7 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
     {
         var period = TimeSpan.FromMilliseconds(limits.ReceiptRetentionMs);
         var throttle = new BackgroundThrottle(time);
-        await Task.Delay(period, time, stopping);
+        await Task.Delay(AtMostAnHour(period), time, stopping);
         while (true)
         {
             try
@@ -59,9 +61,11 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
                 logger.LogWarning(failure, "Failed to delete expired idempotency keys; retrying later");
             }
 
-            await Task.Delay(period / SweepsPerPeriod, time, stopping);
+            await Task.Delay(AtMostAnHour(period / SweepsPerPeriod), time, stopping);
         }
     }
+
+    private static TimeSpan AtMostAnHour(TimeSpan delay) => delay < MaxSweepInterval ? delay : MaxSweepInterval;
 
     private async Task SweepAsync(BackgroundThrottle throttle, CancellationToken stopping)
     {
@@ -72,7 +76,8 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
 
             // The upper bound removes receipts of an earlier run whose clock was ahead. It is a day away, so that it cannot hit receipts
             // that are added while this call waits for a stalled disk.
-            var retained = (NowMs - limits.ReceiptRetentionMs, NowMs + (long)TimeSpan.FromDays(1).TotalMilliseconds);
+            var oldestMs = NowMs - limits.ReceiptRetentionMs;
+            var retained = oldestMs >= _startedAtMs ? (oldestMs, NowMs + MaxClockErrorMs) : (oldestMs - MaxClockErrorMs, long.MaxValue);
             cursor = await store.DeleteExpiredAsync(after, limits.ReceiptsPerPage, retained, stopping);
             await throttle.RestAfterAsync(started, stopping);
         }

@@ -1,0 +1,34 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Tests.Paxos;
+
+public class ReceiptRetentionTests
+{
+    private const int DayMs = 24 * 60 * 60 * 1000;
+
+    [Fact]
+    public async Task Node_that_restarts_within_the_window_deletes_receipts_that_are_a_day_overdue()
+    {
+        var time = new FakeTimeProvider();
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        await using var store = new MemoryRecordStore(new PartitionSpace(1));
+        await store.Receipts.AddAsync(
+            [new(1, Receipt.Unknown(1), nowMs - (9L * DayMs)), new(1, Receipt.Unknown(2), nowMs - (7L * DayMs))], CancellationToken.None);
+        using var stopping = new CancellationTokenSource();
+        var retention = new ReceiptRetention(store.Receipts, new() { ReceiptRetentionMs = 7 * DayMs }, time, NullLogger.Instance);
+        var running = retention.RunAsync(stopping.Token);
+
+        time.Advance(TimeSpan.FromHours(1));
+        await stopping.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+
+        var left = await store.Receipts.ReadPageAsync(default, ulong.MaxValue, limit: 10, CancellationToken.None);
+        Assert.Equal(2UL, Assert.Single(left).Receipt.RequestId);
+    }
+}
