@@ -29,9 +29,9 @@ nodes:
   count: 3
   image:
     repository: daprdynamo-node
-  # "helm upgrade" refuses to stop a ready node while another node is not ready. To skip this check for one upgrade, set this value to the
-  # Helm revision number that the upgrade will create. With 0, the check always runs. This is a revision number instead of true or false, so
-  # that a value that Helm carries over cannot turn off the check for later upgrades.
+  # "helm upgrade" refuses to stop a ready node while another node is not ready. To skip this check for the next upgrade only, set this
+  # value to the current revision plus 1. "helm list" shows the current revision. With 0, the check always runs. This is a revision number
+  # instead of true or false, so that a value that Helm carries over cannot turn off the check for later upgrades.
   skipUpgradeCheckForRevision: 0
   # How nodes communicate with each other: Direct, or Dapr (all traffic goes through their sidecars). You cannot change this after
   # installation.

@@ -17,7 +17,7 @@ internal sealed class ReplicationMetrics : IDisposable
         _running = running;
         _meter = meters.Create(NodeMeter.Options("DaprDynamo.Replication", identity));
         _meter.CreateObservableGauge("dynamo.hints.pending", HintsPending, "{hint}",
-            "Records that this node holds until an unreachable member returns (hints).");
+            "The number of hints: writes that this node stores for an unreachable member until it returns.");
         _meter.CreateObservableGauge("dynamo.members.suspect", MembersSuspect, "{member}", "Members that are not responding to this node.");
         _meter.CreateObservableGauge(
             "dynamo.disk.faulty", DiskFaulty, "{disk}", "Whether this node's disk is stalled or failing (1) or not (0).");
