@@ -175,7 +175,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         Insert(item);
     }
 
-    /// <summary>Concurrent changes of a key can be reported out of order. A removal that arrives first cancels the later addition.</summary>
+    /// <summary>Changes of a key can be reported out of order. A removal that arrives first cancels the later addition.</summary>
     private void Remove(Item item, int partition)
     {
         if (_items.TryGetValue(item, out var queued) && !queued.IsCancellation)

@@ -16,7 +16,8 @@ internal sealed class ChangeLogClient(NodeContext node, ReplicaClient replicas, 
 
     /// <summary>Reads the page after a position, and waits up to <paramref name="waitMs"/> for a first entry.</summary>
     /// <returns>Null if the request failed.</returns>
-    internal Task<ChangesRead?> ReadAsync(string nodeId, FeedPosition after, Key? prefix, int waitMs, CancellationToken cancellationToken) =>
+    internal Task<ChangesRead?> ReadAsync(
+        string nodeId, FeedPosition after, Key? prefix, int waitMs, CancellationToken cancellationToken) =>
         SendAsync(nodeId, new(after.Feed, after.Number, prefix, waitMs), Timeout, cancellationToken);
 
     /// <returns>The end of a member's log; null if the request failed.</returns>

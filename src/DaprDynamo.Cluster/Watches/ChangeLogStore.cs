@@ -90,7 +90,7 @@ internal sealed class ChangeLogStore
         }
         catch (Exception failure) when (failure is StoreException or TimeoutException)
         {
-            _node.Logger.LogWarning("Failed to save the change log, so watches may report a gap after the restart: {Reason}", failure.Message);
+            _node.Logger.LogWarning("Failed to save the change log, so watches may report a gap: {Reason}", failure.Message);
         }
     }
 

@@ -37,7 +37,8 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     private bool HasCapacity => _pending.Count < node.Options.Watches.PendingKeys;
 
     /// <summary>Runs the stream; see <see cref="StorageNode.ReadChangesAsync"/>. Call it once.</summary>
-    internal async IAsyncEnumerable<ChangeBatch> ReadAsync(ChangePosition? from, [EnumeratorCancellation] CancellationToken cancellationToken)
+    internal async IAsyncEnumerable<ChangeBatch> ReadAsync(
+        ChangePosition? from, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var registration = hub.Add(_watch, prefix?.Utf8 ?? default);
         await hub.WhenAttachedAsync(cancellationToken);
@@ -86,8 +87,9 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
             return;
         }
 
-        var requests = cursor.Behind.Select(log => (log.NodeId, logs.ReadAsync(log.NodeId, log.After, prefix, waitMs: 0, cancellationToken)));
-        foreach (var (nodeId, request) in requests.ToList())
+        var requests = cursor.Behind
+            .Select(log => (log.NodeId, logs.ReadAsync(log.NodeId, log.After, prefix, waitMs: 0, cancellationToken))).ToList();
+        foreach (var (nodeId, request) in requests)
         {
             if (await request is not { } page)
             {

@@ -22,8 +22,8 @@ internal sealed class EmittedStates(int minKeys)
         var includesChange = state.HasMajority || change.Reporters.All(state.Responders.Contains);
 
         // This node's clock can be slightly behind the reporter's.
-        var isExpiryOpen = state.Record.Siblings.Any(
-            sibling => sibling.ExpiresAtMs != 0 && (nowMs is null || (sibling.ExpiresAtMs > nowMs && sibling.ExpiresAtMs <= change.ExpiredAtMs)));
+        var isExpiryOpen = state.Record.Siblings.Select(static sibling => sibling.ExpiresAtMs)
+            .Any(expiry => expiry != 0 && (nowMs is null || (expiry > nowMs && expiry <= change.ExpiredAtMs)));
         return includesChange && !isExpiryOpen;
     }
 

@@ -52,7 +52,8 @@ internal sealed class KeyStateReader(NodeContext node, EpochTracker views, Repli
         if (missing > 0)
         {
             var writes = stale.ToDictionary(
-                static nodeId => nodeId, nodeId => replicas.MergeAsync(view, nodeId, key, merged, MergeCause.ReadRepair, startedAt, deadline));
+                static nodeId => nodeId,
+                nodeId => replicas.MergeAsync(view, nodeId, key, merged, MergeCause.ReadRepair, startedAt, deadline));
             var written = await CollectAsync(writes, deadline, IsWrittenBack);
             if (!IsWrittenBack(written))
             {

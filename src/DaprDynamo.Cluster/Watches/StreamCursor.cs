@@ -59,7 +59,10 @@ internal sealed class StreamCursor
 
     /// <summary>The logs that the stream must read itself, and can.</summary>
     internal IReadOnlyList<(string NodeId, FeedPosition After)> Behind =>
-        [.. _members.Where(static member => member.Value is { IsBehind: true, IsResponding: true }).Select(static m => (m.Key, m.Value.At))];
+    [
+        .. _members.Where(static member => member.Value is { IsBehind: true, IsResponding: true })
+            .Select(static member => (member.Key, member.Value.At)),
+    ];
 
     /// <summary>Advances to the hub's state.</summary>
     /// <param name="feeds">The state.</param>

@@ -21,10 +21,12 @@ internal static class IdleNode
             Settings = settings,
             NodeId = "node-1",
             Address = new Uri("http://node-1"),
-            InitialMembers = InitialRing.Of(settings, Enumerable.Range(1, 5).Select(number => ($"node-{number}", new Uri($"http://node-{number}"), "default"))),
+            InitialMembers = InitialRing.Of(
+                settings, Enumerable.Range(1, 5).Select(number => ($"node-{number}", new Uri($"http://node-{number}"), "default"))),
         };
         var time = TimeProvider.System;
-        var members = await MemberTable.OpenAsync(membership, new MemoryRecordStore(settings.Space), new AsyncPulse(time), NullLogger.Instance, CancellationToken.None);
+        var members = await MemberTable.OpenAsync(
+            membership, new MemoryRecordStore(settings.Space), new AsyncPulse(time), NullLogger.Instance, CancellationToken.None);
         return new NodeContext(
             members, new StorageNodeOptions(), time, new ClusterTime(time), session: 1, new DiskHealth(time), NullLogger.Instance);
     }

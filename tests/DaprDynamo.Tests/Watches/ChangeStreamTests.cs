@@ -63,7 +63,8 @@ public class ChangeStreamTests
         await WriteAsync(cluster["node-3"], "k201");
 
         await Poll.UntilAsync(
-            () => second.Events.Select(change => change.Key.ToString()).ToHashSet().IsSupersetOf(Enumerable.Range(1, 201).Select(number => $"k{number}")),
+            () => second.Events.Select(change => change.Key.ToString()).ToHashSet()
+                .IsSupersetOf(Enumerable.Range(1, 201).Select(number => $"k{number}")),
             () => $"Only {second.Events.Count} keys were emitted.");
         Assert.False(second.HasGap);
     }
