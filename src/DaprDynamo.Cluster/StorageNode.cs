@@ -267,10 +267,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public Task<OperationResult> DeleteListedAsync(Key key, Deadline deadline, CancellationToken cancellationToken) => _scan.DeleteToldAsync(key, deadline, cancellationToken);
 
     /// <summary>
-    /// The time on which most clocks of the cluster agree, by which values end, in milliseconds since 1970; null when this node has not heard enough of
-    /// them yet.
+    /// The cluster time, by which values expire, in milliseconds since 1970; null until enough members have confirmed it after a start, a
+    /// suspend or a jump of this node's clock.
     /// </summary>
-    public long? TimeMs => _node.ClusterTime.IsKnown ? _node.ClusterTime.NowMs : null;
+    public long? TimeMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.Ms : null;
 
     /// <summary>How many of the node's keys have values that have ended and are not removed yet: its store counts them as if they had not.</summary>
     public long EndedKeys => _local.Records.Trees.CountEnded(_node.ClusterTime.NowMs);

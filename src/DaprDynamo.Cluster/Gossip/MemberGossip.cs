@@ -195,6 +195,8 @@ internal sealed class MemberGossip(
             return;
         }
 
+        // A node that has just created its cluster must know the time for its first request, not only after the next heartbeat.
+        node.UpdateClusterTime();
         var synced = view.Present.Where(nodeId => nodeId == node.SelfId || sync.HasSyncedWith(nodeId)).ToList();
         var isKnown = own.State != MemberState.New || view.Present.Except(synced).All(replicas.Detector.IsSuspect);
         IsSynced = synced.Count * 2 > view.Present.Length && isKnown;

@@ -23,6 +23,8 @@ internal sealed class CatchUp(NodeContext node, TransferLedger ledger, PeerStatu
     /// </summary>
     private static readonly TimeSpan SharedOutageTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan ClusterTimeTimeout = TimeSpan.FromSeconds(10);
+
     private readonly TimeSpan _peerTimeout = TimeSpan.FromMilliseconds(node.Options.SyncPatienceMs + node.Options.HeartbeatIntervalMs);
     private volatile string? _waitReason = Checking;
     private volatile int _diskFaultsHandled;
@@ -79,9 +81,19 @@ internal sealed class CatchUp(NodeContext node, TransferLedger ledger, PeerStatu
             awaited.RemoveAll(attempt.SharedOutage.GetValueOrDefault);
         }
 
-        return awaited.Count == 0 ? null
+        return awaited.Count == 0 ? ClusterTimeWaitReason(attempt, view, live.Count)
             : node.Disk.State == DiskState.Full ? "The node cannot copy the writes that it missed, because its disk is full."
             : $"The node is copying the writes that it missed from {string.Join(", ", awaited)}.";
+    }
+
+    /// <summary>
+    /// Keeps requests for values with a TTL away from a restarted node until it can serve them. The wait is bounded, and skipped without
+    /// a live majority, because the node can serve all other values.
+    /// </summary>
+    private string? ClusterTimeWaitReason(Attempt attempt, ClusterView view, int livePeers)
+    {
+        var mayLearnTime = (livePeers + 1) * 2 > view.Present.Length && node.Time.GetElapsedTime(attempt.WaitingSince) < ClusterTimeTimeout;
+        return mayLearnTime && !node.ClusterTime.IsKnown ? "The node is waiting for the other members to confirm the cluster time." : null;
     }
 
     /// <summary>Whether to wait for a peer. One that is unresponsive or has a faulty disk might never complete its part.</summary>

@@ -91,20 +91,22 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
         var uncertain = Enumerable.Range(0, view.Settings.Space.Count)
             .Where(partition => told.MembersOf(partition).Length < KeyCoverage.NeededOf(view, partition)).ToImmutableSortedSet();
         var keys = ImmutableArray.CreateBuilder<ListedKey>(found.Count);
+        var isTimeUnknown = false;
         if (effort == ScanEffort.Candidates)
         {
             keys.AddRange(found.Select(one => one.Key));
         }
         else
         {
-            foreach (var (key, isKnown) in await SettleAsync(view, found, deadline, cancellationToken))
+            foreach (var (key, failure) in await SettleAsync(view, found, deadline, cancellationToken))
             {
                 if (key is { } live)
                 {
                     keys.Add(live);
                 }
 
-                uncertain = isKnown ? uncertain : uncertain.Add(view.Settings.Space.PartitionOf(key!.Value.Key));
+                uncertain = failure is null ? uncertain : uncertain.Add(view.Settings.Space.PartitionOf(key!.Value.Key));
+                isTimeUnknown |= failure is { IsTimeUnknown: true };
             }
         }
 
@@ -114,6 +116,7 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
             [.. Enumerable.Range(0, view.Settings.Space.Count).Where(partition => told.MembersOf(partition).IsEmpty)])
         {
             UncertainPartitions = [.. uncertain],
+            IsTimeUnknown = isTimeUnknown,
         };
     }
 
@@ -121,17 +124,24 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
     private static bool IsByReplicas(ClusterView view, Key key, OperationResult result) =>
         result.Answered.Count(view.PreferenceListOf(key).Primaries.Contains) >= KeyCoverage.NeededOf(view, view.Settings.Space.PartitionOf(key));
 
-    /// <summary>Reads the keys of which the replicas do not say the same: they may be deleted, or new.</summary>
-    /// <returns>The keys in their order, null in place of those without a value; and whether that is certain, or only what some replica says.</returns>
-    private async Task<(ListedKey? Key, bool IsCertain)[]> SettleAsync(
+    /// <summary>
+    /// Reads the keys on which the replicas disagree, and drops expired keys: a replica that does not know the cluster time lists those.
+    /// </summary>
+    /// <returns>The keys in order, with null for those without a value. A key that could not be read comes with the failure.</returns>
+    private async Task<(ListedKey? Key, OperationResult? Failure)[]> SettleAsync(
         ClusterView view, IReadOnlyList<(ListedKey Key, bool IsAgreed)> found, Deadline deadline, CancellationToken cancellationToken)
     {
-        var settled = new (ListedKey? Key, bool IsCertain)[found.Count];
+        var settled = new (ListedKey? Key, OperationResult? Failure)[found.Count];
         var toRead = new Queue<int>();
+        var now = node.ClusterTime.Read();
         for (var i = 0; i < settled.Length; i++)
         {
-            settled[i] = (found[i].Key, found[i].IsAgreed);
-            if (!found[i].IsAgreed)
+            var (listed, isAgreed) = found[i];
+            if (isAgreed && (now.IsKnown || listed.ExpiresAtMs == 0))
+            {
+                settled[i] = (now.HasPassed(listed.ExpiresAtMs) ? null : listed, null);
+            }
+            else
             {
                 toRead.Enqueue(i);
             }
@@ -150,9 +160,9 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
                 var result = await ReadToldAsync(view, key.Key, deadline, cancellationToken);
                 settled[next] = result.Status switch
                 {
-                    OperationStatus.Found => (ListedKey.Of(key.Key, result.Versions, key.ChangedAtMs), true),
-                    OperationStatus.NotFound => (null, true),
-                    _ => (key, false),
+                    OperationStatus.Found => (ListedKey.Of(key.Key, result.Versions, key.ChangedAtMs), null),
+                    OperationStatus.NotFound => (null, null),
+                    _ => (key, result),
                 };
             }
         }

@@ -11,7 +11,7 @@ namespace DaprDynamo.Cluster.Membership;
 /// <param name="members">Who belongs to the cluster, and the node itself.</param>
 /// <param name="options">How the node works.</param>
 /// <param name="time">Its time.</param>
-/// <param name="clusterTime">The time by which values end.</param>
+/// <param name="clusterTime">The time by which values expire.</param>
 /// <param name="session">This life of the node: told from all others by a number drawn at its start.</param>
 /// <param name="disk">The state of its disk.</param>
 /// <param name="logger">Told what an operator should know.</param>
@@ -52,6 +52,16 @@ internal sealed class NodeContext(
 
     /// <summary>Whether clients have to wait: work in the background that can wait too rests longer then.</summary>
     internal ForegroundLatency Foreground { get; } = new(time);
+
+    /// <summary>Recomputes the cluster time for the current members. It stays unknown until the node has found its cluster.</summary>
+    internal void UpdateClusterTime()
+    {
+        var present = members.Current.Present;
+        if (!present.IsEmpty)
+        {
+            clusterTime.Update(present.Remove(SelfId));
+        }
+    }
 
     /// <summary>A number for a ballot that nobody has used or ever will, whatever this node forgets.</summary>
     internal ulong DrawProposerId() => session + (ulong)Interlocked.Increment(ref _proposerIds);

@@ -15,6 +15,12 @@ public sealed record KeyPage(ImmutableArray<ListedKey> Keys, Key? ContinueAfter,
 {
     /// <summary>The partitions that fewer replicas answered for than a read asks: keys may be missing, and deleted ones may be told. Those that are missing are among them.</summary>
     public ImmutableArray<int> UncertainPartitions { get; init; } = [];
+
+    /// <summary>
+    /// Whether some of the keys may have expired, which the node cannot determine without the cluster time. Their partitions are among
+    /// the <see cref="UncertainPartitions"/>.
+    /// </summary>
+    public bool IsTimeUnknown { get; init; }
 }
 
 /// <summary>A key that has a value, as one replica knows it.</summary>

@@ -40,7 +40,10 @@ public enum OperationStatus
     /// <summary>The node could not do it for a reason of its own, told in its log.</summary>
     Failed = 11,
 
-    /// <summary>The node belongs to no cluster, or has not heard yet what changed while it was away. Nothing was done.</summary>
+    /// <summary>
+    /// The node belongs to no cluster, has not learned yet what changed while it was down, or lacks the cluster time (see
+    /// <see cref="OperationResult.IsTimeUnknown"/>). Nothing was changed.
+    /// </summary>
     NotServing = 12,
 
     /// <summary>The key is not what a decided operation expects of it. Nothing was done, and what the key has is told.</summary>
@@ -87,4 +90,15 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// and an ambiguous retry <see cref="OperationStatus.QuorumNotReached"/>.
     /// </summary>
     public RetryKind Retry { get; init; }
+
+    /// <summary>
+    /// Whether the status is <see cref="OperationStatus.NotServing"/> because the result depends on whether a value has expired, and the
+    /// coordinator does not know the cluster time. It is a flag because release 0.2.0 could not handle a new status.
+    /// </summary>
+    public bool IsTimeUnknown { get; init; }
+
+    /// <summary>Creates the rejection that <see cref="IsTimeUnknown"/> describes.</summary>
+    /// <param name="coordinator">The node that does not know the time.</param>
+    public static OperationResult TimeUnknown(string coordinator) =>
+        new(OperationStatus.NotServing, coordinator) { IsTimeUnknown = true, HasChangedNothing = true };
 }

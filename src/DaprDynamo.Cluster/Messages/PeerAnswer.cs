@@ -85,6 +85,7 @@ public abstract record PeerAnswer
         Seen = f.OptionalContext(7, m?.Seen) ?? VersionVector.Empty,
         HasChangedNothing = f.Flag(8, m?.HasChangedNothing),
         Retry = f.Choice(9, m?.Retry),
+        IsTimeUnknown = f.Flag(10, m?.IsTimeUnknown),
     };
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceipt(ref FieldWalk f, KeyValuePair<ulong, Receipt> m) =>

@@ -38,6 +38,7 @@ internal static class CoordinatorRules
     {
         OperationStatus.StoreFull => !operation.IsDecided || result.HasChangedNothing,
         OperationStatus.Failed or OperationStatus.QuorumNotReached => result.HasChangedNothing,
+        OperationStatus.NotServing => result.IsTimeUnknown,
 
         // A second proposer for a busy key would only compete with the first.
         OperationStatus.Overloaded => !operation.IsDecided,

@@ -25,7 +25,13 @@ internal sealed class KeyOperations(NodeContext node, ReadCoordinator reads, Wri
     private async Task<OperationResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var read = await reads.ReadAsync(operation, cancellationToken);
-        var found = node.ClusterTime.Now(read.Merged);
+        var now = node.ClusterTime.Read();
+        if (read.Verdict == QuorumVerdict.Reached && !now.CanEvaluate(read.Merged))
+        {
+            return OperationResult.TimeUnknown(node.SelfId);
+        }
+
+        var found = now.WithoutExpired(read.Merged);
         if (read.Verdict == QuorumVerdict.Reached && found.Siblings.Length > 1)
         {
             node.Statistics.CountReadWithSiblings();
@@ -88,21 +94,19 @@ internal sealed class KeyOperations(NodeContext node, ReadCoordinator reads, Wri
 
     private async Task<OperationResult> WriteAsync(RunningOperation operation, WriteKey write, CancellationToken cancellationToken)
     {
-        // A client is shown its own write even when that took so long that the value has ended.
-        var now = node.ClusterTime.NowMs;
-        var shownAsOf = write.ExpiresAtMs == 0 ? now : Math.Min(now, write.ExpiresAtMs - 1);
-
         // 1. Read the key, where the client expects something of it.
-        var (known, found) = (DottedVersionVectorSet.Empty, DottedVersionVectorSet.Empty);
-        if (write.Expected != Condition.None)
+        var read = write.Expected == Condition.None ? null : await reads.ReadAsync(operation, cancellationToken);
+        var now = node.ClusterTime.Read();
+        var known = read?.Merged ?? DottedVersionVectorSet.Empty;
+        var found = now.WithoutExpired(known);
+        if (read?.Verdict == QuorumVerdict.Reached && !now.CanEvaluate(known))
         {
-            var read = await reads.ReadAsync(operation, cancellationToken);
-            known = read.Merged;
-            found = node.ClusterTime.Now(known);
-            if (read.Verdict != QuorumVerdict.Reached || !write.Expected.IsMetBy(found))
-            {
-                return ResultOf(operation, read, found, found.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound);
-            }
+            return OperationResult.TimeUnknown(node.SelfId);
+        }
+
+        if (read is not null && (read.Verdict != QuorumVerdict.Reached || !write.Expected.IsMetBy(found)))
+        {
+            return ResultOf(operation, read, found, found.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound);
         }
 
         // 2. Change the record here, and have as many replicas take it in as the client wants.
@@ -118,20 +122,35 @@ internal sealed class KeyOperations(NodeContext node, ReadCoordinator reads, Wri
                 _ => OperationStatus.Written,
             };
 
+            // The client is shown its own write even if that has already expired.
+            var shownAt = write.ExpiresAtMs == 0 ? now : now with { Ms = Math.Min(now.Ms, write.ExpiresAtMs - 1) };
+
             // What stands beside the write may be known only to those that were read.
-            return ResultOf(outcome, done, seenNow, node.ClusterTime.AsOf(shownAsOf, found.Delete(seen).Merge(outcome.Versions)));
+            return ResultOf(outcome, done, seenNow, shownAt.WithoutExpired(found.Delete(seen).Merge(outcome.Versions)));
         }
 
-        var there = node.ClusterTime.Now(outcome.Versions);
+        // This includes a record with too many siblings, some of which may have expired.
+        if (!now.CanEvaluate(outcome.Versions))
+        {
+            return OperationResult.TimeUnknown(node.SelfId);
+        }
+
+        var there = now.WithoutExpired(outcome.Versions);
         return write.Expected.IsMetBy(NowWith(outcome.Versions))
             ? new OperationResult(OperationStatus.TooManySiblings, node.SelfId) { Versions = there }
             : ResultOf(outcome, there.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound, there.Context, there);
 
         // Put together first: what has ended for one replica has a later end for another that knows of it.
-        DottedVersionVectorSet NowWith(DottedVersionVectorSet stored) => node.ClusterTime.Now(known.Merge(stored));
+        DottedVersionVectorSet NowWith(DottedVersionVectorSet stored) => now.WithoutExpired(known.Merge(stored));
 
         DottedVersionVectorSet? Change(DottedVersionVectorSet stored, Func<Actor> actor)
         {
+            // This replica may store a value with a TTL that the read did not return.
+            if (read is not null && !now.CanEvaluate(known.Merge(stored)))
+            {
+                return null;
+            }
+
             // Others may know that an end was put off: what has ended here stays until they are asked, see TombstoneReaper.
             if (write.Value is not { } value)
             {
@@ -139,7 +158,7 @@ internal sealed class KeyOperations(NodeContext node, ReadCoordinator reads, Wri
             }
 
             // This replica alone may have a value, or have just got it: of two creates at one coordinator the second finds the first.
-            var current = node.ClusterTime.Now(stored);
+            var current = now.WithoutExpired(stored);
             var together = NowWith(stored);
             if (!write.Expected.IsMetBy(together))
             {

@@ -213,6 +213,7 @@ internal sealed class OperationRouter(
     {
         var (full, overloaded) = (hasTried, false);
         OperationResult? withoutQuorum = null;
+        OperationResult? withoutTime = null;
 
         // 1. One replica after the other, until one has certainly taken it, or may have.
         foreach (var nodeId in CoordinatorsFor(operation))
@@ -229,6 +230,7 @@ internal sealed class OperationRouter(
 
                 overloaded |= result.Status == OperationStatus.Overloaded;
                 withoutQuorum = result.Status == OperationStatus.QuorumNotReached ? result : withoutQuorum;
+                withoutTime = result.IsTimeUnknown ? result : withoutTime;
                 if (CoordinatorRules.MayTryNext(operation.Operation, result) && HasTimeForAttempt(operation))
                 {
                     continue;
@@ -249,6 +251,12 @@ internal sealed class OperationRouter(
         if (!hasTried && operation.PreferenceList.Primaries.Contains(node.SelfId))
         {
             return await operations.ExecuteAsync(operation, cancellationToken);
+        }
+
+        // A replica is reachable and has the key, so this is no case for a fallback.
+        if (withoutTime is not null)
+        {
+            return withoutTime;
         }
 
         // 3. Any other node stands in, if it may. A member that leaves hands its hints over, and makes none.

@@ -134,11 +134,10 @@ internal sealed class BatchExecution(
 
     private ProposalPlan Plan() => ProposalPlan.Of(
         batch,
-        new PlanContext(session.Known, node.ClusterTime.Now(session.Known), session.Actor, session.FindReceipt)
+        new PlanContext(session.Known, node.ClusterTime.Read(), session.Actor, session.FindReceipt)
         {
             LastCounter = State.Leadership?.LastCounter ?? 0,
             MayCloseGaps = !State.MayHaveProposalInProgress && batch.TrueForAll(static queued => queued.Proposed.Count == 0),
             WritesLegacyReceipts = !view.AllKnow(Feature.Receipts),
-            NowMs = node.ClusterTime.NowMs,
         });
 }

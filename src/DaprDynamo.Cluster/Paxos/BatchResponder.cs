@@ -17,6 +17,12 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
         var waiting = new List<(QueuedOperation Queued, OperationResult Result)>();
         foreach (var planned in results)
         {
+            if (planned.Status == OperationStatus.NotServing)
+            {
+                planned.Queued.FailWithoutClusterTime(node.SelfId);
+                continue;
+            }
+
             var result = planned.Queued.ResultOf(planned.Status, node.SelfId) with
             {
                 Versions = planned.Versions,

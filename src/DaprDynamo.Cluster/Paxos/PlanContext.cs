@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
@@ -5,12 +6,14 @@ namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>The state against which a <see cref="ProposalPlan"/> evaluates a batch.</summary>
 /// <param name="Known">The key's record, merged from all replicas that were read.</param>
-/// <param name="Live">The same without expired values; the same object if none has expired.</param>
+/// <param name="Now">The cluster time.</param>
 /// <param name="Actor">The actor of new dots.</param>
 /// <param name="FindReceipt">Returns the receipt with an id; null if there is none.</param>
-internal sealed record PlanContext(
-    DottedVersionVectorSet Known, DottedVersionVectorSet Live, Actor Actor, Func<ulong, Receipt?> FindReceipt)
+internal sealed record PlanContext(DottedVersionVectorSet Known, TimeReading Now, Actor Actor, Func<ulong, Receipt?> FindReceipt)
 {
+    /// <summary><see cref="Known"/> without expired values; the same object if none has certainly expired.</summary>
+    internal DottedVersionVectorSet Live { get; } = Now.WithoutExpired(Known);
+
     /// <summary>New dots get higher counters than this.</summary>
     internal ulong LastCounter { get; init; }
 
@@ -22,7 +25,4 @@ internal sealed record PlanContext(
 
     /// <summary>Whether the cluster has a member of release 0.2.0.</summary>
     internal bool WritesLegacyReceipts { get; init; }
-
-    /// <summary>The cluster time, in milliseconds since 1970.</summary>
-    internal long NowMs { get; init; }
 }

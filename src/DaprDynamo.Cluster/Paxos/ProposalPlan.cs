@@ -5,7 +5,7 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-/// <summary>The result that an operation gets if its plan is committed.</summary>
+/// <summary>The result that an operation gets if its plan is committed. NotServing means that the cluster time is unknown.</summary>
 internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry);
 
 /// <summary>
@@ -14,6 +14,9 @@ internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Sta
 /// </summary>
 internal sealed class ProposalPlan
 {
+    /// <summary>An expiry that has passed by any clock. 0 would mean that the value never expires.</summary>
+    private const long EarliestExpiryMs = 1;
+
     private readonly PlanContext _context;
     private readonly List<PlannedResult> _results = [];
     private readonly List<(QueuedOperation Queued, OperationStatus Status, RetryKind Retry)> _failures = [];
@@ -61,6 +64,12 @@ internal sealed class ProposalPlan
     internal bool ReportsWrites =>
         _results.Exists(static result => result.Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted);
 
+    /// <summary>
+    /// Whether <see cref="Change"/> has a value that may have expired, because the cluster time is unknown. Such a value is neither
+    /// reported, compared nor renewed. Any write replaces it.
+    /// </summary>
+    private bool IsExpiryUnknown => !HasWrites && !_context.Now.CanEvaluate(Known);
+
     internal static ProposalPlan Of(IReadOnlyList<QueuedOperation> batch, PlanContext context)
     {
         var plan = new ProposalPlan(context);
@@ -72,9 +81,15 @@ internal sealed class ProposalPlan
         List<QueuedOperation> reads = [.. batch.Where(static queued => queued.Write is null)];
         reads.ForEach(plan.Renew);
         var readStatus = plan.Change.IsLive ? OperationStatus.Found : OperationStatus.NotFound;
-        plan._results.AddRange(reads.Select(queued => new PlannedResult(queued, readStatus, plan.Change, RetryKind.FirstAttempt)));
-        plan._results.AddRange(plan._failures.Select(failed => new PlannedResult(failed.Queued, failed.Status, plan.Change, failed.Retry)));
+        reads.ForEach(queued => plan.ReportFinalRecord(queued, readStatus, RetryKind.FirstAttempt));
+        plan._failures.ForEach(failed => plan.ReportFinalRecord(failed.Queued, failed.Status, failed.Retry));
         return plan;
+    }
+
+    private void ReportFinalRecord(QueuedOperation queued, OperationStatus status, RetryKind retry)
+    {
+        var isShownToClient = !queued.IsRecovery && retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
+        _results.Add(new(queued, isShownToClient && IsExpiryUnknown ? OperationStatus.NotServing : status, Change, retry));
     }
 
     private void Evaluate(QueuedOperation queued, WriteKey write)
@@ -110,6 +125,14 @@ internal sealed class ProposalPlan
 
     private void Execute(QueuedOperation queued, WriteKey write)
     {
+        var isOverwrite = write is { Value: not null, KeepsEnd: false, Expected.IsAlwaysMet: true };
+        if (IsExpiryUnknown && !isOverwrite)
+        {
+            // No receipt, so that a retry is evaluated again.
+            _failures.Add((queued, OperationStatus.NotServing, RetryKind.FirstAttempt));
+            return;
+        }
+
         var request = _context.WritesLegacyReceipts ? write.Request.ToLegacy() : write.Request;
         var deletesNothing = write.Value is null && !Change.IsLive;
         if (deletesNothing || !write.Expected.IsMetBy(Change))
@@ -132,7 +155,7 @@ internal sealed class ProposalPlan
 
     private void Renew(QueuedOperation queued)
     {
-        if (queued.Operation.Operation is ReadKey { PutsOffToMs: not 0 } renewal && renewal.RenewsIf.IsMetBy(Change))
+        if (!IsExpiryUnknown && queued.Operation.Operation is ReadKey { PutsOffToMs: not 0 } renewal && renewal.RenewsIf.IsMetBy(Change))
         {
             var renewed = Change.PutOff(renewal.PutsOffToMs);
             if (!ReferenceEquals(renewed, Change))
@@ -172,7 +195,8 @@ internal sealed class ProposalPlan
         }
 
         var stored = Change.Siblings.Concat(Known.Siblings).Where(sibling => sibling.Dot == receipt.Write);
-        return stored.Select(static sibling => sibling.ExpiresAtMs).DefaultIfEmpty(Math.Min(write.ExpiresAtMs, _context.NowMs)).First();
+        var pastMs = _context.Now.IsKnown ? _context.Now.Ms : EarliestExpiryMs;
+        return stored.Select(static sibling => sibling.ExpiresAtMs).DefaultIfEmpty(Math.Min(write.ExpiresAtMs, pastMs)).First();
     }
 
     /// <summary>Two attempts of one request can be in the same batch.</summary>

@@ -63,6 +63,16 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
         }
     }
 
+    /// <summary>Rejects the operation because the cluster time is unknown. If it was proposed earlier, its outcome is unknown.</summary>
+    internal void FailWithoutClusterTime(string coordinatorId)
+    {
+        lock (_lock)
+        {
+            _result.TrySetResult(
+                _mayTakeEffect ? ResultOf(OperationStatus.QuorumNotReached, coordinatorId) : OperationResult.TimeUnknown(coordinatorId));
+        }
+    }
+
     internal void Complete(OperationResult result) => _result.TrySetResult(result);
 
     /// <summary>Creates a result that carries this operation's quorum.</summary>

@@ -15,8 +15,11 @@ internal sealed class Heartbeats(NodeContext node, ReplicaClient replicas, Rando
     /// <summary>For how many times as long as a peer may take its answer is listened to.</summary>
     private const int LateAnswerFactor = 5;
 
-    /// <summary>So far may this node's clock be from the others before the operator is told.</summary>
-    private static readonly TimeSpan MaxClockLead = TimeSpan.FromSeconds(10);
+    /// <summary>The node logs a warning if its clock differs from the cluster time by more than this.</summary>
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(10);
+
+    /// <summary>The cluster time is briefly unknown after every start and clock jump. The node warns if that lasts longer.</summary>
+    private static readonly TimeSpan MaxTimeUnknown = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan MinRest = TimeSpan.FromMilliseconds(20);
 
@@ -24,13 +27,15 @@ internal sealed class Heartbeats(NodeContext node, ReplicaClient replicas, Rando
 
     private readonly ConcurrentDictionary<string, bool> _underWay = new(StringComparer.Ordinal);
 
+    private long? _timeUnknownSince;
+
     internal async Task RunAsync(CancellationToken stopping)
     {
         while (true)
         {
             var view = node.Members.Current;
-            node.ClusterTime.Agree(view.Present);
-            TellOfOwnClock();
+            node.UpdateClusterTime();
+            ReportClockProblems(view);
             foreach (var nodeId in view.Present)
             {
                 if (nodeId != node.SelfId && _underWay.TryAdd(nodeId, true))
@@ -50,15 +55,35 @@ internal sealed class Heartbeats(NodeContext node, ReplicaClient replicas, Rando
         }
     }
 
-    /// <summary>Values end by the others' clocks, but logs and certificates go by this one.</summary>
-    private void TellOfOwnClock()
+    private void ReportClockProblems(ClusterView view)
     {
-        var lead = node.ClusterTime.OwnLead;
-        if (lead.Duration() > MaxClockLead)
+        if (view.Present.IsEmpty || node.ClusterTime.IsKnown)
+        {
+            _timeUnknownSince = null;
+            node.Alerts.Resolve("cluster time");
+            ReportClockSkew();
+            return;
+        }
+
+        _timeUnknownSince ??= node.Time.GetTimestamp();
+        if (node.Time.GetElapsedTime(_timeUnknownSince.Value) > MaxTimeUnknown)
+        {
+            node.Alerts.Warn(
+                "cluster time",
+                $"{node.SelfId} does not know the cluster time, and rejects requests for values that have a TTL. It needs responses from "
+                + "a majority of the members, and their system clocks must agree. Start the missing members, or correct the clocks.");
+        }
+    }
+
+    /// <summary>Expiry tolerates a wrong local clock, but logs and certificate checks do not.</summary>
+    private void ReportClockSkew()
+    {
+        var skew = node.ClusterTime.LocalSkew;
+        if (skew.Duration() > MaxClockSkew)
         {
             node.Alerts.Warn(
                 "clock",
-                $"The clock of {node.SelfId} is {lead.Duration():d'.'hh':'mm':'ss} {(lead > TimeSpan.Zero ? "ahead of" : "behind")} "
+                $"The clock of {node.SelfId} is {skew.Duration():d'.'hh':'mm':'ss} {(skew > TimeSpan.Zero ? "ahead of" : "behind")} "
                 + "the cluster time (the median of the members' clocks). TTLs use the cluster time, not this clock. "
                 + "Correct this machine's clock.");
         }

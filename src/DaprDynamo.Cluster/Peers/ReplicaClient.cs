@@ -147,8 +147,8 @@ internal sealed class ReplicaClient(NodeContext node, LocalReplica local, IRepli
         if (answer is Pong pong)
         {
             Statuses.Hear(nodeId, pong, started);
-            node.ClusterTime.Hear(nodeId, pong.UtcMs, started);
-            node.ClusterTime.Agree(view.Present);
+            node.ClusterTime.AddSample(nodeId, pong.UtcMs, started);
+            node.UpdateClusterTime();
         }
         else if (answer is PeerFailure { Kind: PeerFailureKind.StaleView })
         {

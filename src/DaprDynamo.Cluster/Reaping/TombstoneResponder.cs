@@ -59,7 +59,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalReplica local)
 
     private async Task<(TombstoneVerdict Verdict, ulong ClosedUpTo)> ConfirmAsync(ClusterView view, Tombstone tombstone)
     {
-        if (!IsOver(tombstone.Versions))
+        if (!IsReapable(tombstone.Versions))
         {
             return (TombstoneVerdict.Differs, 0);
         }
@@ -113,9 +113,9 @@ internal sealed class TombstoneResponder(NodeContext node, LocalReplica local)
         return (isHeld, register);
     }
 
-    /// <summary>Whether all values have ended, and so long ago that nobody can be about to put their end off.</summary>
-    private bool IsOver(DottedVersionVectorSet versions) =>
-        !versions.IsLive || (versions.ExpiresAtMs != 0 && node.ClusterTime.IsKnown && versions.ExpiresAtMs + (node.Options.TombstoneGraceMs / 2) <= node.ClusterTime.NowMs);
+    /// <summary>Whether all values are deleted, or expired so long ago that no renewal can still be in flight.</summary>
+    private bool IsReapable(DottedVersionVectorSet versions) => !versions.IsLive
+        || (versions.ExpiresAtMs != 0 && node.ClusterTime.HasPassed(versions.ExpiresAtMs + (node.Options.TombstoneGraceMs / 2)));
 
     private static DottedVersionVectorSet VersionsOf(StoredKey held) => held.Record?.Versions ?? DottedVersionVectorSet.Empty;
 }

@@ -73,17 +73,21 @@ internal sealed class LocalRecords(
         }
     }
 
-    /// <summary>Looks for keys that have a value, as <see cref="IRecordStore.ScanKeysAsync"/> does; those whose values have ended count as deleted.</summary>
+    /// <summary>
+    /// Like <see cref="IRecordStore.ScanKeysAsync"/>, but expired keys count as deleted. While the cluster time is unknown, they are
+    /// returned with their expiry, and the list's coordinator evaluates it.
+    /// </summary>
     internal async ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
         var found = await store.ScanKeysAsync(partition, after, limit, cancellationToken);
-        var left = found.Keys.Where(key => !clusterTime.IsOver(key.ExpiresAtMs)).ToList();
+        var left = found.Keys.Where(key => !clusterTime.HasPassed(key.ExpiresAtMs)).ToList();
         return left.Count == found.Keys.Count ? found : new(left, found.Deleted + found.Keys.Count - left.Count, found.LookedUpTo);
     }
 
-    /// <summary>What a list says of a key; null when it has no value now.</summary>
+    /// <summary>Returns a key's list entry; null if the key has no value, or has certainly expired.</summary>
     internal async ValueTask<ListedKey?> FindKeyAsync(Key key, CancellationToken cancellationToken) =>
-        await ReadAsync(key, cancellationToken) is { Versions: { IsLive: true } versions, ChangedAtMs: var changedAtMs } && !clusterTime.IsOver(versions.ExpiresAtMs)
+        await ReadAsync(key, cancellationToken) is { Versions: { IsLive: true } versions, ChangedAtMs: var changedAtMs }
+        && !clusterTime.HasPassed(versions.ExpiresAtMs)
             ? ListedKey.Of(key, versions, changedAtMs)
             : null;
 

@@ -168,9 +168,18 @@ internal sealed class TombstoneQueue
 
     // Below 0 when the wall clock was set back since: such a record counts as changed now when it is listed, and as old when its turn comes.
     // A record with values is as old as the end of the last of them.
-    private long AgeMs(StoredRecord record) => record.Versions.ExpiresAtMs is not 0 and var end
-        ? _clusterTime.NowMs - end
-        : _time.GetUtcNow().ToUnixTimeMilliseconds() - record.ChangedAtMs;
+    private long AgeMs(StoredRecord record)
+    {
+        if (record.Versions.ExpiresAtMs == 0)
+        {
+            return _time.GetUtcNow().ToUnixTimeMilliseconds() - record.ChangedAtMs;
+        }
+
+        // An unconfirmed time may be years behind, and must not postpone the next check by more than the grace period.
+        var now = _clusterTime.Read();
+        var ageMs = now.Ms - record.Versions.ExpiresAtMs;
+        return now.IsKnown ? ageMs : Math.Max(0, ageMs);
+    }
 
     private bool HasRoom(int factor) =>
         (long)_count * factor < _limits.WaitingTombstones && _sizeBytes * factor < _limits.WaitingTombstonesSizeBytes;

@@ -1,101 +1,201 @@
-using System.Collections.Concurrent;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Scheduling;
 
 /// <summary>
-/// The time on which most clocks of the cluster agree: values end by it. A node whose own clock is wrong by hours goes by the others'. Each node
-/// takes the clock in the middle, of two the one that is behind, so that all come to nearly the same. Safe to use from many threads.
+/// The time by which values expire: the median of the members' wall clocks, so that a minority of wrong clocks does no harm. Heartbeats
+/// sample each peer's offset from the local wall clock. Thread-safe.
+/// <list type="bullet">
+/// <item>The time becomes known once all clocks have been sampled, or a majority of them agree.</item>
+/// <item>It stays known when peers fail or join. The node keeps the last agreed offset until enough clocks agree again.</item>
+/// <item>It becomes unknown when the local wall clock jumps relative to the monotonic clock. Either the clock was set, or the machine was
+/// suspended, and only new samples can show which. Every reading checks for a jump, so a stale offset is never used.</item>
+/// </list>
 /// </summary>
-internal sealed class ClusterTime(TimeProvider time)
+internal sealed class ClusterTime
 {
-    /// <summary>A clock that tells its time later than this after it was asked is of no use: nobody knows when within that time it was read.</summary>
-    private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromSeconds(1);
+    /// <summary>Clocks within this distance of the median agree with it.</summary>
+    private const long AgreementMs = 10_000;
 
-    /// <summary>Clocks that show nearly the same are right, if they are more than half of all.</summary>
-    private const long MaxApartMs = 10_000;
+    /// <summary>A larger change of the wall clock relative to the monotonic clock is a jump. Smaller ones are followed as drift.</summary>
+    private const long MaxDriftMs = 1_000;
 
-    private readonly long _startedAt = time.GetTimestamp();
+    private const int MaxClockReads = 3;
 
-    // How far each clock was ahead of the time since this node's start, in milliseconds: that time is never set.
-    private readonly ConcurrentDictionary<string, long> _heard = new(StringComparer.Ordinal);
-    private long _middle = time.GetUtcNow().ToUnixTimeMilliseconds();
-    private volatile bool _isKnown;
+    /// <summary>A longer stall between reading the two local clocks could look like a jump, so they are read again.</summary>
+    private static readonly TimeSpan MaxClockReadTime = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The time, in milliseconds since 1970.</summary>
-    internal long NowMs => Volatile.Read(ref _middle) + PassedMs(time.GetTimestamp());
+    /// <summary>A slower response is too imprecise, because the peer may have read its clock at any moment of the round trip.</summary>
+    private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromSeconds(1);
 
-    /// <summary>How far this node's own clock is ahead; below zero when it is behind.</summary>
-    internal TimeSpan OwnLead => TimeSpan.FromMilliseconds(OwnMs() - Volatile.Read(ref _middle));
+    /// <summary>Older samples are ignored, or the last offsets of failed peers could outvote the clocks that still respond.</summary>
+    private static readonly TimeSpan MaxSampleAge = TimeSpan.FromSeconds(30);
 
-    /// <summary>Takes note of what another clock shows.</summary>
-    /// <param name="nodeId">Whose it is.</param>
-    /// <param name="utcMs">What it shows, in milliseconds since 1970; 0 when the member does not tell.</param>
-    /// <param name="askedAt">When it was asked, a timestamp of this node.</param>
-    internal void Hear(string nodeId, long utcMs, long askedAt)
+    private readonly TimeProvider _time;
+    private readonly long _startedAt;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, Sample> _samples = new(StringComparer.Ordinal);
+    private IReadOnlyCollection<string>? _peers;
+    private long _jumpDetectedAt = long.MinValue;
+    private bool _wasEverKnown;
+    private volatile Estimate _estimate;
+
+    internal ClusterTime(TimeProvider time)
     {
-        var now = time.GetTimestamp();
-        var took = time.GetElapsedTime(askedAt, now);
-        if (utcMs > 0 && took <= MaxAnswerTime)
-        {
-            _heard[nodeId] = utcMs - PassedMs(now) + ((long)took.TotalMilliseconds / 2);
-        }
+        (_time, _startedAt) = (time, time.GetTimestamp());
+        _estimate = new(ReadLocalClocks().WallOriginMs, OffsetMs: 0, IsKnown: false);
     }
 
-    /// <summary>Looks at the clocks anew.</summary>
-    /// <param name="members">Whose clocks count; this node's own always does.</param>
-    internal void Agree(IReadOnlyCollection<string> members)
+    /// <summary>The time, in milliseconds since 1970. Only an estimate unless <see cref="IsKnown"/>.</summary>
+    internal long NowMs => Read().Ms;
+
+    /// <summary>Whether the time may be used to assign and evaluate expiries.</summary>
+    internal bool IsKnown => Read().IsKnown;
+
+    /// <summary>How far the local wall clock is ahead of the cluster time; negative if it is behind.</summary>
+    internal TimeSpan LocalSkew => TimeSpan.FromMilliseconds(-_estimate.OffsetMs);
+
+    internal TimeReading Read()
     {
-        var clocks = new List<long>(members.Count + 1) { OwnMs() };
-        foreach (var nodeId in members)
+        var local = ReadLocalClocks();
+        var estimate = _estimate;
+        if (Math.Abs(local.WallOriginMs - estimate.WallOriginMs) > MaxDriftMs)
         {
-            if (_heard.TryGetValue(nodeId, out var clock))
+            lock (_lock)
             {
-                clocks.Add(clock);
+                FollowWallClock();
+                UpdateOffset();
+                estimate = _estimate;
             }
         }
 
-        clocks.Sort();
-        var middle = clocks[(clocks.Count - 1) / 2];
-        Volatile.Write(ref _middle, middle);
-
-        // Of two that differ nobody can tell which is wrong before the others have been heard.
-        _isKnown = clocks.Count >= members.Count || clocks.Count(clock => Math.Abs(clock - middle) <= MaxApartMs) * 2 > members.Count;
-        foreach (var gone in _heard.Keys.Except(members, StringComparer.Ordinal))
-        {
-            _heard.TryRemove(gone, out _);
-        }
+        return new(estimate.WallOriginMs + local.UptimeMs + estimate.OffsetMs, estimate.IsKnown);
     }
+
+    /// <summary>Whether an expiry has certainly passed; false while the time is unknown.</summary>
+    /// <param name="expiresAtMs">The expiry, in milliseconds since 1970; 0 for none.</param>
+    internal bool HasPassed(long expiresAtMs) => expiresAtMs != 0 && Read().HasPassed(expiresAtMs);
 
     /// <summary>
-    /// Whether all clocks have been heard, or more than half of them that show the same: before that the node may be alone with a wrong one, and ends no
-    /// value by it.
+    /// Returns the record without the values that have certainly expired. While the time is unknown, expired values remain, so a record
+    /// for a client also needs <see cref="TimeReading.CanEvaluate"/>.
     /// </summary>
-    internal bool IsKnown => _isKnown;
+    internal DottedVersionVectorSet Now(DottedVersionVectorSet record) =>
+        record.FirstExpiresAtMs == 0 ? record : Read().WithoutExpired(record);
 
-    /// <summary>Whether a time has come; 0 stands for never.</summary>
-    /// <param name="endMs">The time, in milliseconds since 1970.</param>
-    internal bool IsOver(long endMs) => endMs != 0 && IsKnown && endMs <= NowMs;
-
-    /// <summary>The record as it stands now: without the values that have ended.</summary>
-    internal DottedVersionVectorSet Now(DottedVersionVectorSet record) => AsOf(atMs: null, record);
-
-    /// <summary>The record without the values that had ended at some time, in milliseconds since 1970; null for now.</summary>
-    internal DottedVersionVectorSet AsOf(long? atMs, DottedVersionVectorSet record)
+    /// <summary>Records the wall clock that a peer has just reported. It takes effect with the next <see cref="Update"/>.</summary>
+    /// <param name="nodeId">The peer.</param>
+    /// <param name="utcMs">Its wall clock, in milliseconds since 1970; 0 if its release does not report one.</param>
+    /// <param name="sentAt">When the request was sent, as a local timestamp.</param>
+    internal void AddSample(string nodeId, long utcMs, long sentAt)
     {
-        foreach (var sibling in record.Siblings)
+        lock (_lock)
         {
-            if (sibling.ExpiresAtMs != 0)
+            var local = FollowWallClock();
+            var roundTrip = _time.GetElapsedTime(sentAt, local.Timestamp);
+
+            // A round trip that spans a suspend looks short, because the monotonic clock stood still.
+            if (utcMs > 0 && roundTrip <= MaxRoundTrip && sentAt >= _jumpDetectedAt)
             {
-                return IsKnown ? record.At(atMs ?? NowMs) : record;
+                var peerNowMs = utcMs + ((long)roundTrip.TotalMilliseconds / 2);
+                _samples[nodeId] = new(peerNowMs - (local.WallOriginMs + local.UptimeMs), local.Timestamp);
             }
         }
-
-        // Mostly no value has an end, and nobody needs to know the time.
-        return record;
     }
 
-    private long OwnMs() => time.GetUtcNow().ToUnixTimeMilliseconds() - PassedMs(time.GetTimestamp());
+    /// <summary>Recomputes the time from the local clock and the recent samples.</summary>
+    /// <param name="peers">The other members of the cluster.</param>
+    internal void Update(IReadOnlyCollection<string> peers)
+    {
+        lock (_lock)
+        {
+            _peers = peers;
+            var now = FollowWallClock().Timestamp;
+            foreach (var (nodeId, sample) in _samples)
+            {
+                if (!peers.Contains(nodeId) || _time.GetElapsedTime(sample.ReceivedAt, now) > MaxSampleAge)
+                {
+                    _samples.Remove(nodeId);
+                }
+            }
 
-    private long PassedMs(long timestamp) => (long)time.GetElapsedTime(_startedAt, timestamp).TotalMilliseconds;
+            UpdateOffset();
+        }
+    }
+
+    private void UpdateOffset()
+    {
+        if (_peers is null)
+        {
+            return;
+        }
+
+        var members = _peers.Count + 1;
+        List<long> peerOffsets = [.. _peers.Where(_samples.ContainsKey).Select(nodeId => _samples[nodeId].OffsetMs)];
+        List<long> offsets = [.. peerOffsets.Append(0).Order()];
+
+        // Of two middle clocks, the one that is behind: a value had better expire late than early.
+        var median = offsets[(offsets.Count - 1) / 2];
+        var agreeing = offsets.Count(offset => Math.Abs(offset - median) <= AgreementMs);
+        if (offsets.Count == members || agreeing * 2 > members)
+        {
+            _estimate = _estimate with { OffsetMs = median, IsKnown = true };
+            _wasEverKnown = true;
+            return;
+        }
+
+        // If the local clock was set to a wrong time, the estimate from before the jump is still right, and votes in its place.
+        var confirming = 1 + peerOffsets.Count(offset => Math.Abs(offset - _estimate.OffsetMs) <= MaxDriftMs);
+        if (_wasEverKnown && confirming * 2 > members)
+        {
+            _estimate = _estimate with { IsKnown = true };
+        }
+    }
+
+    /// <summary>Follows the drift of the local wall clock, or discards the samples if the clock has jumped. Needs the lock.</summary>
+    private LocalClocks FollowWallClock()
+    {
+        var local = ReadLocalClocks();
+        var changeMs = local.WallOriginMs - _estimate.WallOriginMs;
+        if (Math.Abs(changeMs) <= MaxDriftMs)
+        {
+            _estimate = _estimate with { WallOriginMs = local.WallOriginMs };
+            return local;
+        }
+
+        // The offset cancels the jump, so that the estimate continues on the monotonic clock.
+        _estimate = new(local.WallOriginMs, _estimate.OffsetMs - changeMs, IsKnown: false);
+        _samples.Clear();
+        _jumpDetectedAt = local.Timestamp;
+        return local;
+    }
+
+    private LocalClocks ReadLocalClocks()
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var before = _time.GetTimestamp();
+            var wallMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+            var after = _time.GetTimestamp();
+            if (_time.GetElapsedTime(before, after) <= MaxClockReadTime || attempt == MaxClockReads)
+            {
+                var uptimeMs = (long)_time.GetElapsedTime(_startedAt, after).TotalMilliseconds;
+                return new(after, uptimeMs, wallMs - uptimeMs);
+            }
+        }
+    }
+
+    /// <param name="Timestamp">The monotonic clock.</param>
+    /// <param name="UptimeMs">The monotonic time since the node started.</param>
+    /// <param name="WallOriginMs">The wall clock minus the uptime. It is constant unless the wall clock drifts or jumps.</param>
+    private readonly record struct LocalClocks(long Timestamp, long UptimeMs, long WallOriginMs);
+
+    /// <param name="OffsetMs">The peer's wall clock minus the local one.</param>
+    /// <param name="ReceivedAt">A local timestamp.</param>
+    private readonly record struct Sample(long OffsetMs, long ReceivedAt);
+
+    /// <param name="WallOriginMs">The latest <see cref="LocalClocks.WallOriginMs"/>.</param>
+    /// <param name="OffsetMs">The cluster time minus the local wall clock.</param>
+    /// <param name="IsKnown">Whether enough clocks have confirmed the offset since the start or the last jump.</param>
+    private sealed record Estimate(long WallOriginMs, long OffsetMs, bool IsKnown);
 }

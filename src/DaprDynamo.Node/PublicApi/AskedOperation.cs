@@ -8,7 +8,7 @@ namespace DaprDynamo.Node.PublicApi;
 /// <param name="Conditions">What the client expects of the key. The answer of a read is judged by it, and refusals speak of it.</param>
 internal sealed record AskedOperation(KeyOperation Operation, Preconditions Conditions)
 {
-    /// <summary>Where the values read say for how many seconds they are to last from now on: see <see cref="TimeToLive.PutOff"/>. Null when their ends stay.</summary>
+    /// <summary>Where the values contain their own TTL in seconds (see <see cref="TimeToLive.PlanRenewal"/>); null for nowhere.</summary>
     internal JsonPointer? SecondsAt { get; init; }
 }
 

@@ -65,14 +65,15 @@ internal sealed class BatchEndpoint(
     private async Task<IReadOnlyList<OperationResult>> PutOffAsync(
         List<AskedOperation> asked, IReadOnlyList<OperationResult> results, Deadline deadline, CancellationToken cancellationToken)
     {
-        var later = asked.Select((each, i) => (Index: i, Read: timeToLive.PutOff(each, results[i]))).Where(static each => each.Read is not null).ToList();
+        var plans = asked.Select((each, i) => timeToLive.PlanRenewal(each, results[i])).ToList();
+        OperationResult[] all = [.. plans.Select(static plan => plan.Result)];
+        var later = plans.Select(static (plan, i) => (Index: i, Read: plan.Renewal)).Where(static each => each.Read is not null).ToList();
         if (later.Count == 0)
         {
-            return results;
+            return all;
         }
 
         var again = await running.Node.ExecuteAllAsync([.. later.Select(static each => each.Read!)], KeyApi.MaxBatchSizeBytes, deadline, cancellationToken);
-        OperationResult[] all = [.. results];
         for (var i = 0; i < later.Count; i++)
         {
             all[later[i].Index] = TimeToLive.ResultOf(all[later[i].Index], later[i].Read!, again[i]);

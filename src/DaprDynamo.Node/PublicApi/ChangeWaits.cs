@@ -99,7 +99,16 @@ internal sealed class ChangeWaits(RunningNode running, WatchPlaces places, TimeP
     private (Deadline Until, bool Ends) NextLook(OperationResult last, Deadline until)
     {
         var end = last.Versions.FirstExpiresAtMs;
-        var next = end > 0 && running.Node.TimeMs is { } now ? Deadline.After(TimeSpan.FromMilliseconds(Math.Clamp(end - now, 0, MaxWaitMs)) + EndsAreSeenAfter, time) : until;
+        if (end == 0)
+        {
+            return (until, false);
+        }
+
+        // Without the cluster time, the value may expire at any moment.
+        var delay = running.Node.TimeMs is { } now
+            ? TimeSpan.FromMilliseconds(Math.Clamp(end - now, 0, MaxWaitMs)) + EndsAreSeenAfter
+            : TryAgainAfter;
+        var next = Deadline.After(delay, time);
         return next.Timestamp < until.Timestamp ? (next, true) : (until, false);
     }
 

@@ -76,10 +76,11 @@ internal sealed class KeyEndpoints(
         try
         {
             result = await running.Node.ExecuteAsync(operation, deadline, context.RequestAborted);
-            if (timeToLive.PutOff(asked, result) is { } putOff)
+            (result, var renewal) = timeToLive.PlanRenewal(asked, result);
+            if (renewal is not null)
             {
-                var again = await running.Node.ExecuteAsync(putOff, deadline, context.RequestAborted);
-                result = TimeToLive.ResultOf(result, putOff, again);
+                var again = await running.Node.ExecuteAsync(renewal, deadline, context.RequestAborted);
+                result = TimeToLive.ResultOf(result, renewal, again);
             }
         }
         catch (Exception failure)

@@ -113,7 +113,7 @@ internal sealed class KeyList(KeyPages pages, RunningNode running, KeyStateJson 
                 else if (result.Status != OperationStatus.NotFound)
                 {
                     // What is there already is a page too.
-                    return written > 0 ? (last, null) : (null, result.Status == OperationStatus.Overloaded ? Problem.Overloaded : NotRead);
+                    return written > 0 ? (last, null) : (null, ProblemOf(result));
                 }
 
                 last = key;
@@ -139,6 +139,13 @@ internal sealed class KeyList(KeyPages pages, RunningNode running, KeyStateJson 
             entryWriter.Flush();
         }
     }
+
+    private static Problem ProblemOf(OperationResult failure) => failure switch
+    {
+        { IsTimeUnknown: true } => Problem.TimeUnknown,
+        { Status: OperationStatus.Overloaded } => Problem.Overloaded,
+        _ => NotRead,
+    };
 
     private static long SizeOf(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending;
 

@@ -101,6 +101,7 @@ internal sealed class KeyOutcomes(ClusterClocks clocks, KeyStateJson states, Run
         OperationStatus.AlreadyExists => AlreadyExists(operation, result),
         OperationStatus.QuorumNotReached => QuorumNotReached(operation, result),
         OperationStatus.Overloaded => Problem.Overloaded,
+        OperationStatus.NotServing when result.IsTimeUnknown => Problem.TimeUnknown,
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,
         OperationStatus.LeftOut => Problem.AnswerFull,

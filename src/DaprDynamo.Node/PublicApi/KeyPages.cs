@@ -45,7 +45,8 @@ internal sealed class KeyPages(NodeOptions options, RunningNode running, TimePro
             if (!page.UncertainPartitions.IsEmpty)
             {
                 // What is there already is a page too. Whoever goes on from there hears of the failure if it lasts.
-                return keys.Count > 0 ? (keys.ToImmutable(), next, null) : ([], null, Incomplete(page));
+                var problem = page.IsTimeUnknown ? Problem.TimeUnknown : Incomplete(page);
+                return keys.Count > 0 ? (keys.ToImmutable(), next, null) : ([], null, problem);
             }
 
             keys.AddRange(page.Keys);

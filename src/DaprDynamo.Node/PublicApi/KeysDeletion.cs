@@ -103,6 +103,7 @@ internal sealed class KeysDeletion(KeyPages pages, RunningNode running, RequestL
     private Problem ProblemOf(OperationResult result) => result.Status switch
     {
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
+        OperationStatus.NotServing when result.IsTimeUnknown => Problem.TimeUnknown with { Detail = Problem.TimeUnknownReason },
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.StoreFull => new(507, ProblemTypes.StoreFull, "A node's disk is full."),
         OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),

@@ -69,11 +69,14 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
         "'ttl=keep' is not valid when creating a key (POST, or 'If-None-Match: *'), because a new key has no expiry to keep. "
         + "Set 'ttl' to a number of seconds, or omit it.");
 
+    internal const string TimeUnknownReason =
+        "The request involves a TTL, but the node does not know the cluster time yet. After a start or a clock jump, the node needs "
+        + "responses from a majority of the members, and their system clocks must agree.";
+
     internal static Problem TimeUnknown { get; } = new(
         503,
         ProblemTypes.NotServing,
-        "This node cannot apply a TTL yet, because it has just started or the members' system clocks disagree. Nothing was changed; "
-        + "try again shortly, or use another node.")
+        $"{TimeUnknownReason} Nothing was changed; try again shortly, or use another node.")
     {
         RetryAfterSeconds = 1,
     };

@@ -59,33 +59,43 @@ internal sealed class TimeToLive(RunningNode running)
     }
 
     /// <summary>
-    /// What the engine is to do after a read whose values say themselves how long they last from now on. Of several values the one that lasts longest
-    /// counts for all; a number that is no time to live counts as none.
+    /// Plans the renewal after a read whose values contain their own TTL. The longest TTL applies to all siblings, and a number that is
+    /// not a valid TTL is ignored.
     /// </summary>
     /// <param name="asked">The read.</param>
-    /// <param name="found">What came of it.</param>
-    /// <returns>The same read once more, with the new end; null when the ends are to stay as they are.</returns>
-    internal ReadKey? PutOff(AskedOperation asked, OperationResult found)
+    /// <param name="found">Its result.</param>
+    /// <returns>
+    /// The result so far, which is a rejection if this node does not know the time; and a second read with the new expiry, or null if
+    /// the expiry is to remain unchanged.
+    /// </returns>
+    internal (OperationResult Result, ReadKey? Renewal) PlanRenewal(AskedOperation asked, OperationResult found)
     {
-        if (asked.SecondsAt is not { } place || found.Status != OperationStatus.Found || running.Node.TimeMs is not { } nowMs)
+        if (asked.SecondsAt is not { } place || found.Status != OperationStatus.Found || found.Versions.FirstExpiresAtMs == 0)
         {
-            return null;
+            return (found, null);
         }
 
         var read = (ReadKey)asked.Operation;
         if (!read.RenewsIf.IsMetBy(found.Versions))
         {
-            return null;
+            return (found, null);
+        }
+
+        // Another node may have coordinated the read. A 200 would tell the client that the value was renewed.
+        if (running.Node.TimeMs is not { } nowMs)
+        {
+            return (OperationResult.TimeUnknown(found.Coordinator), null);
         }
 
         var seconds = found.Versions.Values.Max(value => place.NumberIn(value.Span) is { } number and > 0 and <= KeyApi.MaxTimeToLiveSeconds ? (long)Math.Ceiling(number) : 0);
         var endMs = NextStep(nowMs, seconds);
-        return seconds == 0 || ReferenceEquals(found.Versions.PutOff(endMs), found.Versions) ? null : read with { PutsOffToMs = endMs };
+        var isUnchanged = seconds == 0 || ReferenceEquals(found.Versions.PutOff(endMs), found.Versions);
+        return (found, isUnchanged ? null : read with { PutsOffToMs = endMs });
     }
 
     /// <summary>
-    /// Selects the response after the second read of <see cref="PutOff"/>. An unconditional read succeeds even if its renewal fails. With
-    /// If-Match, the client relies on the renewal.
+    /// Selects the response after the second read of <see cref="PlanRenewal"/>. An unconditional read succeeds even if its renewal fails.
+    /// With If-Match, the client relies on the renewal.
     /// </summary>
     internal static OperationResult ResultOf(OperationResult found, ReadKey renewal, OperationResult renewed) =>
         renewed.Status == OperationStatus.Found || renewal.RenewsIf != Condition.None ? renewed : found;

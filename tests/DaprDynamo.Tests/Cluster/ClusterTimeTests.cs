@@ -5,100 +5,171 @@ namespace DaprDynamo.Tests.Cluster;
 
 public class ClusterTimeTests
 {
+    private const long HourMs = 3_600_000;
+
     private static readonly TimeSpan Years = TimeSpan.FromDays(1_000);
 
     private readonly ManualTime _clock = new();
+    private readonly ClusterTime _time;
+
+    public ClusterTimeTests() => _time = new ClusterTime(_clock);
+
+    private long WallMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public void Node_whose_clock_is_years_wrong_goes_by_the_others(int sign)
+    public void Node_whose_clock_is_years_wrong_uses_the_median(int sign)
     {
-        var right = NowMs;
+        var right = WallMs;
         _clock.Offset += Years * sign;
-        var time = new ClusterTime(_clock);
 
-        time.Hear("b", right, _clock.GetTimestamp());
-        time.Hear("c", right + 20, _clock.GetTimestamp());
-        time.Agree(["a", "b", "c"]);
+        Heartbeat(right, right + 20);
 
-        Assert.InRange(time.NowMs, right, right + 20);
-        Assert.InRange(time.OwnLead.TotalDays * sign, 999.9, 1_000.1);
+        Assert.InRange(_time.NowMs, right, right + 20);
+        Assert.InRange(_time.LocalSkew.TotalDays * sign, 999.9, 1_000.1);
         _clock.Advance(TimeSpan.FromSeconds(5));
-        Assert.InRange(time.NowMs, right + 5_000, right + 5_020);
+        Assert.InRange(_time.NowMs, right + 5_000, right + 5_020);
     }
 
     [Fact]
-    public void Node_whose_own_clock_is_set_keeps_the_time_of_the_others()
+    public void Two_nodes_use_the_clock_that_is_behind()
     {
-        var time = new ClusterTime(_clock);
-        var right = NowMs;
-        time.Hear("b", right, _clock.GetTimestamp());
-        time.Hear("c", right, _clock.GetTimestamp());
+        Heartbeat(WallMs - 60_000);
+        Assert.Equal(new TimeReading(WallMs - 60_000, IsKnown: true), _time.Read());
 
-        _clock.Offset += Years;
-        time.Agree(["a", "b", "c"]);
-
-        Assert.Equal(right, time.NowMs);
+        Heartbeat(WallMs + 60_000);
+        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
     }
 
     [Fact]
-    public void Two_nodes_go_by_the_clock_that_is_behind()
+    public void Time_is_unknown_until_a_majority_of_the_clocks_agree()
     {
-        var time = new ClusterTime(_clock);
+        Assert.False(_time.IsKnown);
+        Heartbeat(null, null);
+        Assert.False(_time.IsKnown);
+        Assert.False(_time.HasPassed(1));
 
-        time.Hear("b", NowMs - 60_000, _clock.GetTimestamp());
-        time.Agree(["a", "b"]);
-        Assert.Equal(NowMs - 60_000, time.NowMs);
+        Heartbeat(WallMs - 300_000, null);
+        Assert.False(_time.IsKnown);
 
-        time.Hear("b", NowMs + 60_000, _clock.GetTimestamp());
-        time.Agree(["a", "b"]);
-        Assert.Equal(NowMs, time.NowMs);
+        Heartbeat(null, WallMs);
+        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
     }
 
     [Fact]
-    public void Time_is_known_once_more_than_half_of_the_clocks_are()
+    public void Time_stays_known_when_peers_fail_or_join()
     {
-        var time = new ClusterTime(_clock);
-        time.Agree(["a", "b", "c"]);
-        Assert.False(time.IsKnown);
+        Heartbeat(WallMs + HourMs, WallMs + HourMs);
+        _clock.Advance(TimeSpan.FromDays(1));
 
-        time.Hear("b", NowMs, _clock.GetTimestamp());
-        time.Agree(["a", "b", "c"]);
-        Assert.True(time.IsKnown);
+        Heartbeat(null, null, null, WallMs - HourMs);
 
-        time.Agree(["a", "c", "d"]);
-        Assert.False(time.IsKnown);
-        time.Agree(["a"]);
-        Assert.True(time.IsKnown);
+        Assert.Equal(new TimeReading(WallMs + HourMs, IsKnown: true), _time.Read());
     }
 
     [Fact]
-    public void Two_clocks_that_differ_tell_no_time_before_the_third_is_heard()
+    public void Old_sample_of_a_failed_peer_does_not_count_towards_the_median()
     {
-        var time = new ClusterTime(_clock);
-        time.Hear("b", NowMs - 300_000, _clock.GetTimestamp());
-        time.Agree(["a", "b", "c"]);
-        Assert.False(time.IsKnown);
+        Heartbeat(WallMs + 5_000, WallMs + 5_000);
+        Assert.Equal(WallMs + 5_000, _time.NowMs);
+        _clock.Advance(TimeSpan.FromMinutes(1));
 
-        time.Hear("c", NowMs, _clock.GetTimestamp());
-        time.Agree(["a", "b", "c"]);
-        Assert.True(time.IsKnown);
-        Assert.Equal(NowMs, time.NowMs);
+        Heartbeat(null, WallMs + 5_000);
+
+        Assert.Equal(WallMs, _time.NowMs);
     }
 
     [Fact]
-    public void Clock_that_was_long_in_telling_does_not_count()
+    public void Sample_with_a_long_round_trip_is_ignored()
     {
-        var time = new ClusterTime(_clock);
-        var asked = _clock.GetTimestamp();
+        var sentAt = _clock.GetTimestamp();
         _clock.Advance(TimeSpan.FromSeconds(3));
 
-        time.Hear("b", NowMs - 60_000, asked);
-        time.Agree(["a", "b"]);
+        _time.AddSample("peer-0", WallMs, sentAt);
+        _time.Update(["peer-0"]);
 
-        Assert.Equal(NowMs, time.NowMs);
+        Assert.False(_time.IsKnown);
     }
 
-    private long NowMs => _clock.GetUtcNow().ToUnixTimeMilliseconds();
+    [Fact]
+    public void Time_is_unknown_after_a_suspend_until_the_next_heartbeat()
+    {
+        Heartbeat(WallMs, WallMs);
+
+        _clock.Offset += TimeSpan.FromHours(1);
+
+        Assert.False(_time.IsKnown);
+        Heartbeat(null, null);
+        Assert.False(_time.IsKnown);
+        Heartbeat(WallMs, null);
+        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
+    }
+
+    [Fact]
+    public void Response_that_was_in_flight_during_a_suspend_is_ignored()
+    {
+        Heartbeat(WallMs, WallMs);
+        var (sentAt, beforeMs) = (_clock.GetTimestamp(), WallMs);
+        _clock.Advance(TimeSpan.FromMilliseconds(1));
+        _clock.Offset += TimeSpan.FromHours(1);
+
+        _time.AddSample("peer-0", beforeMs, sentAt);
+        _time.AddSample("peer-1", beforeMs, sentAt);
+        Heartbeat(null, null);
+
+        Assert.False(_time.IsKnown);
+    }
+
+    [Fact]
+    public void Single_node_follows_its_clock_across_a_suspend()
+    {
+        Heartbeat();
+
+        _clock.Offset += TimeSpan.FromHours(1);
+
+        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(-1)]
+    public void Node_whose_clock_is_set_wrong_recovers_although_a_peer_is_down(int sign)
+    {
+        var right = WallMs;
+        Heartbeat(right, right);
+
+        _clock.Offset += Years * sign;
+
+        Assert.Equal(new TimeReading(right, IsKnown: false), _time.Read());
+        Heartbeat(right, null);
+        Assert.Equal(new TimeReading(right, IsKnown: true), _time.Read());
+    }
+
+    [Fact]
+    public void Drift_of_the_wall_clock_is_followed_without_losing_the_time()
+    {
+        Heartbeat(WallMs, WallMs);
+
+        for (var day = 0; day < 10; day++)
+        {
+            _clock.Advance(TimeSpan.FromDays(1));
+            _clock.Offset += TimeSpan.FromMilliseconds(900);
+            Heartbeat(null, null);
+        }
+
+        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
+    }
+
+    /// <summary>One round of heartbeats, with the wall clock that each peer reports; null for a peer that does not respond.</summary>
+    private void Heartbeat(params long?[] peerClocks)
+    {
+        string[] peers = [.. peerClocks.Select(static (_, i) => $"peer-{i}")];
+        foreach (var (peer, utcMs) in peers.Zip(peerClocks).Where(static pair => pair.Second is not null))
+        {
+            _time.AddSample(peer, utcMs!.Value, _clock.GetTimestamp());
+        }
+
+        _time.Update(peers);
+    }
 }

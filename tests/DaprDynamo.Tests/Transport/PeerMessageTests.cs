@@ -48,6 +48,16 @@ public class PeerMessageTests
         Assert.Equal((true, Condition.AnyValue, Verb.Put), (operation.KeepsEnd, operation.Expected, operation.Verb));
     }
 
+    [Fact]
+    public void Rejection_for_unknown_time_keeps_its_reason_when_it_is_forwarded()
+    {
+        var sent = new OperationCoordinated(OperationResult.TimeUnknown("node-1"));
+
+        var read = Assert.IsType<OperationCoordinated>(PeerAnswer.Decode(sent.Encode().ToArray())).Result;
+
+        Assert.Equal((OperationStatus.NotServing, true, true), (read.Status, read.IsTimeUnknown, read.HasChangedNothing));
+    }
+
     public static TheoryData<string> Requests =>
     [
         "read", "merge", "hint", "get", "create", "put", "delete", "delete-with-clock", "ping", "roots", "keys", "all keys", "confirm", "reap",

@@ -1,0 +1,94 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>To a node, a suspend is a jump of the wall clock while the monotonic clock stands still.</summary>
+public class ClockJumpTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    private static readonly TimeSpan TwoHeartbeats = TimeSpan.FromMilliseconds(2 * Engine.HeartbeatIntervalMs);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void First_write_with_a_TTL_after_the_whole_cluster_wakes_lasts(int nodes)
+    {
+        using var scenario = Scenario.Start(Engine, nodes);
+
+        scenario.Walk.ToList().ForEach(static node => node.WallClock.Skew += Hour);
+
+        WriteAsSoonAsPossible(scenario, scenario.Walk[0]);
+        AssertValueLasts(scenario);
+    }
+
+    [Fact]
+    public void Value_that_expired_while_the_cluster_slept_is_never_returned()
+    {
+        using var scenario = Scenario.Start(Engine);
+        WriteAsSoonAsPossible(scenario, scenario.Walk[0]);
+
+        scenario.Walk.ToList().ForEach(static node => node.WallClock.Skew += Hour);
+
+        Assert.All(scenario.Walk, node => Assert.NotEqual(OperationStatus.Found, scenario.Get(node).Status));
+        scenario.Run(TwoHeartbeats);
+        Assert.All(scenario.Walk, node => Assert.Equal(OperationStatus.NotFound, scenario.Get(node).Status));
+    }
+
+    [Fact]
+    public void First_write_with_a_TTL_after_one_machine_wakes_lasts()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var sleeper = scenario.Walk[0];
+        sleeper.Process!.Pause();
+        scenario.Walk.Skip(1).ToList().ForEach(static node => node.WallClock.Skew += Hour);
+        scenario.Run(TimeSpan.FromSeconds(5));
+
+        sleeper.WallClock.Skew += Hour;
+        sleeper.Process.Resume();
+
+        WriteAsSoonAsPossible(scenario, sleeper);
+        AssertValueLasts(scenario);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(-1)]
+    public void Setting_one_clock_by_hand_does_not_change_expiries(int sign)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+
+        scenario.Walk[0].WallClock.Skew += Hour * sign;
+
+        WriteAsSoonAsPossible(scenario, scenario.Walk[0]);
+        AssertValueLasts(scenario);
+    }
+
+    /// <summary>Writes a value with a TTL of one minute, as the HTTP API does once the node reports a time.</summary>
+    private static void WriteAsSoonAsPossible(Scenario scenario, SimulatedNode at)
+    {
+        var startedAt = scenario.Now;
+        long? nowMs;
+        while ((nowMs = at.Engine!.TimeMs) is null)
+        {
+            Assert.True(scenario.Now - startedAt < TwoHeartbeats, "The node has not recovered the time.");
+            scenario.Run(TimeSpan.FromMilliseconds(1));
+        }
+
+        var create = WriteKey.Create(Scenario.SomeKey, null, "1"u8.ToArray()) with { ExpiresAtMs = nowMs.Value + 60_000 };
+        Assert.Equal(OperationStatus.Created, scenario.Do(at, create).Status);
+    }
+
+    private static void AssertValueLasts(Scenario scenario)
+    {
+        scenario.Run(TimeSpan.FromSeconds(58));
+        Assert.All(scenario.Walk, node => Assert.Equal(OperationStatus.Found, scenario.Get(node).Status));
+        scenario.Run(TimeSpan.FromSeconds(3));
+        Assert.All(scenario.Walk, node => Assert.Equal(OperationStatus.NotFound, scenario.Get(node).Status));
+    }
+}

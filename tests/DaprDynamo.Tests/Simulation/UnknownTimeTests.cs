@@ -1,0 +1,200 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Simulation;
+
+/// <summary>A node that does not know the cluster time treats a value with a TTL neither as live nor as absent.</summary>
+public class UnknownTimeTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+    private static readonly Key SomeKey = Scenario.SomeKey;
+    private static readonly ReadOnlyMemory<byte> Value = "1"u8.ToArray();
+
+    [Fact]
+    public void Minority_after_a_restart_rejects_all_that_depends_on_an_expiry()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var created = Create(scenario, ttlSeconds: 1);
+        RestartOnly(scenario, scenario.Walk[0], scenario.Walk[1]);
+        var stored = Scenario.StoredAt(scenario.Walk[0]);
+
+        foreach (var operation in OperationsThatDependOn(created))
+        {
+            foreach (var node in scenario.Walk.Take(2))
+            {
+                var result = scenario.Do(node, operation);
+                Assert.Equal((operation, OperationStatus.NotServing, true), (operation, result.Status, result.HasChangedNothing));
+                Assert.True(result.Versions.IsEmpty);
+                Assert.Equal(stored, Scenario.StoredAt(node));
+            }
+        }
+
+        scenario.Walk[2].Start();
+        scenario.RunUntil(() => scenario.Walk.Take(3).All(KnowsTime), "a majority knows the time");
+        Assert.Equal(OperationStatus.NotFound, scenario.Get(scenario.Walk[0]).Status);
+    }
+
+    [Fact]
+    public void Minority_after_a_restart_serves_values_without_a_TTL()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var created = Create(scenario, ttlSeconds: 0);
+        var node = scenario.Walk[0];
+        RestartOnly(scenario, node, scenario.Walk[1]);
+
+        Assert.Null(node.Engine!.NotReadyReason);
+        Assert.Equal(OperationStatus.Found, scenario.Get(node).Status);
+        Assert.Equal(OperationStatus.Found, scenario.Do(node, new ReadKey(SomeKey, null) { IsDecided = true }).Status);
+        Assert.Equal(OperationStatus.AlreadyExists, scenario.Do(node, WriteKey.Create(SomeKey, null, Value)).Status);
+        Assert.Equal(OperationStatus.Written, scenario.Do(node, WriteKey.Decide(SomeKey, null, Value, IfMatch(created))).Status);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(node).Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Write_that_does_not_depend_on_the_old_value_needs_no_time(bool isOverwrite)
+    {
+        using var scenario = Scenario.Start(Engine);
+        var created = Create(scenario, ttlSeconds: 1);
+        var node = scenario.Walk[0];
+        RestartOnly(scenario, node, scenario.Walk[1]);
+
+        var write = isOverwrite ? WriteKey.Decide(SomeKey, null, Value, Condition.None) : WriteKey.Put(SomeKey, null, Value, created.Seen);
+
+        Assert.Equal(OperationStatus.Written, scenario.Do(node, write).Status);
+        Assert.Equal(OperationStatus.Found, scenario.Get(node).Status);
+    }
+
+    [Fact]
+    public void List_is_uncertain_if_its_coordinator_cannot_evaluate_an_expiry()
+    {
+        using var scenario = Scenario.Start(Engine, quorum: new QuorumSettings(5, 2, 2));
+        Create(scenario, ttlSeconds: 1);
+        RestartOnly(scenario, scenario.Walk[0], scenario.Walk[1]);
+
+        var page = List(scenario, scenario.Walk[0]);
+
+        Assert.Equal(scenario.Cluster.View.Settings.Space.PartitionOf(SomeKey), Assert.Single(page.UncertainPartitions));
+    }
+
+    [Fact]
+    public void List_omits_an_expired_key_that_replicas_without_the_time_report()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 7);
+        Create(scenario, ttlSeconds: 1);
+        var survivor = scenario.Walk[3];
+        RestartOnly(scenario, [scenario.Walk[0], scenario.Walk[1]], survivor);
+
+        Assert.Empty(List(scenario, survivor).Keys);
+    }
+
+    [Fact]
+    public void Node_that_knew_the_time_keeps_it_when_most_members_fail()
+    {
+        using var scenario = Scenario.Start(Engine);
+        Create(scenario, ttlSeconds: 600);
+        var survivor = scenario.Walk[0];
+        RestartOnly(scenario, [], survivor);
+
+        scenario.Run(TimeSpan.FromMinutes(2));
+        Assert.Equal(OperationStatus.Found, scenario.Get(survivor, quorum: 1).Status);
+        scenario.Run(TimeSpan.FromMinutes(8));
+        Assert.Equal(OperationStatus.NotFound, scenario.Get(survivor, quorum: 1).Status);
+    }
+
+    [Fact]
+    public void Linearizable_operation_moves_on_to_a_replica_that_knows_the_time()
+    {
+        using var scenario = Scenario.Start(Engine);
+        Create(scenario, ttlSeconds: 1);
+        RestartOnly(scenario, [scenario.Walk[0]], survivor: scenario.Walk[1]);
+
+        var read = scenario.Do(scenario.Walk[0], new ReadKey(SomeKey, null) { IsDecided = true });
+
+        Assert.Equal((OperationStatus.NotFound, scenario.Walk[1].NodeId), (read.Status, read.Coordinator));
+    }
+
+    [Fact]
+    public void Forwarded_create_moves_on_to_a_replica_that_knows_the_time()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 7);
+        Create(scenario, ttlSeconds: 1);
+        RestartOnly(scenario, [scenario.Walk[0], scenario.Walk[3]], survivor: scenario.Walk[1]);
+
+        var created = scenario.Do(scenario.Walk[3], WriteKey.Create(SomeKey, null, Value));
+
+        Assert.Equal((OperationStatus.Created, scenario.Walk[1].NodeId), (created.Status, created.Coordinator));
+    }
+
+    [Fact]
+    public void Restarted_node_in_a_healthy_cluster_is_ready_only_with_the_time()
+    {
+        // The round trips are too long for a sample of a clock, but short enough for everything else.
+        using var scenario = Scenario.Start(Engine with { HeartbeatTimeoutMs = 3_000 }, nodes: 3);
+        var node = scenario.Walk[0];
+        node.Crash();
+        var speedUp = scenario.Cluster.Network.Conditions.Slow(node.NodeId, TimeSpan.FromMilliseconds(550));
+        node.Start();
+
+        scenario.RunUntil(() => node.Engine?.NotReadyReason?.Contains("cluster time", StringComparison.Ordinal) == true, "the node waits");
+        speedUp();
+        scenario.RunUntil(() => node.Engine!.NotReadyReason is null, "the node is ready");
+
+        Assert.True(KnowsTime(node));
+    }
+
+    private static IEnumerable<KeyOperation> OperationsThatDependOn(OperationResult created)
+    {
+        var laterMs = created.Versions.ExpiresAtMs + 3_600_000;
+        return
+        [
+            new ReadKey(SomeKey, null),
+            new ReadKey(SomeKey, null) { IsDecided = true },
+            new ReadKey(SomeKey, null) { PutsOffToMs = laterMs },
+            new ReadKey(SomeKey, null) { PutsOffToMs = laterMs, IsDecided = true, RenewsIf = IfMatch(created) },
+            WriteKey.Create(SomeKey, null, Value),
+            WriteKey.Put(SomeKey, null, Value, created.Seen) with { KeepsEnd = true, Expected = Condition.AnyValue },
+            WriteKey.Delete(SomeKey, null, seen: null),
+            WriteKey.Decide(SomeKey, null, Value, Condition.NoValue),
+            WriteKey.Decide(SomeKey, null, Value, IfMatch(created)),
+            WriteKey.Decide(SomeKey, null, Value, Condition.AnyValue) with { KeepsEnd = true },
+            WriteKey.Decide(SomeKey, null, value: null, Condition.None),
+        ];
+    }
+
+    private static Condition IfMatch(OperationResult seen) => Condition.AnyValue with { OneOf = [RecordTag.Of(seen.Versions)!.Value] };
+
+    private static bool KnowsTime(SimulatedNode node) => node.Engine is { NotServingReason: null, TimeMs: not null };
+
+    /// <summary>Creates the key on all of its replicas; without a TTL if that is 0.</summary>
+    private static OperationResult Create(Scenario scenario, int ttlSeconds)
+    {
+        var expiresAtMs = ttlSeconds == 0 ? 0 : scenario.Walk[0].Engine!.TimeMs!.Value + (ttlSeconds * 1_000);
+        var created = scenario.Do(scenario.Walk[0], WriteKey.Create(SomeKey, quorum: 5, Value) with { ExpiresAtMs = expiresAtMs });
+        Assert.Equal(OperationStatus.Created, created.Status);
+        return created;
+    }
+
+    private static void RestartOnly(Scenario scenario, SimulatedNode first, SimulatedNode second) =>
+        RestartOnly(scenario, [first, second], survivor: null);
+
+    /// <summary>Stops all nodes except the survivor, then starts too few of them to learn the time.</summary>
+    private static void RestartOnly(Scenario scenario, SimulatedNode[] restarted, SimulatedNode? survivor)
+    {
+        scenario.Cluster.Nodes.Where(node => node != survivor).ToList().ForEach(static node => node.Crash());
+        Array.ForEach(restarted, static node => node.Start());
+        scenario.Run(TimeSpan.FromSeconds(30));
+        Assert.All(restarted, static node => Assert.True(node.Engine is { NotServingReason: null, TimeMs: null }));
+    }
+
+    private static KeyPage List(Scenario scenario, SimulatedNode at) => scenario.Ask(at, static node => node.Engine!.ListKeysAsync(
+        prefix: null, after: null, 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), CancellationToken.None));
+}
