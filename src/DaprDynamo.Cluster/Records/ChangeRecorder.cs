@@ -60,7 +60,7 @@ internal sealed class ChangeRecorder
     private void Append(Key key, DottedVersionVectorSet before, DottedVersionVectorSet after, ulong digest, long loggedUpToMs)
     {
         var mayExpire = before.FirstExpiresAtMs != 0 || after.FirstExpiresAtMs != 0;
-        var nowMs = mayExpire && _clusterTime.IsKnown ? _clusterTime.NowMs : 0;
+        var nowMs = mayExpire && _clusterTime.Read() is { IsKnown: true } time ? time.Ms : 0;
         var was = before.At(nowMs);
         var now = after.At(nowMs);
         var hasNewWrites = !after.IsEmpty && !after.Context.Equals(before.Context);

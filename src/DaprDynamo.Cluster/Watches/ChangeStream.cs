@@ -154,7 +154,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
         {
             _reads.Remove(read);
             var state = await read.State;
-            long? nowMs = node.ClusterTime.IsKnown ? node.ClusterTime.NowMs : null;
+            long? nowMs = node.ClusterTime.Read() is { IsKnown: true } time ? time.Ms : null;
             if (state is null || !EmittedStates.IsConclusive(read.Item.Change, state, nowMs))
             {
                 _pending.Defer(read.Item, node.Time.GetTimestamp(), Deadline.After(RetryDelay, node.Time).Timestamp);

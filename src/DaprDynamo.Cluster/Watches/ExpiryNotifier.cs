@@ -28,12 +28,11 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
         while (true)
         {
             await Task.Delay(Interval, node.Time, stopping);
-            if (!node.ClusterTime.IsKnown)
+            if (node.ClusterTime.Read() is not { IsKnown: true, Ms: var nowMs })
             {
                 continue;
             }
 
-            var nowMs = node.ClusterTime.NowMs;
             StartOnce(nowMs);
             Queue.RewindTo(nowMs);
             for (var isDone = false; !isDone;)
@@ -55,10 +54,10 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
                 continue;
             }
 
-            if (source.IsIdle && Queue.Dropped > 0)
+            if (source.IsIdle && Queue.Dropped > 0 && node.ClusterTime.Read() is { IsKnown: true } now)
             {
                 // Nothing is watched, so save the scans. The loss rejects any old position.
-                Queue.SkipTo(node.ClusterTime.NowMs - DelayMs);
+                Queue.SkipTo(now.Ms - DelayMs);
                 records.Recorder.Log.MarkLoss();
                 continue;
             }

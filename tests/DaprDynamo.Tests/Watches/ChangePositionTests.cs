@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Watches;
 using Xunit;
 
