@@ -93,7 +93,10 @@ public sealed record CapacityLimits
     /// </summary>
     public long ForwardedSizeBytes { get; init; } = 32 * 1024 * 1024;
 
-    /// <summary>How many bytes of values such a result retains. A larger result is retained without its values.</summary>
+    /// <summary>
+    /// How many bytes of values such a result retains. Beyond that, a duplicate of an unconditional put or create gets its result without
+    /// values, and any other duplicate gets an unknown outcome.
+    /// </summary>
     public int ForwardedValuesSizeBytes { get; init; } = 128;
 
     /// <summary>How many keys a listing scans in one read of a partition. The rest follow in further reads.</summary>

@@ -59,11 +59,12 @@ internal sealed class ForwardedOperations(NodeClock clock, CapacityLimits limits
             _underWay.Add(request.Id, mine);
         }
 
-        _ = CarryOutAsync(request.Id, clock.Now.ClockMs, mine, work);
+        _ = CarryOutAsync(request, clock.Now.ClockMs, mine, work);
         return mine.Task;
     }
 
-    private async Task CarryOutAsync(OperationId id, long takenAtMs, TaskCompletionSource<PeerAnswer> mine, Func<Task<PeerAnswer>> work)
+    private async Task CarryOutAsync(
+        CoordinateOperation request, long takenAtMs, TaskCompletionSource<PeerAnswer> mine, Func<Task<PeerAnswer>> work)
     {
         try
         {
@@ -74,7 +75,8 @@ internal sealed class ForwardedOperations(NodeClock clock, CapacityLimits limits
             mine.SetException(failure);
         }
 
-        Remember(id, takenAtMs, Pack(await RepeatAsync(mine.Task)));
+        var retained = Retained(request.Operation, await RepeatAsync(mine.Task));
+        Remember(request.Id, takenAtMs, retained.Encode().ToArray());
     }
 
     /// <summary>What those are told who ask again. An exception is for the first, who writes it into the log.</summary>
@@ -111,8 +113,19 @@ internal sealed class ForwardedOperations(NodeClock clock, CapacityLimits limits
         }
     }
 
-    private byte[] Pack(PeerAnswer answer) =>
-        (answer is OperationCoordinated { Result: var result } && result.Versions.ValuesSizeBytes > limits.ForwardedValuesSizeBytes
+    /// <summary>
+    /// Drops large values. Only an unconditional put or create is still correct without them: a read would report an empty key, and a
+    /// linearizable write would lack its ETag and expiry. Those get an unknown outcome, which their clients can retry.
+    /// </summary>
+    private PeerAnswer Retained(KeyOperation operation, PeerAnswer answer)
+    {
+        if (answer is not OperationCoordinated { Result: var result } || result.Versions.ValuesSizeBytes <= limits.ForwardedValuesSizeBytes)
+        {
+            return answer;
+        }
+
+        return !operation.IsDecided && result.Status is OperationStatus.Created or OperationStatus.Written
             ? new OperationCoordinated(result with { Versions = DottedVersionVectorSet.Empty })
-            : answer).Encode().ToArray();
+            : new PeerFailure(PeerFailureKind.Failed, "The operation was already executed, and its result was too large to retain.");
+    }
 }

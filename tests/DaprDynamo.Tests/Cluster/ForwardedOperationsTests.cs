@@ -61,6 +61,21 @@ public class ForwardedOperationsTests
         Assert.Equal(51, _carriedOut);
     }
 
+    [Fact]
+    public async Task Duplicate_read_of_a_large_value_fails_instead_of_finding_an_empty_key()
+    {
+        var forwarded = new ForwardedOperations(_clock, new());
+        var request = new CoordinateOperation(new ReadKey(SomeKey, null) { IsDecided = true }, new OperationId(1, 1), _clock.Now);
+        var record = DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 1, 1), new byte[900], out _);
+        var found = Task.FromResult<PeerAnswer>(new OperationCoordinated(new(OperationStatus.Found, "node-1") { Versions = record }));
+
+        var first = await forwarded.TakeAsync(request, () => found);
+        var second = await forwarded.TakeAsync(request, () => found);
+
+        Assert.Equal(record, ResultOf(first).Versions);
+        Assert.Equal(PeerFailureKind.Failed, Assert.IsType<PeerFailure>(second).Kind);
+    }
+
     private CoordinateOperation Request(long number) => new(WriteKey.Create(SomeKey, null, new byte[900]), new OperationId(1, number), _clock.Now);
 
     private Task<PeerAnswer> TakeAsync(ForwardedOperations forwarded, CoordinateOperation request) => forwarded.TakeAsync(request, () =>
