@@ -53,6 +53,11 @@ internal sealed record MistakeHunt(PlantedMistake Mistake, string Checker)
         new(PlantedMistake.SkipsKeysWhileTheRingChanges, "ListsAreWhole"),
         new(PlantedMistake.TellsNoEnds, "ValuesEndInTime"),
         new(PlantedMistake.UncoversWhatWasReplaced, "ValuesEndInTime"),
+        new(PlantedMistake.ReusesDotsAfterEviction, "RegistersWatch: a dot is reused"),
+        new(PlantedMistake.IgnoresUnconditionalDeletes, "IfMatchIsHonored"),
+        new(PlantedMistake.ForgetsNewestReceipts, "NothingIsInvented"),
+        new(PlantedMistake.RenewsDespiteMismatch, "IfMatchIsHonored"),
+        new(PlantedMistake.RenewsWithoutConsensus, "LeasesAreExclusive"),
     ];
 
     /// <summary>Runs one seed with the mistake in it.</summary>

@@ -14,6 +14,8 @@ internal static class AllCheckers
         new ResourcesAreBounded(),
         new ReadsSeeAcknowledgedWrites(),
         new DecidedOperationsAreLinearizable(),
+        new IfMatchIsHonored(),
+        new LeasesAreExclusive(),
         new ValuesEndInTime(),
         new ListsAreWhole(),
     ];

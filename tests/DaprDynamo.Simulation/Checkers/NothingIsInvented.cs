@@ -51,7 +51,10 @@ internal sealed class NothingIsInvented : IChecker
 
             // A value that keeps the end of the one before it may have ended by the time of the answer, which then has its clock alone.
             var hasEnded = dot is null && entry.SetsEnd;
-            if (!hasEnded && (dot is null || !seen.Contains(dot.Value)))
+
+            // The replayed response to a forwarded write omits large values.
+            var omitsValues = entry.Result.Versions.IsEmpty && !seen.IsEmpty;
+            if (!hasEnded && !omitsValues && (dot is null || !seen.Contains(dot.Value)))
             {
                 yield return $"key '{entry.Key}': the clock {seen} of {entry} does not cover the write of {Encoding.UTF8.GetString(entry.Value!.Value.Span)}.";
             }

@@ -139,7 +139,7 @@ internal sealed class ClientLine(Simulator simulator, SimulatedCluster cluster, 
         entry.IsTimeKnown &= engine.TimeMs is not null;
         try
         {
-            var result = await engine.ExecuteAsync(entry.Operation, Deadline.After(entry.Timeout, node.Clock!), gone.Token);
+            var result = await engine.ExecuteAsync(node.Parse(entry.Operation), Deadline.After(entry.Timeout, node.Clock!), gone.Token);
             simulator.RequireInside(process, "an operation's end");
             answer(result);
         }
@@ -172,7 +172,10 @@ internal sealed class ClientLine(Simulator simulator, SimulatedCluster cluster, 
         try
         {
             var results = await engine.ExecuteAllAsync(
-                [.. batch.Select(one => one.Entry.Operation)], long.MaxValue, Deadline.After(timeout, node.Clock!), CancellationToken.None);
+                [.. batch.Select(one => node.Parse(one.Entry.Operation))],
+                long.MaxValue,
+                Deadline.After(timeout, node.Clock!),
+                CancellationToken.None);
             simulator.RequireInside(process, "a batch's end");
             for (var i = 0; i < results.Count; i++)
             {

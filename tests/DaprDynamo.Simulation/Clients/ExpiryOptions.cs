@@ -9,6 +9,12 @@ internal sealed record ExpiryOptions
     /// <summary>How many of the reads put the end off.</summary>
     public required double PutOffShare { get; init; }
 
+    /// <summary>The share of the linearizable reads that are renewals with If-Match.</summary>
+    public double RenewalShare { get; init; }
+
+    /// <summary>How many additional clients contend for a lock: see <see cref="LockContender"/>.</summary>
+    public int LockContenders { get; init; }
+
     /// <summary>How many of the puts keep the end of what they replace.</summary>
     public required double KeepShare { get; init; }
 

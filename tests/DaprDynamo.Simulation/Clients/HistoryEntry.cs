@@ -54,6 +54,13 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
 
     internal bool IsAcknowledgedDelete => Result?.Status is OperationStatus.Deleted;
 
+    /// <summary>The ETag that a conditional write or renewal requires; null for other operations.</summary>
+    internal RecordTag? IfMatch => ((Operation as WriteKey)?.Expected ?? ((ReadKey)Operation).RenewsIf).OneOf is [var tag] ? tag : null;
+
+    /// <summary>Whether it is a renewal with If-Match whose client was told that it succeeded.</summary>
+    internal bool IsAcknowledgedRenewal =>
+        IsAnsweredRead && IfMatch is { } tag && RecordTag.Of(Result!.Versions) == tag;
+
     /// <summary>Whether a read got an answer that counts.</summary>
     internal bool IsAnsweredRead => Operation is ReadKey && Result?.Status is OperationStatus.Found or OperationStatus.NotFound;
 
@@ -90,6 +97,7 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
     {
         var what = GivenContext is { } given ? $"{Operation.Verb} over {given}"
             : Operation is WriteKey { IsDecided: true } write ? $"decided {Operation.Verb} if {Describe(write.Expected)}"
+            : Operation is ReadKey { RenewsIf.OneOf: [var tag] } renewal ? $"renewal until {renewal.PutsOffToMs} if {tag}"
             : Operation.IsDecided ? "strong read"
             : $"{Operation.Verb}";
         var end = Result is null

@@ -20,7 +20,11 @@ internal sealed class SimulatedClient(
 
     internal bool IsDone { get; private set; }
 
-    internal void Start() => simulator.Schedule(random.Exponential(Options.ThinkTimeMean), null, DoNext);
+    /// <summary>Makes the client contend for a lock instead of sending random operations; null for the latter.</summary>
+    internal LockContender? Contender { get; init; }
+
+    internal void Start() =>
+        simulator.Schedule(Contender?.NextDelay(simulator.Now) ?? random.Exponential(Options.ThinkTimeMean), null, DoNext);
 
     private void DoNext()
     {
@@ -32,6 +36,12 @@ internal sealed class SimulatedClient(
 
         var node = PickNode();
         var timeout = random.Between(Options.MinTimeout, Options.MaxTimeout);
+        if (Contender is not null)
+        {
+            Contend(Contender, node, timeout);
+            return;
+        }
+
         if (Options.MaxBatch > 1 && random.Chance(BatchProbability))
         {
             SendBatch(node, timeout, random.Next(2, Options.MaxBatch + 1));
@@ -40,6 +50,19 @@ internal sealed class SimulatedClient(
 
         TimeSpan? abandonAfter = random.Chance(Options.AbandonProbability) ? random.Between(TimeSpan.Zero, timeout) : null;
         line.Send(name, node, WithEnd(Draw(), node), timeout, abandonAfter, entry => Go(entry, repeatsLeft: abandonAfter is null ? MaxRepeats : 0));
+    }
+
+    private void Contend(LockContender contender, SimulatedNode node, TimeSpan timeout)
+    {
+        // A node rejects a TTL while it does not know the cluster time.
+        if (node.Engine?.TimeMs is not { } nowMs)
+        {
+            Start();
+            return;
+        }
+
+        var operation = contender.Next(HistoryEntry.ValueOf(line.History.NextNumber), nowMs);
+        line.Send(name, node, operation, timeout, abandonAfter: null, entry => Go(entry, MaxRepeats));
     }
 
     private void SendBatch(SimulatedNode node, TimeSpan timeout, int maxOperations)
@@ -76,6 +99,7 @@ internal sealed class SimulatedClient(
         }
 
         _memory.Learn(entry);
+        Contender?.Learn(entry);
         Start();
     }
 
@@ -132,6 +156,8 @@ internal sealed class SimulatedClient(
         var endMs = nowMs + (long)random.Between(expiry.MinTime, expiry.MaxTime).TotalMilliseconds;
         return operation switch
         {
+            ReadKey { IsDecided: true } read when random.Chance(expiry.RenewalShare) && TagFor(read.Key) is { } tag =>
+                read with { PutsOffToMs = endMs, RenewsIf = Condition.AnyValue with { OneOf = [tag] } },
             ReadKey read => random.Chance(expiry.PutOffShare) ? read with { PutsOffToMs = endMs } : read,
             WriteKey { Verb: Verb.Put } put when random.Chance(expiry.KeepShare) => put with { KeepsEnd = true, Expected = put.Expected == Condition.None ? Condition.AnyValue : put.Expected },
             WriteKey { Value: not null } write when random.Chance(expiry.Share) => write with { ExpiresAtMs = endMs },
@@ -153,7 +179,7 @@ internal sealed class SimulatedClient(
         }
 
         // A tag is good for one success: who was answered with another one knows it from then on.
-        var tag = random.Chance(Options.StaleClockProbability) ? _memory.StaleTagOf(key, random) : _memory.NewestTagOf(key);
+        var tag = TagFor(key);
         return tag is null || _memory.IsWithoutValue(key) || random.Chance(Options.CreateShare) ? Decide(value, Condition.NoValue)
             : Decide(random.Chance(Options.DeleteShare) ? (ReadOnlyMemory<byte>?)null : value, Condition.AnyValue with { OneOf = [tag.Value] });
 
@@ -163,6 +189,9 @@ internal sealed class SimulatedClient(
             Request = requestId == 0 ? default : new(requestId, Fingerprint: 1, LegacyId: requestId),
         };
     }
+
+    private RecordTag? TagFor(Key key) =>
+        random.Chance(Options.StaleClockProbability) ? _memory.StaleTagOf(key, random) : _memory.NewestTagOf(key);
 
     private ReadKey StrongRead(Key key) => new(key, Override(1)) { IsDecided = true };
 

@@ -9,7 +9,7 @@ internal sealed partial class SimulatedStore : IReceiptStore
     public IReceiptStore Receipts => this;
 
     ValueTask<ReceiptLookup> IReceiptStore.FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
-        Read(() => disk.Durable.Receipts.FindAsync(key, requestIds, CancellationToken.None), cancellationToken);
+        Read(() => _paxos.FindReceiptsAsync(key, requestIds), cancellationToken);
 
     ValueTask<IReadOnlyList<StoredReceipt>> IReceiptStore.ReadPageAsync(
         ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>

@@ -25,6 +25,7 @@ internal sealed partial class SimulatedStore(
     private readonly EarlyAcknowledgements _promises = new(simulator, mistake == PlantedMistake.PromisesBeforeSync);
     private readonly HastyRemovals _removals = new(mistake == PlantedMistake.RemovesNewerHints);
     private readonly UncoveringRemovals _endings = new(mistake == PlantedMistake.UncoversWhatWasReplaced);
+    private readonly ForgetfulPaxosReads _paxos = new(disk, mistake);
     private bool _syncing;
 
     public ulong Generation => disk.Durable.Generation;
@@ -56,7 +57,7 @@ internal sealed partial class SimulatedStore(
         cancellationToken);
 
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
-        Read(() => disk.Durable.ReadRegisterAsync(key, CancellationToken.None), cancellationToken);
+        Read(() => _paxos.ReadRegisterAsync(key), cancellationToken);
 
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>

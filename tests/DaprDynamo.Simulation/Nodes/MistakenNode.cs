@@ -61,6 +61,10 @@ internal sealed class MistakenNode(StorageNode node, SimulatedDisk disk, Planted
             new KeysListed(listed.Keys.RemoveAll(IsOverlooked), listed.LookedUpTo ?? (listed.Keys.IsEmpty ? null : listed.Keys[^1].Key)),
         (PlantedMistake.TellsNoEnds, ReadReplica) when await node.HandleAsync(request, deadline, cancellationToken) is ReplicaRead read =>
             new ReplicaRead(DottedVersionVectorSet.FromParts(read.Versions.Context, [.. read.Versions.Siblings.Select(sibling => new Sibling(sibling.Dot, sibling.Value))])),
+        (PlantedMistake.IgnoresUnconditionalDeletes, PrepareRequest { Basis: { } basis } read) =>
+            await node.HandleAsync(read with { Basis = basis with { Values = null } }, deadline, cancellationToken),
+        (PlantedMistake.IgnoresUnconditionalDeletes, AcceptRequest { Basis: { } basis } accept) =>
+            await node.HandleAsync(accept with { Basis = basis with { Values = null } }, deadline, cancellationToken),
         (PlantedMistake.LetsGoAtSwitch, _) => await LetGoAndAnswerAsync(request, deadline, cancellationToken),
         _ => await node.HandleAsync(request, deadline, cancellationToken),
     };

@@ -1,9 +1,11 @@
 using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Runs;
@@ -138,6 +140,15 @@ internal sealed class SimulatedNode(
         disk.PutBack(copy);
         Note("has an older copy of its disk");
     }
+
+    /// <summary>Returns the operation that the engine receives for a client's request, which an injected bug may alter.</summary>
+    internal KeyOperation Parse(KeyOperation request) => (options.Mistake, request) switch
+    {
+        (PlantedMistake.RenewsDespiteMismatch, ReadKey read) => read with { RenewsIf = Condition.None },
+        (PlantedMistake.RenewsWithoutConsensus, ReadKey { RenewsIf.OneOf.IsEmpty: false } read) =>
+            read with { RenewsIf = Condition.None, IsDecided = false },
+        _ => request,
+    };
 
     private async Task StartEngineAsync(MembershipOptions member, NodePorts ports, SimulatedProcess process)
     {

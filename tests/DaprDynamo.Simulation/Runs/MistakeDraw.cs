@@ -80,6 +80,10 @@ internal static class MistakeDraw
         PlantedMistake.SkipsKeysWhileTheRingChanges => Calm(seed).Writing(everyMs: 20, keys: 30).CopyingSlowly().With(ChangeKind.Leave) with { Lists = new ListOptions(Ms(10), PageLimit: 10) },
         PlantedMistake.TellsNoEnds => Calm(seed).Writing(everyMs: 100, withoutClock: 0).Ending(share: 1),
         PlantedMistake.UncoversWhatWasReplaced => Calm(seed).Writing(everyMs: 100, withoutClock: 0).Ending(share: 0.5),
+        PlantedMistake.ReusesDotsAfterEviction => Calm(seed).Deciding(keys: 20).Evicting().Losing(0.3),
+        PlantedMistake.IgnoresUnconditionalDeletes => Calm(seed).Deciding(keys: 1, operations: 1_500).DeletingUnconditionally(),
+        PlantedMistake.ForgetsNewestReceipts => Calm(seed).Deciding().Retrying().Losing(0.2),
+        PlantedMistake.RenewsDespiteMismatch or PlantedMistake.RenewsWithoutConsensus => Calm(seed).Deciding(operations: 400).Locking(),
         _ => throw new ArgumentOutOfRangeException(nameof(mistake), mistake, "No run is made for it."),
     };
 
@@ -186,6 +190,39 @@ internal static class MistakeDraw
             MaxTimeout = Ms(500),
             Decided = new DecidedOptions { KeyShare = 1, Share = 1, OverwriteShare = 0.1, RepeatProbability = 0 },
         },
+    };
+
+    /// <summary>Proposers evict a key's state as soon as its queue is idle.</summary>
+    private static RunOptions Evicting(this RunOptions run) =>
+        run with { Engine = run.Engine with { Paxos = new PaxosLimits { MaxIdleQueues = 0 } } };
+
+    /// <summary>Many unconditional deletes reach the proposer late. No message is lost, so the proposer keeps its ballot.</summary>
+    private static RunOptions DeletingUnconditionally(this RunOptions run) => run with
+    {
+        Engine = run.Engine with { TombstoneGraceMs = 20_000, HeartbeatTimeoutMs = 1_000 },
+        Network = run.Network with { StragglerProbability = 0.15, MaxStragglerDelay = Ms(400) },
+        Clients = run.Clients with
+        {
+            Clients = 2,
+            GetShare = 0,
+            CreateShare = 0,
+            DeleteShare = 1,
+            ThinkTimeMean = Ms(30),
+            MinTimeout = Ms(1_000),
+            MaxTimeout = Ms(2_000),
+            Decided = run.Clients.Decided! with { Share = 0.7, OverwriteShare = 0 },
+        },
+    };
+
+    /// <summary>Every write has an idempotency key, and is retried while its outcome is unknown.</summary>
+    private static RunOptions Retrying(this RunOptions run) =>
+        run with { Clients = run.Clients with { Decided = run.Clients.Decided! with { RepeatProbability = 1, OverwriteShare = 0.5 } } };
+
+    /// <summary>All clients contend for one lock.</summary>
+    private static RunOptions Locking(this RunOptions run) => run with
+    {
+        Engine = run.Engine with { TombstoneGraceMs = 3_000 },
+        Clients = run.Clients with { Clients = 0, Expiry = run.Ending(share: 1).Clients.Expiry! with { LockContenders = 4 } },
     };
 
     /// <summary>Some values end by themselves after a second or two.</summary>

@@ -127,4 +127,19 @@ internal enum PlantedMistake
 
     /// <summary>Where a value has ended, the one that it had replaced is there again.</summary>
     UncoversWhatWasReplaced,
+
+    /// <summary>A proposer tracks the dots of uncommitted proposals only in memory, and reuses them after its state is evicted.</summary>
+    ReusesDotsAfterEviction,
+
+    /// <summary>An acceptor compares only causal contexts, which an unconditional delete does not change.</summary>
+    IgnoresUnconditionalDeletes,
+
+    /// <summary>Once a key has many receipts, a replica forgets the newest ones within the retention period.</summary>
+    ForgetsNewestReceipts,
+
+    /// <summary>A renewal extends the expiry even if its If-Match fails.</summary>
+    RenewsDespiteMismatch,
+
+    /// <summary>A renewal with If-Match is executed as a quorum read and an unconditional write.</summary>
+    RenewsWithoutConsensus,
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
@@ -19,6 +20,7 @@ internal sealed class RegistersWatch(Simulator simulator, SimulatedCluster clust
     private static readonly TimeSpan MaxOpenTime = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<(string NodeId, Key Key), (ProposalId Id, TimeSpan Since)> _open = [];
+    private readonly Dictionary<(Key Key, Dot Dot), ReadOnlyMemory<byte>> _proposedValues = [];
     private readonly List<string> _violations = [];
 
     internal RegisterLog Log { get; } = new();
@@ -73,6 +75,7 @@ internal sealed class RegistersWatch(Simulator simulator, SimulatedCluster clust
             if (register is { Accepted.Change: var proposed })
             {
                 Log.AddProposed(key, proposed);
+                CheckDots(nodeId, key, proposed);
             }
         }
 
@@ -80,6 +83,20 @@ internal sealed class RegistersWatch(Simulator simulator, SimulatedCluster clust
         if (!ReferenceEquals(before.Record, after.Record) && after.Record is { Versions: var record })
         {
             Log.AddProposed(key, record);
+        }
+    }
+
+    /// <summary>A proposer recognizes its own write by the dot, so even a proposal that is never chosen must not share one.</summary>
+    private void CheckDots(string nodeId, Key key, DottedVersionVectorSet proposed)
+    {
+        foreach (var sibling in proposed.Siblings)
+        {
+            _proposedValues.TryAdd((key, sibling.Dot), sibling.Value);
+            var isReused = !_proposedValues[(key, sibling.Dot)].Span.SequenceEqual(sibling.Value.Span);
+            if (isReused && _violations.Count == 0)
+            {
+                _violations.Add($"RegistersWatch: a dot is reused: {nodeId} accepted a second value for {sibling.Dot} of key '{key}'.");
+            }
         }
     }
 

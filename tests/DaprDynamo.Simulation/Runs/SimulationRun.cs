@@ -63,6 +63,11 @@ internal sealed class SimulationRun
         [
             .. Enumerable.Range(1, options.Clients.Clients).Select(number => new SimulatedClient(
                 $"client-{number}", _simulator, _line, _cluster, options, keys, work, streams.Open($"client {number}"))),
+            .. Enumerable.Range(1, options.Clients.Expiry?.LockContenders ?? 0).Select(number => new SimulatedClient(
+                $"contender-{number}", _simulator, _line, _cluster, options, keys, work, streams.Open($"contender {number}"))
+            {
+                Contender = new LockContender(streams.Open($"lock strategy {number}")),
+            }),
         ];
     }
 

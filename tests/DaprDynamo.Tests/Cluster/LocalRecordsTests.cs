@@ -15,7 +15,8 @@ public sealed class LocalRecordsTests : IAsyncDisposable
     private readonly MemoryRecordStore _store = new(OnePartition);
     private readonly LocalRecords _records;
 
-    public LocalRecordsTests() => _records = new(
+    public LocalRecordsTests() =>
+        _records = new(
         _store, OnePartition, TimeProvider.System, new ClusterTime(TimeProvider.System), tombstoneGraceMs: 1_000, new(), new());
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();

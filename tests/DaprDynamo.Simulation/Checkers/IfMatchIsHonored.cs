@@ -1,0 +1,66 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Clients;
+
+namespace DaprDynamo.Simulation.Checkers;
+
+/// <summary>
+/// An operation with If-Match affects only the values that its ETag names. A renewal extends no other value, so a 412 leaves a rival's
+/// lock unchanged. And no such operation succeeds after a majority has acknowledged an unconditional write or delete that removed them.
+/// </summary>
+internal sealed class IfMatchIsHonored : IChecker
+{
+    public IEnumerable<string> Check(CheckedRun run) =>
+        from key in run.History.GroupBy(entry => entry.Key)
+        from entry in key
+        where entry.IfMatch is not null
+        let named = DotsNamedBy(entry.IfMatch!.Value, key)
+        from violation in CheckRenewal(run, entry, named, key).Concat(CheckRemovals(run, entry, named, key))
+        select $"key '{key.Key}': {violation}";
+
+    private static HashSet<Dot> DotsNamedBy(RecordTag tag, IEnumerable<HistoryEntry> entries) =>
+    [
+        .. entries.Select(entry => entry.Result?.Versions).First(versions => versions is not null && RecordTag.Of(versions) == tag)!
+            .Siblings.Select(sibling => sibling.Dot),
+    ];
+
+    /// <summary>An expiry identifies the renewal that set it, unless another operation asked for the same millisecond.</summary>
+    private static IEnumerable<string> CheckRenewal(
+        CheckedRun run, HistoryEntry renewal, HashSet<Dot> named, IEnumerable<HistoryEntry> entries)
+    {
+        if (renewal.Operation is not ReadKey { PutsOffToMs: var untilMs } || entries.Count(entry => ExpiryOf(entry) == untilMs) > 1)
+        {
+            return [];
+        }
+
+        return
+            from seen in run.Writes.Seen
+            where seen.Sibling.ExpiresAtMs == untilMs && seen.Key == renewal.Key && !named.Contains(seen.Sibling.Dot)
+            where run.Writes[seen.Key].Find(seen.Sibling.Dot)?.Entry.Operation is not WriteKey { KeepsEnd: true }
+            select $"{renewal} extended {seen.Sibling.Dot}, which its ETag does not name, as {seen.Where} shows.";
+    }
+
+    private static IEnumerable<string> CheckRemovals(
+        CheckedRun run, HistoryEntry conditional, HashSet<Dot> named, IEnumerable<HistoryEntry> entries)
+    {
+        var keepsMajorities = run is { IsStrict: true, DisksReplaced: 0, GenerationsRenewed: 0 }
+            && !ReadsSeeAcknowledgedWrites.IsExcused(run);
+        var hasTakenEffect = conditional.IsAcknowledgedDelete || conditional.IsAcknowledgedRenewal
+            || run.Writes[conditional.Key].Writes.Any(write => ReferenceEquals(write.Entry, conditional));
+        if (!keepsMajorities || !hasTakenEffect)
+        {
+            return [];
+        }
+
+        return
+            from removal in entries
+            where removal is { Operation.IsDecided: false, Result.HasWritten: true } && removal.CompletedAt < conditional.InvokedAt
+            where removal.Result!.Answered.Length * 2 > run.Quorum.Replicas
+            let removed = removal.GivenContext ?? (removal.IsAcknowledgedDelete ? removal.Result!.Seen : VersionVector.Empty)
+            where named.Any(removed.Contains)
+            select $"{conditional} took effect, though {removal} had removed its value before it began.";
+    }
+
+    private static long ExpiryOf(HistoryEntry entry) =>
+        (entry.Operation as WriteKey)?.ExpiresAtMs ?? ((ReadKey)entry.Operation).PutsOffToMs;
+}

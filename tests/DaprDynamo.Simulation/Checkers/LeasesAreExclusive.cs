@@ -1,0 +1,53 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Simulation.Clients;
+using DaprDynamo.Simulation.Time;
+
+namespace DaprDynamo.Simulation.Checkers;
+
+/// <summary>
+/// After an acknowledged renewal with If-Match, no linearizable operation finds the key empty before the renewed expiry, unless a client
+/// may have replaced or deleted the value. In particular, no rival acquires a lock whose holder has renewed it.
+/// </summary>
+internal sealed class LeasesAreExclusive : IChecker
+{
+    public IEnumerable<string> Check(CheckedRun run) =>
+        from key in run.History.GroupBy(entry => entry.Key)
+        from renewal in key
+        where renewal.IsAcknowledgedRenewal
+        from rival in key
+        where HasFoundNoValue(rival) && IsWithinLease(run, rival, renewal)
+        where !key.Any(other => other.InvokedAt < rival.CompletedAt && MayHaveRemoved(run, other, renewal))
+        select $"key '{key.Key}': {rival} found no value before the expiry set by {renewal}.";
+
+    private static bool IsAcquisition(HistoryEntry entry) => entry.Operation is WriteKey { IsDecided: true, Verb: Verb.Create };
+
+    private static bool HasFoundNoValue(HistoryEntry entry) => IsAcquisition(entry)
+        ? entry.IsAcknowledgedWrite
+        : entry is { Operation: ReadKey { IsDecided: true }, Result.Status: OperationStatus.NotFound };
+
+    /// <summary>Whether an operation is ordered after the renewed value was written, and completed before its new expiry.</summary>
+    private static bool IsWithinLease(CheckedRun run, HistoryEntry rival, HistoryEntry renewal)
+    {
+        // A replayed write reports the context at the time of the replay, so only its proposal shows what it replaced.
+        var known = rival.Operation is ReadKey
+            ? rival.Result!.Versions.Context
+            : run.Writes[rival.Key].Writes.FirstOrDefault(write => ReferenceEquals(write.Entry, rival))?.Context;
+        var isLater = rival.InvokedAt > renewal.CompletedAt
+            || renewal.Result!.Versions.Siblings.All(sibling => known?.Contains(sibling.Dot) == true);
+        var latestMs = SimulatedClock.MsAt(rival.CompletedAt!.Value) + ValuesEndInTime.ToleranceMs;
+        return isLater && latestMs < ((ReadKey)renewal.Operation).PutsOffToMs;
+    }
+
+    private static bool MayHaveRemoved(CheckedRun run, HistoryEntry entry, HistoryEntry renewal)
+    {
+        if (entry.Operation is not WriteKey || IsAcquisition(entry) || entry.IsCertainlyNotApplied)
+        {
+            return false;
+        }
+
+        var writers = renewal.Result!.Versions.Siblings.Select(sibling => run.Writes[entry.Key].Find(sibling.Dot)?.Entry);
+        var isOlder = !entry.IsInDoubt && writers.All(writer => ReferenceEquals(writer, entry) || entry.CompletedAt < writer?.InvokedAt);
+        var namesOtherValue = entry.IfMatch is { } tag && tag != renewal.IfMatch;
+        return !isOlder && !namesOtherValue;
+    }
+}

@@ -1,0 +1,64 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Runs;
+using DaprDynamo.Simulation.Time;
+
+namespace DaprDynamo.Simulation.Clients;
+
+/// <summary>
+/// The strategy of a client that contends for a lock: it acquires the lock, renews it at the last moment, and releases it. Its rivals
+/// try to acquire the lock at that same moment.
+/// </summary>
+internal sealed class LockContender(Random random)
+{
+    private static readonly Key LockKey = Key.FromText("lock");
+
+    private RecordTag? _heldTag;
+    private bool _hasRenewed;
+    private long _expiresAtMs;
+
+    /// <summary>Picks the delay before the next operation.</summary>
+    internal TimeSpan NextDelay(TimeSpan now)
+    {
+        var untilExpiryMs = _expiresAtMs - SimulatedClock.MsAt(now);
+        var isNearExpiry = untilExpiryMs is > 0 and < 600;
+        return isNearExpiry ? random.BetweenMs(Math.Max(0, untilExpiryMs - 20), untilExpiryMs + 5) : random.BetweenMs(50, 300);
+    }
+
+    /// <summary>Picks the next operation.</summary>
+    /// <param name="value">The value to write if it acquires the lock.</param>
+    /// <param name="nowMs">The cluster time, in milliseconds since 1970.</param>
+    internal KeyOperation Next(ReadOnlyMemory<byte> value, long nowMs)
+    {
+        if (_heldTag is not { } tag)
+        {
+            // A short first lease gives a run many expiries.
+            return Idempotent(value, Condition.NoValue) with { ExpiresAtMs = nowMs + random.Next(150, 500) };
+        }
+
+        var isHeld = Condition.AnyValue with { OneOf = [tag] };
+        if (_hasRenewed)
+        {
+            return Idempotent(value: null, isHeld);
+        }
+
+        // Longer than the checkers' tolerance for clocks, so that they can prove an acquisition to be too early.
+        return new ReadKey(LockKey, Quorum: null) { IsDecided = true, RenewsIf = isHeld, PutsOffToMs = nowMs + random.Next(2_000, 3_000) };
+    }
+
+    /// <summary>Applies the result of its last operation.</summary>
+    internal void Learn(HistoryEntry entry)
+    {
+        var versions = entry.Result?.Versions ?? DottedVersionVectorSet.Empty;
+        _expiresAtMs = versions.ExpiresAtMs;
+        _hasRenewed = entry.IsAcknowledgedRenewal;
+        _heldTag = entry.IsAcknowledgedWrite || _hasRenewed ? RecordTag.Of(versions) : null;
+    }
+
+    private WriteKey Idempotent(ReadOnlyMemory<byte>? value, Condition expected)
+    {
+        var requestId = (ulong)random.NextInt64(1, long.MaxValue);
+        return WriteKey.Decide(LockKey, quorum: null, value, expected) with { Request = new(requestId, Fingerprint: 1, requestId) };
+    }
+}
