@@ -42,9 +42,13 @@ internal sealed class QuietWatch(Simulator simulator, SimulatedCluster cluster, 
         var seconds = (simulator.Now - _beganAt).TotalSeconds;
         // Until the replicas agree on a tombstone it is tried again after a tenth of its grace, a second at least.
         var retries = seconds / Math.Max(1, options.Engine.TombstoneGraceMs / 10_000.0);
+
+        // An exchange takes several requests if its partitions do not fit into one.
+        var rootPages = Math.Ceiling((double)options.Partitions / options.Engine.Capacity.ComparedPartitions);
         foreach (var ((from, to, what, key), count) in _sent)
         {
-            var most = key is null ? MaxAtOnce + (seconds * MaxPerSecond) : MaxAtOnceForATombstone + retries;
+            var pages = what == nameof(CompareRoots) ? rootPages : 1;
+            var most = key is null ? pages * (MaxAtOnce + (seconds * MaxPerSecond)) : MaxAtOnceForATombstone + retries;
             // Seeds that are gone are looked for as often as others are greeted.
             if (what is not (nameof(Ping) or nameof(FindCluster)) && count > most)
             {
