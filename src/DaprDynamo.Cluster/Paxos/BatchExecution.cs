@@ -65,7 +65,7 @@ internal sealed class BatchExecution(
     private async Task<bool> AttemptAsync()
     {
         var plan = Plan();
-        if (!State.MayHaveProposalInProgress && (!plan.HasWrites || plan.DropsExpiredValues))
+        if (!State.MayHaveProposalInProgress && (!plan.HasWrites || plan.DependsOnExpiry))
         {
             var read = await session.ReadAndWriteBackAsync();
             if (read is null)
@@ -90,6 +90,12 @@ internal sealed class BatchExecution(
         }
 
         plan = Plan();
+        if (plan.DependsOnExpiry && !session.HasReadMajority)
+        {
+            // For example, a value has expired since the first plan. Phase 1 reads the records of a majority.
+            State.Resign();
+            return false;
+        }
 
         // Nothing may be left to propose, for example after finding receipts. The next attempt then answers from a read.
         var shouldPropose = plan.NeedsProposal || State.MayHaveProposalInProgress;

@@ -28,7 +28,6 @@ internal sealed class PaxosSession(
     private readonly KnownReceipts _receipts = new();
     private RoundContext _context = new(view, key, KnownSince: 0, Deadline.Never, Trace: null);
     private bool _hasLookedUpReceipts;
-    private bool _hasReadMajority;
     private DottedVersionVectorSet? _storedOnMajority;
 
     // A tombstone that is being reaped: acceptors still check proposals against it, but the local record no longer merges it.
@@ -36,6 +35,9 @@ internal sealed class PaxosSession(
 
     /// <summary>The key's record, merged from all replicas that were read in this attempt.</summary>
     internal DottedVersionVectorSet Known { get; private set; } = DottedVersionVectorSet.Empty;
+
+    /// <summary>Whether <see cref="Known"/> includes the records of a majority.</summary>
+    internal bool HasReadMajority { get; private set; }
 
     /// <summary>How many rounds have failed for a reason other than a competing proposer.</summary>
     internal int Failures { get; private set; }
@@ -49,7 +51,7 @@ internal sealed class PaxosSession(
     {
         _context = new(view, key, node.Time.GetTimestamp(), deadline, trace);
         _receipts.RequestIds = requestIds;
-        _hasReadMajority = false;
+        HasReadMajority = false;
         var stored = await local.Records.ReadAsync(key, CancellationToken.None);
         Known = (stored?.Versions ?? DottedVersionVectorSet.Empty).Merge(_reapedTombstone);
     }
@@ -96,7 +98,7 @@ internal sealed class PaxosSession(
     /// <returns>False if too few replicas responded, or the local record was behind.</returns>
     internal async Task<bool> CatchUpAsync(bool hasConditions)
     {
-        var needsMajority = hasConditions && !_hasReadMajority;
+        var needsMajority = hasConditions && !HasReadMajority;
         var needsReceipts = !_hasLookedUpReceipts && !_receipts.RequestIds.IsEmpty;
         if (needsMajority || (needsReceipts && !HasAllReceipts()))
         {
@@ -300,7 +302,7 @@ internal sealed class PaxosSession(
     private Register Learn(AcceptorRound round)
     {
         Known = round.Grants.Aggregate(Known, static (all, grant) => all.Merge(grant.Versions));
-        _hasReadMajority = true;
+        HasReadMajority = true;
         LearnReceipts(round);
         return round.Grants.Aggregate(Register.Empty, static (all, grant) => all.Join(grant.Register));
     }

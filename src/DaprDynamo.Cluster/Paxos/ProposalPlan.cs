@@ -22,6 +22,7 @@ internal sealed class ProposalPlan
     private readonly List<(QueuedOperation Queued, OperationStatus Status, RetryKind Retry)> _failures = [];
     private readonly List<(QueuedOperation Queued, ProposedWrite? Write)> _effects = [];
     private readonly List<Receipt> _receipts = [];
+    private bool _copiesExpiry;
 
     private ProposalPlan(PlanContext context)
     {
@@ -41,10 +42,10 @@ internal sealed class ProposalPlan
     internal bool HasWrites => LastCounter > 0;
 
     /// <summary>
-    /// Whether the plan treats a value as expired. The proposer must then read from a majority first: another replica may hold an extended
-    /// TTL, and would accept the proposal anyway, because an extension does not change the causal context that acceptors check.
+    /// Whether the plan treats a value as expired, or copies its expiry. The proposer must then read from a majority first: another replica
+    /// may hold an extended TTL, and would accept the proposal anyway, because an extension does not change the basis that acceptors check.
     /// </summary>
-    internal bool DropsExpiredValues => !ReferenceEquals(_context.Known, _context.Live);
+    internal bool DependsOnExpiry => _copiesExpiry || !ReferenceEquals(_context.Known, _context.Live);
 
     /// <summary>The new receipts.</summary>
     internal ImmutableArray<Receipt> Receipts => [.. _receipts];
@@ -147,6 +148,7 @@ internal sealed class ProposalPlan
         var dot = new Dot(_context.Actor, LastCounter);
         var proposed = new ProposedWrite(dot, write.KeepsEnd ? Change.ExpiresAtMs : write.ExpiresAtMs);
         var causalContext = _context.MayCloseGaps ? Change.Context.Merge(VersionVector.Of(dot)) : Change.Context.With(dot);
+        _copiesExpiry |= write.KeepsEnd && proposed.ExpiresAtMs != 0;
         Change = RecordOf(causalContext, write, proposed);
         _effects.Add((queued, proposed));
         _receipts.AddRange(request.ReceiptsFor(dot, proposed.ExpiresAtMs));

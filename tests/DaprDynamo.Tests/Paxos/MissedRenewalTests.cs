@@ -1,0 +1,46 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.Tests.Paxos;
+
+/// <summary>A proposer that reuses its ballot has missed a renewal that a majority stores.</summary>
+public sealed class MissedRenewalTests : IDisposable
+{
+    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions { SloppyQuorum = false }, nodes: 3);
+    private readonly OperationResult _first;
+    private readonly long _renewedToMs;
+
+    public MissedRenewalTests()
+    {
+        var leader = _scenario.Walk[0];
+        _first = _scenario.Do(leader, Write(Condition.NoValue) with { ExpiresAtMs = leader.Engine!.TimeMs!.Value + 300 });
+        _renewedToMs = _first.Versions.ExpiresAtMs + 60_000;
+        _scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
+        _scenario.Do(_scenario.Walk[1], new ReadKey(Scenario.SomeKey, null) { PutsOffToMs = _renewedToMs });
+        _scenario.Cluster.Network.Conditions.Isolate(null);
+    }
+
+    [Fact]
+    public void Write_that_keeps_the_expiry_keeps_the_renewed_one()
+    {
+        var kept = _scenario.Do(_scenario.Walk[0], Write(IfMatch(_first)) with { KeepsEnd = true });
+
+        Assert.Equal((OperationStatus.Written, _renewedToMs), (kept.Status, kept.Versions.ExpiresAtMs));
+    }
+
+    [Fact]
+    public void Old_expiry_that_passes_during_a_write_does_not_fail_its_condition()
+    {
+        _scenario.Cluster.Network.Conditions.Slow(_scenario.Walk[0].NodeId, TimeSpan.FromMilliseconds(170));
+
+        Assert.Equal(OperationStatus.Written, _scenario.Do(_scenario.Walk[0], Write(IfMatch(_first))).Status);
+    }
+
+    public void Dispose() => _scenario.Dispose();
+
+    private static WriteKey Write(Condition expected) => WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), expected);
+}
