@@ -54,12 +54,15 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
     internal async Task<bool> PushAsync(
         ClusterView view, int partition, ImmutableArray<string> replicaIds, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        var next = new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
+        ForgetObsolete(view);
+        var copy = (view.Epoch, partition, node.SelfId, Life: 0UL);
+        var next = _resumeWith.GetValueOrDefault(copy) ?? new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
         while (true)
         {
             var started = node.Time.GetTimestamp();
             if (await ReadAsync(next, stopping) is not ReceiptsPulled { Receipts: [.., var last] } page)
             {
+                _resumeWith.TryRemove(copy, out _);
                 return true;
             }
 
@@ -74,6 +77,7 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
             }
 
             next = next with { AfterPosition = last.Key, AfterRequestId = last.Value.RequestId };
+            _resumeWith[copy] = next;
             await throttle.RestAfterAsync(started, stopping, node.Foreground.Slowdown);
         }
     }
@@ -84,11 +88,7 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
     internal async Task<bool> PullAsync(
         ClusterView view, string sourceId, int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        foreach (var obsolete in _resumeWith.Keys.Where(interrupted => interrupted.Epoch != view.Epoch))
-        {
-            _resumeWith.TryRemove(obsolete, out _);
-        }
-
+        ForgetObsolete(view);
         var copy = (view.Epoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.Life ?? 0);
         var request = _resumeWith.GetValueOrDefault(copy) ?? new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
         while (true)
@@ -118,6 +118,14 @@ internal sealed class ReceiptTransfer(NodeContext node, Registers registers, Rep
             request = request with { AfterPosition = page.Receipts[^1].Key, AfterRequestId = page.Receipts[^1].Value.RequestId };
             _resumeWith[copy] = request;
             await throttle.RestAfterAsync(started, stopping, node.Foreground.Slowdown);
+        }
+    }
+
+    private void ForgetObsolete(ClusterView view)
+    {
+        foreach (var obsolete in _resumeWith.Keys.Where(interrupted => interrupted.Epoch != view.Epoch))
+        {
+            _resumeWith.TryRemove(obsolete, out _);
         }
     }
 }
