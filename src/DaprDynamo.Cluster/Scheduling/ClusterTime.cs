@@ -136,6 +136,12 @@ internal sealed class ClusterTime
 
         // Of two middle clocks, the one that is behind: a value had better expire late than early.
         var median = offsets[(offsets.Count - 1) / 2];
+        if (_estimate.IsKnown && offsets.Count < members)
+        {
+            // The failure of a peer must not let a slow clock set the time back.
+            median = Math.Clamp(_estimate.OffsetMs, median, offsets[offsets.Count / 2]);
+        }
+
         var agreeing = offsets.Count(offset => Math.Abs(offset - median) <= AgreementMs);
         if (offsets.Count == members || agreeing * 2 > members)
         {

@@ -33,6 +33,17 @@ public class ClusterTimeTests
     }
 
     [Fact]
+    public void Slow_clock_does_not_set_the_time_back_when_another_peer_fails()
+    {
+        Heartbeat(WallMs, WallMs - 8_000);
+        _clock.Advance(TimeSpan.FromMinutes(1));
+
+        Heartbeat(null, WallMs - 8_000);
+
+        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
+    }
+
+    [Fact]
     public void Two_nodes_use_the_clock_that_is_behind()
     {
         Heartbeat(WallMs - 60_000);
