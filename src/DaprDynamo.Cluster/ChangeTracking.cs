@@ -17,19 +17,23 @@ internal sealed class ChangeTracking
     private readonly NodeContext _node;
     private readonly WatchHub _hub;
     private readonly ChangeLogClient _logs;
+
+    // Separate from the write path's, so that a burst of events cannot make writes fail.
+    private readonly BackgroundWork _background;
     private readonly SharedReads<Key, KeyState> _states;
     private readonly SharedReads<ReadKey, OperationResult> _reads;
 
     internal ChangeTracking(
         NodeContext node, EpochTracker views, LocalRecords records, ChangeLogStore savedLog, ReplicaClient replicas, OperationRouter router,
-        BackgroundWork background, Func<bool> isServing)
+        Func<bool> isServing)
     {
         _node = node;
+        _background = new(node.Options.MaxBackgroundTasks, node.Logger);
         _hub = new WatchHub(node);
         Source = new ChangeSource(node, records.Recorder.Log, savedLog.EarlierFeeds);
         _logs = new ChangeLogClient(node, replicas, Source);
-        _states = new(new KeyStateReader(node, views, replicas).ReadAsync, background, node.Time, node.Logger);
-        _reads = new(ReadAsync, background, node.Time, node.Logger);
+        _states = new(new KeyStateReader(node, views, replicas).ReadAsync, _background, node.Time, node.Logger);
+        _reads = new(ReadAsync, _background, node.Time, node.Logger);
         var expiries = new ExpiryNotifier(node, records, Source, savedLog.ExpiriesUpToMs);
         Loops = [new ChangeFollower(node, _logs, _hub, isServing).RunAsync, expiries.AdvanceAsync, expiries.LoadAsync, savedLog.RunAsync];
 
@@ -42,6 +46,9 @@ internal sealed class ChangeTracking
 
     /// <summary>The background loops.</summary>
     internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
+
+    /// <summary>Completes when no read is in flight.</summary>
+    internal Task WhenIdleAsync() => _background.WhenIdleAsync();
 
     internal KeyWatch Watch(ReadKey read) => new(_node, _hub, _reads, read);
 

@@ -78,8 +78,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         _scan = new ClusterScan(node, views, new KeyCoverage(node, _replicas, lister), _router.ExecuteAsync);
         _changeLog = changeLog;
-        _changes =
-            new ChangeTracking(node, views, local.Records, changeLog, _replicas, _router, _background, () => NotServingReason is null);
+        _changes = new ChangeTracking(node, views, local.Records, changeLog, _replicas, _router, () => NotServingReason is null);
 
         _peerRequests = new PeerRequestHandler(
             new EpochGate(node.Members, backupCheck), _router, new BundleResponder(node, _replicas), local, acceptor, lister,
@@ -322,6 +321,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _loops.DisposeAsync();
+        await _changes.WhenIdleAsync();
         await WhenIdleAsync();
         await _changeLog.SaveAsync();
     }

@@ -125,7 +125,7 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
         result.Answered.Count(view.PreferenceListOf(key).Primaries.Contains) >= KeyCoverage.NeededOf(view, view.Settings.Space.PartitionOf(key));
 
     /// <summary>
-    /// Reads the keys on which the replicas disagree, and drops expired keys: a replica that does not know the cluster time lists those.
+    /// Reads the keys on which the replicas disagree, and those that may have expired: they may also have been renewed in the meantime.
     /// </summary>
     /// <returns>The keys in order, with null for those without a value. A key that could not be read comes with the failure.</returns>
     private async Task<(ListedKey? Key, OperationResult? Failure)[]> SettleAsync(
@@ -137,9 +137,10 @@ internal sealed class ClusterScan(NodeContext node, EpochTracker views, KeyCover
         for (var i = 0; i < settled.Length; i++)
         {
             var (listed, isAgreed) = found[i];
-            if (isAgreed && (now.IsKnown || listed.ExpiresAtMs == 0))
+            var isLive = listed.ExpiresAtMs == 0 || (now.IsKnown && !now.HasPassed(listed.ExpiresAtMs));
+            if (isAgreed && isLive)
             {
-                settled[i] = (now.HasPassed(listed.ExpiresAtMs) ? null : listed, null);
+                settled[i] = (listed, null);
             }
             else
             {

@@ -13,6 +13,9 @@ namespace DaprDynamo.Cluster.Records;
 /// </summary>
 internal sealed class ChangeRecorder
 {
+    /// <summary>A renewal this close to the expiry counts as a write, because another node may have reported the expiry.</summary>
+    private const long MaxClockSkewMs = 1000;
+
     private readonly ClusterTime _clusterTime;
 
     internal ChangeRecorder(PartitionSpace space, TimeProvider time, ClusterTime clusterTime, WatchLimits limits)
@@ -62,11 +65,11 @@ internal sealed class ChangeRecorder
         var mayExpire = before.FirstExpiresAtMs != 0 || after.FirstExpiresAtMs != 0;
         var nowMs = mayExpire && _clusterTime.Read() is { IsKnown: true } time ? time.Ms : 0;
         var was = before.At(nowMs);
-        var now = after.At(nowMs);
         var hasNewWrites = !after.IsEmpty && !after.Context.Equals(before.Context);
-        if (now.IsLive)
+        if (after.At(nowMs).IsLive)
         {
-            var isRenewal = !hasNewWrites && was.Siblings.Length == now.Siblings.Length && before.Siblings.Length == after.Siblings.Length;
+            var hasSameValues = !hasNewWrites && before.Siblings.Length == after.Siblings.Length;
+            var isRenewal = hasSameValues && nowMs != 0 && before.FirstExpiresAtMs > nowMs + MaxClockSkewMs;
             Log.Add(key, digest, ChangeTraits.HasValue | If(was.IsLive, ChangeTraits.WasLive) | If(isRenewal, ChangeTraits.IsRenewal));
         }
         else if (hasNewWrites || (was.IsLive && !after.IsEmpty))

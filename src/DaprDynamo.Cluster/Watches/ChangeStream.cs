@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Watches;
@@ -24,6 +25,8 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    private static readonly TimeSpan MaxWaitForMembers = TimeSpan.FromSeconds(3);
+
     /// <summary>The stream ends if a key stays unreadable for this long, because another node may be able to read it.</summary>
     private static readonly TimeSpan MaxFailureTime = TimeSpan.FromSeconds(20);
 
@@ -42,7 +45,9 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     {
         using var registration = hub.Add(_watch, prefix?.Utf8 ?? default);
         await hub.WhenAttachedAsync(cancellationToken);
-        var cursor = new StreamCursor(from, hub.Take(_watch).Feeds, node.Members.Current.Settings.Quorum);
+        await AwaitNewMembersAsync(from, cancellationToken);
+        var writeQuorum = node.Members.Current.Settings.Quorum.WriteQuorum;
+        var cursor = new StreamCursor(from, hub.Take(_watch).Feeds, writeQuorum, IncludeAllReplicasOfAPartition);
         var position = cursor.Position;
         Deadline? keepAlive = null;
         while (!hub.IsInterrupted && !_isStuck)
@@ -71,6 +76,22 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
             await _watch.Changed.WaitAsync(DelayOf(cursor, keepAlive.Value), node.Time, cancellationToken);
         }
     }
+
+    /// <summary>A position can name a member that has only just joined. The cursor would take it for one that has left.</summary>
+    private async Task AwaitNewMembersAsync(ChangePosition? from, CancellationToken cancellationToken)
+    {
+        var deadline = Deadline.After(MaxWaitForMembers, node.Time);
+        while (from is not null && from.Feeds.Keys.Any(IsNew) && !deadline.HasPassed(node.Time))
+        {
+            await _watch.Changed.WaitAsync(deadline.Remaining(node.Time), node.Time, cancellationToken);
+        }
+
+        bool IsNew(string nodeId) =>
+            !hub.Feeds.ContainsKey(nodeId) && node.Members.Current.Members.GetValueOrDefault(nodeId) is not { State: MemberState.Left };
+    }
+
+    private bool IncludeAllReplicasOfAPartition(IReadOnlyCollection<string> nodeIds) => Enumerable.Range(0, node.Space.Count)
+        .Any(partition => node.Members.Current.Placement.PreferenceListOf(partition).Primaries.All(nodeIds.Contains));
 
     /// <summary>Takes the hub's entries, and one page from each log in which the stream is behind.</summary>
     private async Task ReceiveAsync(StreamCursor cursor, CancellationToken cancellationToken)
@@ -125,8 +146,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
                 break;
             }
 
-            // A read in flight may emit a newer state, and the next read must follow it.
-            if (!_emitted.NeedsRead(item.Key, item.Change) && !_reads.Exists(read => read.Item.Key == item.Key))
+            if (!_emitted.NeedsRead(item.Key, item.Change))
             {
                 _pending.Complete(item);
                 continue;
@@ -146,23 +166,18 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     private async Task<ImmutableArray<KeyChange>> CompleteReadsAsync()
     {
         var events = ImmutableArray.CreateBuilder<KeyChange>();
-
-        // Reads of one key complete in order. Checking backwards never finds a later one complete without the earlier ones.
-        var completed = _reads.AsEnumerable().Reverse().Where(static read => read.State.IsCompleted).ToList();
-        completed.Reverse();
-        foreach (var read in completed)
+        foreach (var read in _reads.FindAll(static read => read.State.IsCompleted))
         {
             _reads.Remove(read);
             var state = await read.State;
-            long? nowMs = node.ClusterTime.Read() is { IsKnown: true } time ? time.Ms : null;
-            if (state is null || !EmittedStates.IsConclusive(read.Item.Change, state, nowMs))
+            if (state is null || !EmittedStates.IsConclusive(read.Item.Change, state, isRetry: read.Item.FailingSince is not null))
             {
                 _pending.Defer(read.Item, node.Time.GetTimestamp(), Deadline.After(RetryDelay, node.Time).Timestamp);
                 _isStuck |= node.Time.GetElapsedTime(read.Item.FailingSince!.Value) > MaxFailureTime;
                 continue;
             }
 
-            if (_emitted.Emit(read.Item.Key, read.Item.Change, state, nowMs ?? 0) is { } change)
+            if (_emitted.Emit(read.Item.Key, read.Item.Change, state) is { } change)
             {
                 events.Add(change);
             }

@@ -16,34 +16,27 @@ internal sealed class EmittedStates(int minKeys)
     /// <summary>Whether a state is good enough to decide on. If not, the key must be read again later.</summary>
     /// <param name="change">The key's log entries.</param>
     /// <param name="state">What was read after them.</param>
-    /// <param name="nowMs">The cluster time in milliseconds since 1970; null if it is unknown.</param>
-    internal static bool IsConclusive(PendingChange change, KeyState state, long? nowMs)
+    /// <param name="isRetry">Whether an earlier read was not. A majority then suffices, because the reporters may be gone.</param>
+    internal static bool IsConclusive(PendingChange change, KeyState state, bool isRetry)
     {
-        var includesChange = state.HasMajority || change.Reporters.All(state.Responders.Contains);
+        var responded = change.Reporters.Count(state.Responders.Contains);
+        var includesChange = responded == change.Reporters.Length || (state.HasMajority && (responded > 0 || isRetry));
 
         // This node's clock can be slightly behind the reporter's.
-        var isExpiryOpen = state.Record.Siblings.Select(static sibling => sibling.ExpiresAtMs)
-            .Any(expiry => expiry != 0 && (nowMs is null || (expiry > nowMs && expiry <= change.ExpiredAtMs)));
-        return includesChange && !isExpiryOpen;
+        var isExpiryAhead = state.Record.Siblings.Any(
+            sibling => sibling.ExpiresAtMs > state.Time.Ms && sibling.ExpiresAtMs <= change.ExpiredAtMs);
+        return includesChange && !isExpiryAhead && state.Time.CanEvaluate(state.Record);
     }
 
     /// <returns>False if the change cannot cause an event.</returns>
-    internal bool NeedsRead(Key key, PendingChange change)
-    {
-        var last = Find(key);
-        if (change.Reason == ChangeReason.Renewal)
-        {
-            // A renewal matters only if it raced with an expiry that was emitted.
-            return last is { HadExpiredValues: true };
-        }
-
-        return change.Digest == 0 || last?.State.Digest != change.Digest;
-    }
+    internal bool NeedsRead(Key key, PendingChange change) =>
+        change.Reason != ChangeReason.Renewal && (change.Digest == 0 || Find(key)?.State.Digest != change.Digest);
 
     /// <summary>Decides on a conclusive state, and remembers the event.</summary>
     /// <returns>Null if the client's view of the key is already right.</returns>
-    internal KeyChange? Emit(Key key, PendingChange change, KeyState state, long nowMs)
+    internal KeyChange? Emit(Key key, PendingChange change, KeyState state)
     {
+        var nowMs = state.Time.Ms;
         var last = Find(key);
         if (last is not null && IsOlder(state.Record, last.State.Record))
         {

@@ -14,7 +14,9 @@ namespace DaprDynamo.Cluster.Watches;
 /// <param name="Digest">Its digest.</param>
 /// <param name="Responders">The members whose records it includes.</param>
 /// <param name="HasMajority">Whether those include a majority of the key's replicas.</param>
-internal sealed record KeyState(DottedVersionVectorSet Record, ulong Digest, ImmutableArray<string> Responders, bool HasMajority);
+/// <param name="Time">When the read began. Expiry is judged by this time, because a value may have been renewed since.</param>
+internal sealed record KeyState(
+    DottedVersionVectorSet Record, ulong Digest, ImmutableArray<string> Responders, bool HasMajority, TimeReading Time);
 
 /// <summary>
 /// Reads a changed key from all its replicas, because the change may have reached only one so far. Fallbacks replace unreachable
@@ -24,12 +26,16 @@ internal sealed class KeyStateReader(NodeContext node, EpochTracker views, Repli
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long the read waits for more than a majority, so that one slow replica does not slow down every stream.</summary>
+    private static readonly TimeSpan WaitForAll = TimeSpan.FromMilliseconds(50);
+
     /// <returns>Null if the state could not be written back.</returns>
     internal async Task<KeyState?> ReadAsync(Key key)
     {
         using var use = views.Enter();
         var view = use.View;
         var startedAt = node.Time.GetTimestamp();
+        var time = node.ClusterTime.Read();
         var deadline = Deadline.After(Timeout, node.Time);
         var primaries = view.PreferenceListOf(key).Primaries;
         var majority = (primaries.Length / 2) + 1;
@@ -37,7 +43,7 @@ internal sealed class KeyStateReader(NodeContext node, EpochTracker views, Repli
         var candidates = node.Options.SloppyQuorum ? view.PreferenceListOf(key).Walk : primaries;
         var reads = candidates.Where(nodeId => nodeId == node.SelfId || !replicas.Detector.IsSuspect(nodeId)).Take(primaries.Length)
             .ToDictionary(static nodeId => nodeId, nodeId => replicas.ReadAsync(view, nodeId, key, deadline, CancellationToken.None));
-        var responses = await CollectAsync(reads, Deadline.After(replicas.Detector.MaxHedgeDelay, node.Time).Or(deadline), _ => false);
+        var responses = await CollectAsync(reads, Deadline.After(WaitForAll, node.Time), _ => false);
         if (!HasMajority(responses))
         {
             responses = await CollectAsync(reads, deadline, HasMajority);
@@ -61,7 +67,7 @@ internal sealed class KeyStateReader(NodeContext node, EpochTracker views, Repli
             }
         }
 
-        return new(merged.WithoutValues(), RecordDigest.Of(key, merged), [.. records.Keys], responding.Count >= majority);
+        return new(merged.WithoutValues(), RecordDigest.Of(key, merged), [.. records.Keys], responding.Count >= majority, time);
 
         bool HasMajority(Dictionary<string, PeerAnswer> soFar) =>
             primaries.Count(nodeId => soFar.GetValueOrDefault(nodeId) is ReplicaRead) >= majority;

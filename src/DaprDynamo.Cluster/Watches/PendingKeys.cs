@@ -9,6 +9,7 @@ namespace DaprDynamo.Cluster.Watches;
 internal sealed class PendingKeys
 {
     private readonly Dictionary<Key, Item> _waiting = [];
+    private readonly HashSet<Key> _taken = [];
     private readonly Queue<Item> _ready = new();
     private readonly Queue<Item> _deferred = new();
     private readonly Queue<Round> _rounds = new();
@@ -24,7 +25,7 @@ internal sealed class PendingKeys
     internal ChangePosition? Position => _rounds.TryPeek(out var oldest) ? oldest.Before : null;
 
     /// <summary>Sets the position that precedes the changes that are added next.</summary>
-    internal void BeginRound(ChangePosition before) => _current = new(before, (_current?.Number ?? 0) + 1);
+    internal void BeginRound(ChangePosition before) => _current = new(before);
 
     internal void Add(Key key, PendingChange change)
     {
@@ -43,7 +44,12 @@ internal sealed class PendingKeys
         round.Incomplete++;
         var item = new Item(key, round) { Change = change };
         _waiting.Add(key, item);
-        _ready.Enqueue(item);
+
+        // One read per key at a time keeps its events in order, and a hot key from using all reads.
+        if (!_taken.Contains(key))
+        {
+            _ready.Enqueue(item);
+        }
     }
 
     /// <summary>Takes a key to read. Pass it to <see cref="Complete"/> or <see cref="Defer"/> afterwards.</summary>
@@ -59,38 +65,43 @@ internal sealed class PendingKeys
         }
 
         _waiting.Remove(item.Key);
+        _taken.Add(item.Key);
         return item;
     }
 
     internal void Complete(Item item)
     {
-        item.Round.Incomplete--;
-        while (_rounds.TryPeek(out var oldest) && oldest.Incomplete == 0)
+        _taken.Remove(item.Key);
+        Release(item.Round);
+        if (_waiting.GetValueOrDefault(item.Key) is { } next)
         {
-            _rounds.Dequeue();
+            _ready.Enqueue(next);
         }
     }
 
     internal void Defer(Item item, long now, long retryAt)
     {
+        _taken.Remove(item.Key);
+        if (_waiting.GetValueOrDefault(item.Key) is { } next)
+        {
+            // The key has changed again during the read. The retry covers that change too, and holds the older position.
+            item.Change = item.Change.Merge(next.Change);
+            Release(next.Round);
+        }
+
         item.FailingSince ??= now;
-        if (_waiting.GetValueOrDefault(item.Key) is not { } waiting)
-        {
-            item.RetryAt = retryAt;
-            _waiting.Add(item.Key, item);
-            _deferred.Enqueue(item);
-            return;
-        }
+        item.RetryAt = retryAt;
+        _waiting[item.Key] = item;
+        _deferred.Enqueue(item);
+    }
 
-        // The key has changed again during the read. The waiting item takes over both changes, and holds the older position.
-        waiting.Change = waiting.Change.Merge(item.Change);
-        waiting.FailingSince ??= item.FailingSince;
-        if (item.Round.Number < waiting.Round.Number)
+    private void Release(Round round)
+    {
+        round.Incomplete--;
+        while (_rounds.TryPeek(out var oldest) && oldest.Incomplete == 0)
         {
-            (waiting.Round, item.Round) = (item.Round, waiting.Round);
+            _rounds.Dequeue();
         }
-
-        Complete(item);
     }
 
     internal sealed class Item(Key key, Round round)
@@ -99,7 +110,7 @@ internal sealed class PendingKeys
 
         internal PendingChange Change { get; set; }
 
-        internal Round Round { get; set; } = round;
+        internal Round Round => round;
 
         /// <summary>When a read of the key first failed; null if none has.</summary>
         internal long? FailingSince { get; set; }
@@ -107,11 +118,9 @@ internal sealed class PendingKeys
         internal long RetryAt { get; set; }
     }
 
-    internal sealed class Round(ChangePosition before, long number)
+    internal sealed class Round(ChangePosition before)
     {
         internal ChangePosition Before => before;
-
-        internal long Number => number;
 
         internal int Incomplete { get; set; }
     }

@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Quorum;
 
 namespace DaprDynamo.Cluster.Watches;
 
@@ -15,7 +14,8 @@ namespace DaprDynamo.Cluster.Watches;
 internal sealed class StreamCursor
 {
     private readonly SortedDictionary<string, Member> _members = new(StringComparer.Ordinal);
-    private readonly QuorumSettings _quorum;
+    private readonly int _writeQuorum;
+    private readonly Func<IReadOnlyCollection<string>, bool> _holdPartitionAlone;
 
     // The cluster's size when nothing was lost yet. A cluster with fewer than W members acknowledges writes with fewer.
     private int _clusterSize;
@@ -23,8 +23,11 @@ internal sealed class StreamCursor
 
     /// <param name="from">Where the stream resumes; null to start at <paramref name="feeds"/>.</param>
     /// <param name="feeds">The state after which the hub's entries begin.</param>
-    /// <param name="quorum">N and W.</param>
-    internal StreamCursor(ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, QuorumSettings quorum)
+    /// <param name="writeQuorum">W.</param>
+    /// <param name="holdPartitionAlone">Whether some members include all replicas of any partition.</param>
+    internal StreamCursor(
+        ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, int writeQuorum,
+        Func<IReadOnlyCollection<string>, bool> holdPartitionAlone)
     {
         foreach (var (nodeId, at) in from?.Feeds ?? feeds.Select(static feed => KeyValuePair.Create(feed.Key, feed.Value.At)))
         {
@@ -32,7 +35,8 @@ internal sealed class StreamCursor
             _members.Add(nodeId, new() { At = at, Segment = segment, IsBehind = segment == 0 });
         }
 
-        _quorum = quorum;
+        _writeQuorum = writeQuorum;
+        _holdPartitionAlone = holdPartitionAlone;
         _clusterSize = Math.Max(1, _members.Count);
     }
 
@@ -48,9 +52,14 @@ internal sealed class StreamCursor
     {
         get
         {
-            var losses = _members.Values.Count(static member => member.LostAfter is not null);
-            var areAllAtBeginning = _members.Values.All(static member => member.LostAfter.GetValueOrDefault() == default);
-            return losses >= Math.Min(areAllAtBeginning ? _quorum.Replicas : _quorum.WriteQuorum, _clusterSize);
+            var lost = _members.Where(static member => member.Value.LostAfter is not null).ToList();
+            if (lost.Count < Math.Min(_writeQuorum, _clusterSize))
+            {
+                return false;
+            }
+
+            var areAllAtBeginning = lost.TrueForAll(static member => member.Value is { HasLeft: false, LostAfter.Feed: 0 });
+            return !areAllAtBeginning || _holdPartitionAlone(lost.ConvertAll(static member => member.Key));
         }
     }
 

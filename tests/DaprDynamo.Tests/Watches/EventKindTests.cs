@@ -78,6 +78,7 @@ public class EventKindTests
         scenario.RunSeconds(30);
 
         Assert.Empty(reader.Events);
+        Assert.False(reader.HasEnded);
     }
 
     [Theory]
@@ -116,6 +117,29 @@ public class EventKindTests
         Assert.Empty(reader.Events);
         scenario.RunSeconds(10);
         Assert.Equal([ChangeKind.Expired], reader.Kinds);
+    }
+
+    [Fact]
+    public void Key_that_is_renewed_while_the_client_is_not_reading_is_reported_as_created()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var at = scenario.Walk[4];
+        var stream = at.Engine!.ReadChangesAsync(null, null, CancellationToken.None).GetAsyncEnumerator();
+        scenario.Ask(at, _ => stream.MoveNextAsync().AsTask());
+        scenario.Write(scenario.Walk[0], Key.FromText("first"));
+        scenario.RunSeconds(1);
+
+        // The stream starts to read the key, and then waits for the client with the first event.
+        var next = scenario.Ask(at, _ => Task.FromResult(stream.MoveNextAsync().AsTask()));
+        scenario.Cluster.Network.Conditions.Slow(at.NodeId, TimeSpan.FromMilliseconds(20));
+        scenario.Write(scenario.Walk[0], TheKey, ttlSeconds: 3);
+        scenario.RunUntil(() => next.IsCompleted, "the first event is emitted");
+        scenario.RunSeconds(1);
+        scenario.Renew(scenario.Walk[0], TheKey, ttlSeconds: 60);
+        scenario.RunSeconds(5);
+        scenario.Ask(at, _ => stream.MoveNextAsync().AsTask());
+
+        Assert.Equal([(TheKey, ChangeKind.Created)], stream.Current.Changes.Select(change => (change.Key, change.Kind)));
     }
 
     [Fact]

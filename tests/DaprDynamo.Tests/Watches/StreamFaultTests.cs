@@ -57,20 +57,20 @@ public class StreamFaultTests
     }
 
     [Fact]
-    public void Renewed_lease_does_not_stall_a_resumed_stream()
+    public void Rewritten_lease_does_not_stall_a_resumed_stream()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var nodes = scenario.Cluster.Nodes;
         var position = scenario.PositionAt(nodes[2]);
-        RenewFor(seconds: 15);
+        RewriteFor(seconds: 15);
 
         var reader = scenario.Watch(nodes[2], from: position);
         scenario.Write(nodes[0], Keys[0]);
-        RenewFor(seconds: 3);
+        RewriteFor(seconds: 3);
 
         Assert.Single(reader.Of(Keys[0]));
 
-        void RenewFor(int seconds)
+        void RewriteFor(int seconds)
         {
             for (var i = 0; i < seconds; i += 3)
             {
@@ -205,6 +205,37 @@ public class StreamFaultTests
         scenario.WriteAll(nodes[0], Keys);
 
         scenario.RunUntilEmitted(resumed, Keys);
+    }
+
+    [Fact]
+    public void Position_that_names_members_that_have_just_joined_works()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var at = scenario.Cluster.Nodes[0];
+        scenario.Watch(at);
+        scenario.Join();
+        scenario.Join();
+        scenario.RunUntil(() => at.Engine!.Membership.Current.Present.Length == 5, "both are members");
+
+        Assert.False(scenario.Watch(at, from: scenario.PositionAt(at)).HasEnded);
+    }
+
+    [Fact]
+    public void Fresh_position_survives_the_return_of_two_crashed_nodes()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var nodes = scenario.Cluster.Nodes;
+        nodes[3].Crash();
+        nodes[4].Crash();
+        scenario.RunSeconds(5);
+        var position = scenario.PositionAt(nodes[0]);
+        scenario.WriteAll(nodes[0], Keys);
+
+        scenario.RestartAfterCrash(nodes[3]);
+        scenario.RestartAfterCrash(nodes[4]);
+        scenario.RunSeconds(5);
+
+        scenario.RunUntilEmitted(scenario.Watch(nodes[1], from: position), Keys);
     }
 
     [Fact]
