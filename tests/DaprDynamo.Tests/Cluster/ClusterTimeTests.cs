@@ -82,11 +82,11 @@ public class ClusterTimeTests
     [Fact]
     public void Old_sample_of_a_failed_peer_does_not_count_towards_the_median()
     {
-        Heartbeat(WallMs + 5_000, WallMs + 5_000);
+        Heartbeat(WallMs + 5_000, WallMs + 5_000, WallMs + 5_000, WallMs);
         Assert.Equal(WallMs + 5_000, _time.NowMs);
         _clock.Advance(TimeSpan.FromMinutes(1));
 
-        Heartbeat(null, WallMs + 5_000);
+        Heartbeat(null, null, WallMs + 5_000, WallMs);
 
         Assert.Equal(WallMs, _time.NowMs);
     }

@@ -164,6 +164,9 @@ public class ProposerFaultTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var (leader, other) = (scenario.Walk[0], scenario.Walk[1]);
         var keys = KeysLedBy(scenario, leader).Take(2_000).ToList();
+
+        // With this latency, all proposals have been sent before the first is chosen.
+        scenario.Cluster.Network.Conditions.Slow(leader.NodeId, TimeSpan.FromMilliseconds(100));
         scenario.Cluster.Network.Sending = (from, _, request) =>
         {
             if (from == leader.NodeId && request is CommitRequest)
