@@ -1,0 +1,90 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using DaprDynamo.Client;
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.TestKit.InProcess;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace DaprDynamo.Tests.Node.PublicApi;
+
+/// <summary>A renewal with <c>ttl=/pointer</c> reads the value, then extends the expiry. The key can change between these steps.</summary>
+public sealed class PointerRenewalTests : IAsyncLifetime
+{
+    private const string Key = "lease";
+
+    private readonly ReadHook _hook = new();
+    private TestNode _node = null!;
+    private DaprDynamoClient _client = null!;
+    private string _etag = "";
+
+    public async Task InitializeAsync()
+    {
+        _node = await TestNode.StartAsync(configure: services => services.AddSingleton<IOperationObserver>(_hook));
+        _client = new(_node.Http, new DaprDynamoClientOptions { BaseAddress = _node.Address });
+        _etag = (await WriteAsync()).ETag!;
+    }
+
+    public async Task DisposeAsync() => await _node.DisposeAsync();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Renewal_with_if_match_gets_404_if_the_key_is_deleted_between_its_steps(bool isInBatch)
+    {
+        _hook.AfterNextRead = () => _client.TryDeleteAsync(Key, _etag);
+
+        Assert.Equal(HttpStatusCode.NotFound, await RenewAsync(isInBatch));
+        Assert.False((await _client.GetAsync<JsonElement>(Key, ReadConsistency.Strong)).Exists);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Renewal_with_if_match_does_not_extend_a_value_written_between_its_steps(bool isInBatch)
+    {
+        Versioned<JsonElement>? rival = null;
+        _hook.AfterNextRead = async () => rival = await WriteAsync();
+
+        Assert.Equal(HttpStatusCode.PreconditionFailed, await RenewAsync(isInBatch));
+        Assert.NotNull(rival?.ExpiresAt);
+        Assert.Equal(rival.ExpiresAt, (await _client.GetAsync<JsonElement>(Key, ReadConsistency.Strong)).ExpiresAt);
+    }
+
+    private Task<Versioned<JsonElement>> WriteAsync() =>
+        _client.OverwriteAsync(Key, JsonSerializer.SerializeToElement(new { seconds = 86_400 }), ttl: TimeSpan.FromHours(1));
+
+    private async Task<HttpStatusCode> RenewAsync(bool isInBatch)
+    {
+        if (isInBatch)
+        {
+            var operation = new { get = Key, ttl = "/seconds", ifMatch = _etag };
+            using var batch = await _node.Http.PostAsJsonAsync("/v1", new { operations = new[] { operation } });
+            var body = await batch.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
+            return (HttpStatusCode)body.GetProperty("results")[0].GetProperty("status").GetInt32();
+        }
+
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"/v1/{Key}?ttl=/seconds") { Headers = { { "If-Match", _etag } } };
+        using var response = await _node.Http.SendAsync(request);
+        return response.StatusCode;
+    }
+
+    /// <summary>Holds back the result of the next read until an action has completed.</summary>
+    private sealed class ReadHook : IOperationObserver
+    {
+        internal Func<Task>? AfterNextRead { get; set; }
+
+        public bool WantsCalls() => false;
+
+        public void OnCompleted(OperationTrace trace)
+        {
+            if (trace.Operation is ReadKey && AfterNextRead is { } action)
+            {
+                AfterNextRead = null;
+                action().GetAwaiter().GetResult();
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.Tests.Paxos;
+
+/// <summary>A proposer aborts an attempt if a write of the batch has timed out, possibly after it has given dots to other writes.</summary>
+public class AbortedAttemptTests
+{
+    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The proposer shuffles a batch. For one of the three positions, the create runs first and gets a dot.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Rejected_create_does_not_mistake_a_later_write_for_its_own(int position)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var leader = scenario.Walk[0];
+        scenario.Cluster.Network.Conditions.Slow(leader.NodeId, Latency);
+        LoseResponsesToFirstProposal(scenario, leader);
+
+        var (timedOut, create, overwrite) = scenario.Ask(leader, node => RunBatchAsync(node, position));
+
+        Assert.Equal((OperationStatus.QuorumNotReached, true), (timedOut.Status, timedOut.HasChangedNothing));
+        Assert.Equal(OperationStatus.Written, overwrite.Status);
+        Assert.Equal(OperationStatus.ConditionFailed, create.Status);
+        Assert.Equal(["overwrite"], ReadDecided(scenario, leader, Scenario.SomeKey));
+    }
+
+    private static async Task<(OperationResult TimedOut, OperationResult Create, OperationResult Overwrite)> RunBatchAsync(
+        SimulatedNode node, int positionOfCreate)
+    {
+        // The read occupies the key for one round trip, so the writes form one batch. One of them times out during its phase 1.
+        var read = ExecuteAsync(new ReadKey(Scenario.SomeKey, null) { IsDecided = true }, LongTimeout);
+        await Task.Delay(Latency / 2, node.Clock!);
+        var timedOut = Write("late", Condition.None);
+        var create = Write("create", Condition.NoValue);
+        var overwrite = Write("overwrite", Condition.None);
+        List<WriteKey> writes = [timedOut, overwrite];
+        writes.Insert(positionOfCreate, create);
+        var results = writes.ToDictionary(write => write, write => ExecuteAsync(write, write == timedOut ? 2.5 * Latency : LongTimeout));
+        await Task.WhenAll(read, results[timedOut]);
+
+        // Only the second attempt sees this value. It rejects the create, and needs a dot for the overwrite alone.
+        await ExecuteAsync(WriteKey.Put(Scenario.SomeKey, quorum: 1, "plain"u8.ToArray(), VersionVector.Empty), LongTimeout);
+        return (await results[timedOut], await results[create], await results[overwrite]);
+
+        Task<OperationResult> ExecuteAsync(KeyOperation operation, TimeSpan timeout) =>
+            node.Engine!.ExecuteAsync(operation, Deadline.After(timeout, node.Clock!), CancellationToken.None);
+    }
+
+    /// <summary>The proposer must then find out from the dots in the record which of its writes were chosen.</summary>
+    private static void LoseResponsesToFirstProposal(Scenario scenario, SimulatedNode leader)
+    {
+        var network = scenario.Cluster.Network;
+        var others = scenario.Walk.Where(node => node != leader).Select(node => node.NodeId).ToHashSet();
+        Action? reconnect = null;
+        network.Sending = (from, _, request) =>
+        {
+            if (request is AcceptRequest)
+            {
+                reconnect ??= network.Conditions.Cut(others, new HashSet<string> { leader.NodeId });
+            }
+            else if (request is PrepareRequest && from == leader.NodeId && reconnect is not null)
+            {
+                reconnect();
+                network.Sending = null;
+            }
+        };
+    }
+
+    private static WriteKey Write(string value, Condition expected) =>
+        WriteKey.Decide(Scenario.SomeKey, null, Encoding.UTF8.GetBytes(value), expected);
+}

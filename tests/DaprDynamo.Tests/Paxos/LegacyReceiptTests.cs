@@ -1,0 +1,75 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.Tests.Paxos;
+
+/// <summary>Retries during and after an upgrade from release 0.2.0, which keeps receipts in registers only.</summary>
+public class LegacyReceiptTests
+{
+    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
+    private static readonly StorageNodeOptions Engine = new() { Paxos = new() { ReceiptRetentionMs = (long)Retention.TotalMilliseconds } };
+
+    [Fact]
+    public void Mixed_cluster_replays_a_receipt_that_only_the_registers_hold()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        var leader = scenario.Walk[0];
+        ReplaceLastNodeWithOldRelease(scenario);
+        scenario.Do(leader, Write(1, Condition.None));
+        scenario.Do(leader, Write(2, Condition.None));
+        scenario.Run(2 * Retention);
+        Assert.Empty(StoredPages.ReceiptsOf(leader.Disk.Durable));
+
+        var retry = scenario.Do(leader, Write(1, Condition.None));
+
+        Assert.Equal((OperationStatus.Written, RetryKind.Replay), (retry.Status, retry.Retry));
+        Assert.Equal(["2"], ReadDecided(scenario, leader, Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Rejection_on_a_long_unchanged_key_is_replayed_after_the_upgrade()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.Walk[0];
+        Decide(scenario, leader, Scenario.SomeKey, "held", Condition.None);
+        scenario.Run(3 * Retention);
+        foreach (var node in scenario.Walk)
+        {
+            Receipt rejection = new(RequestId: 1, Write: null);
+            Put(node, Scenario.SomeKey, RegisterAt(node, Scenario.SomeKey)! with { Receipts = [rejection] });
+        }
+
+        // The receipt of another rejection replaces the register's list. Then the key becomes free.
+        scenario.Do(leader, Write(2, Condition.NoValue));
+        scenario.Do(leader, Write(3, Condition.AnyValue) with { Value = null });
+        var retry = scenario.Do(leader, Write(1, Condition.NoValue));
+
+        Assert.Equal((OperationStatus.ConditionFailed, RetryKind.Replay), (retry.Status, retry.Retry));
+    }
+
+    /// <summary>The simulator runs one release only, so the node stays down and only its member record says that it is old.</summary>
+    private static void ReplaceLastNodeWithOldRelease(Scenario scenario)
+    {
+        var old = scenario.Walk[^1];
+        var record = scenario.Cluster.View.Members[old.NodeId].Next() with { Knows = Feature.Expiry };
+        old.Crash();
+        foreach (var node in scenario.Walk.Where(node => node != old))
+        {
+            var sync = new SyncMembers(Formation: "given", Versions: [], Records: [record]);
+            scenario.Ask(node, asked => asked.Engine!.HandleAsync(sync, Deadline.Never, CancellationToken.None));
+            Assert.False(node.Engine!.Membership.Current.AllKnow(Feature.Receipts));
+        }
+    }
+
+    private static WriteKey Write(ulong id, Condition expected) =>
+        WriteKey.Decide(Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with { Request = new(100 + id, 1, id) };
+}

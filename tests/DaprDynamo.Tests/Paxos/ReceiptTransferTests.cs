@@ -1,0 +1,37 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Paxos;
+
+public class ReceiptTransferTests
+{
+    [Fact]
+    public void Transfer_that_loses_every_third_page_resumes_and_copies_all_receipts()
+    {
+        const int Receipts = 20;
+        using var scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { ReceiptsPerPage = 3 } }, nodes: 4);
+        var (leaver, successor) = (scenario.Walk[0], scenario.Walk[3]);
+        var ids = Enumerable.Range(1, Receipts).Select(id => (ulong)id).ToList();
+        var write = WriteKey.Decide(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.None);
+        ids.ForEach(id => scenario.Do(leaver, write with { Request = new(id, Fingerprint: 1, LegacyId: id) }));
+        var network = scenario.Cluster.Network;
+        var pulls = 0;
+        network.Sending = (from, _, request) =>
+        {
+            pulls += request is PullReceipts ? 1 : 0;
+            network.Conditions.WithoutOutboundLinks = request is PullReceipts && pulls % 3 == 0 ? from : null;
+        };
+
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => leaver.Engine is null or { HasLeft: true }, "the node has left");
+
+        Assert.Equal(ids, StoredPages.ReceiptsOf(successor.Disk.Durable).Select(stored => stored.Receipt.RequestId));
+
+        // Seven pages and three losses: no page was copied twice.
+        Assert.Equal(10, pulls);
+    }
+}

@@ -1,0 +1,82 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Node.PublicApi;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.Tests.Paxos;
+
+/// <summary>The holder of a lock renews it through a slow replica, while a rival tries to acquire it as soon as it expires.</summary>
+public class RenewalRaceTests
+{
+    private const int TtlMs = 300;
+
+    [Fact]
+    public void Either_a_renewal_with_if_match_or_a_create_at_expiry_succeeds()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+
+        var races = Enumerable.Range(0, 20).Select(i => Race(scenario, Key.FromText($"lock {i}"), renewsEarlyByMs: 3 * i)).ToList();
+
+        Assert.DoesNotContain((IsRenewed: true, IsAcquired: true), races);
+        Assert.DoesNotContain((IsRenewed: false, IsAcquired: false), races);
+        Assert.Contains(races, race => race.IsRenewed);
+        Assert.Contains(races, race => race.IsAcquired);
+    }
+
+    private static (bool IsRenewed, bool IsAcquired) Race(Scenario scenario, Key key, int renewsEarlyByMs)
+    {
+        var replicas = scenario.Cluster.View.PreferenceListOf(key).Primaries.Select(scenario.NodeOf).ToList();
+        var (leader, slow) = (replicas[0], replicas[1]);
+        var expiryMs = scenario.Ask(leader, node => Task.FromResult(node.Engine!.TimeMs!.Value)) + TtlMs;
+        var create = WriteKey.Decide(key, null, "1"u8.ToArray(), Condition.NoValue);
+        var held = IfMatch(scenario.Do(leader, create with { ExpiresAtMs = expiryMs }));
+        var restoreSpeed = scenario.Cluster.Network.Conditions.Slow(slow.NodeId, TimeSpan.FromMilliseconds(20));
+
+        var renewal = Start(scenario, slow, RenewalOf(key, held) with { PutsOffToMs = expiryMs + 60_000 }, expiryMs - renewsEarlyByMs);
+        var rival = Start(scenario, leader, create, expiryMs + 5);
+        scenario.RunUntil(() => renewal.Result is not null && rival.Result is not null, "both have a response");
+
+        restoreSpeed();
+        var isRenewed = renewal.Result!.Status == OperationStatus.Found && held.IsMetBy(renewal.Result.Versions);
+        return (isRenewed, rival.Result!.Status == OperationStatus.Created);
+    }
+
+    /// <summary>Uses the public API's rules, which decide whether a renewal is linearizable.</summary>
+    private static ReadKey RenewalOf(Key key, Condition ifMatch)
+    {
+        var options = new OperationOptions { TimeToLive = "60", Conditions = new(ifMatch, NoneMatch: null) };
+        Assert.True(OperationRules.TryBegin("GET", key, options, out var operation, out _));
+        return (ReadKey)operation;
+    }
+
+    /// <summary>Schedules an operation for a moment of the cluster time, and returns at once.</summary>
+    private static Pending Start(Scenario scenario, SimulatedNode node, KeyOperation operation, long atMs)
+    {
+        var pending = new Pending();
+        scenario.Ask(node, _ => Task.FromResult(ExecuteAsync().IsCompleted));
+        return pending;
+
+        async Task ExecuteAsync()
+        {
+            // Heartbeats adjust the cluster time, so one delay could end early.
+            while (node.Engine!.TimeMs < atMs)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(1), node.Clock!);
+            }
+
+            var deadline = Deadline.After(TimeSpan.FromSeconds(5), node.Clock!);
+            pending.Result = await node.Engine.ExecuteAsync(operation, deadline, CancellationToken.None);
+        }
+    }
+
+    private sealed class Pending
+    {
+        internal OperationResult? Result { get; set; }
+    }
+}
