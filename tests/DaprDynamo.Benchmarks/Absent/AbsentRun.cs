@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Benchmarks.Absent;
@@ -67,9 +68,9 @@ internal sealed class AbsentRun(AbsentOptions options)
         var key = string.Create(CultureInfo.InvariantCulture, $"absent/{number}");
         return (number % 3) switch
         {
-            0 => (KeyClient.Request("GET", key, query: "?consistency=strong"), 404),
-            1 => (KeyClient.Request("PUT", key, """{"value":1}""", "If-Match: *"), 412),
-            _ => (KeyClient.Request("DELETE", key, condition: "If-Match: \"AAAAAAAAAAAAAAAAAAAAAA\""), 412),
+            0 => (WireRequest.ForKey("GET", key, query: "?consistency=strong"), 404),
+            1 => (WireRequest.ForKey("PUT", key, """{"value":1}""", "If-Match: *"), 412),
+            _ => (WireRequest.ForKey("DELETE", key, condition: "If-Match: \"AAAAAAAAAAAAAAAAAAAAAA\""), 412),
         };
     }
 

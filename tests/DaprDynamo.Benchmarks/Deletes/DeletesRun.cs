@@ -3,6 +3,7 @@ using System.Globalization;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Deletes;
 
@@ -26,8 +27,8 @@ internal sealed class DeletesRun(DeletesOptions options)
             MoreArguments = [string.Create(CultureInfo.InvariantCulture, $"--Dynamo:TombstoneGraceSeconds={options.GraceSeconds}")],
         });
         var nodes = cluster.Nodes.Select(node => node.Address).ToList();
-        await SendAsync("created", 201, nodes, key => KeyClient.Request("POST", key, """{"value":"v"}"""));
-        await SendAsync("deleted", 200, nodes, key => KeyClient.Request("DELETE", key));
+        await SendAsync("created", 201, nodes, key => WireRequest.ForKey("POST", key, """{"value":"v"}"""));
+        await SendAsync("deleted", 200, nodes, key => WireRequest.ForKey("DELETE", key));
 
         var (left, cores) = (0L, 0.0);
         var graceEnds = Stopwatch.GetTimestamp() + (options.GraceSeconds * Stopwatch.Frequency);

@@ -3,6 +3,7 @@ using System.Globalization;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Expiry;
 
@@ -96,7 +97,7 @@ internal sealed class ExpiryRun(ExpiryOptions options)
         {
             var first = from + (batch * BatchSize);
             var operations = Enumerable.Range(first, Math.Min(BatchSize, to - first)).Select(key => OperationOf(key, endsFrom));
-            var reply = await client.SendAsync(KeyClient.Batch($$"""{"operations":[{{string.Join(',', operations)}}]}"""));
+            var reply = await client.SendAsync(WireRequest.ForBatch($$"""{"operations":[{{string.Join(',', operations)}}]}"""));
             if (reply is not { Status: 200 } || reply.Body.Span.IndexOf("\"detail\""u8) >= 0)
             {
                 throw new InvalidOperationException($"Keys were not created: {reply?.Status}.");

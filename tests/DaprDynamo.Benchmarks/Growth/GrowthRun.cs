@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Growth;
 
@@ -49,13 +50,13 @@ internal sealed class GrowthRun(GrowthOptions options)
     /// <summary>Lists all keys, page by page.</summary>
     private static async Task ListAsync(NodeCluster cluster)
     {
-        var node = cluster.Nodes[0];
+        using var client = new KeyClient([cluster.Nodes[0].Address], 0);
         var (count, started) = (0, Stopwatch.GetTimestamp());
         var (took, memory) = (ProcessorTimeOf(cluster), MemoryOf(cluster));
         for (var next = ""; next is not null;)
         {
-            await using var body = await cluster.Http.GetStreamAsync(new Uri(node.Address, $"/v1?limit=1000&after={Uri.EscapeDataString(next)}"));
-            using var page = await JsonDocument.ParseAsync(body);
+            var reply = await client.RequireSuccessAsync(WireRequest.ForList($"?limit=1000&after={Uri.EscapeDataString(next)}"));
+            using var page = JsonDocument.Parse(reply.Body);
             count += page.RootElement.GetProperty("keys").GetArrayLength();
             next = page.RootElement.GetProperty("next").GetString();
         }

@@ -68,7 +68,7 @@ internal sealed class BulkReader(Uri node, IReadOnlyList<Entry> entries, IReadOn
         for (var tries = 0; tries < Tries && reply is not { Status: 200 or 404 }; tries++)
         {
             var started = Stopwatch.GetTimestamp();
-            reply = await client.SendAsync(KeyClient.Request("GET", entry.Key));
+            reply = await client.SendAsync(WireRequest.ForKey("GET", entry.Key));
             latencies.Add(Stopwatch.GetTimestamp() - started);
             Tally.Count(reply?.Status ?? Tally.NoAnswer);
         }

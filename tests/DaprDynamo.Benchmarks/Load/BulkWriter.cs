@@ -61,7 +61,8 @@ internal sealed class BulkWriter(IReadOnlyList<Uri> nodes, IReadOnlyList<Entry> 
         string? clock = null;
         if (overwritten)
         {
-            var created = await SendAsync(client, KeyClient.Request("POST", entry.Key, $$"""{"value":{{BulkReader.DraftJson}}}"""), latencies);
+            var created = await SendAsync(
+                client, WireRequest.ForKey("POST", entry.Key, $$"""{"value":{{BulkReader.DraftJson}}}"""), latencies);
             clock = created is { Status: 201 } ? ClockOf(created) : null;
             if (created is not { Status: 201 })
             {
@@ -84,7 +85,7 @@ internal sealed class BulkWriter(IReadOnlyList<Uri> nodes, IReadOnlyList<Entry> 
                 await Task.Delay(PauseAfterFailure);
             }
 
-            var read = await SendAsync(client, KeyClient.Request("GET", entry.Key), latencies);
+            var read = await SendAsync(client, WireRequest.ForKey("GET", entry.Key), latencies);
             if (read is { Status: 200 })
             {
                 clock = ClockOf(read);
@@ -103,8 +104,8 @@ internal sealed class BulkWriter(IReadOnlyList<Uri> nodes, IReadOnlyList<Entry> 
     }
 
     private static byte[] WriteRequest(Entry entry, string? clock) => clock is null
-        ? KeyClient.Request("POST", entry.Key, $$"""{"value":{{entry.ValueJson}}}""")
-        : KeyClient.Request("PUT", entry.Key, $$"""{"value":{{entry.ValueJson}},"clock":"{{clock}}"}""");
+        ? WireRequest.ForKey("POST", entry.Key, $$"""{"value":{{entry.ValueJson}}}""")
+        : WireRequest.ForKey("PUT", entry.Key, $$"""{"value":{{entry.ValueJson}},"clock":"{{clock}}"}""");
 
     private async Task<WireReply?> SendAsync(KeyClient client, byte[] request, List<long> latencies)
     {

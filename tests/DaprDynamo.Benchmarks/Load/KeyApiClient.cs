@@ -8,7 +8,7 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
 {
     private const string SharedKey = "load/shared";
 
-    private readonly byte[][] _gets = [.. Enumerable.Range(0, keys).Select(key => KeyClient.Request("GET", KeyOf(number, key)))];
+    private readonly byte[][] _gets = [.. Enumerable.Range(0, keys).Select(key => WireRequest.ForKey("GET", KeyOf(number, key)))];
     private readonly string[] _clocks = new string[keys];
     private readonly string[] _tags = new string[keys];
     private string? _sharedTag;
@@ -19,7 +19,7 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     {
         for (var key = 0; key < keys; key++)
         {
-            var created = await client.SendAsync(KeyClient.Request("POST", KeyOf(number, key), $$"""{"value":{{value}}}"""));
+            var created = await client.SendAsync(WireRequest.ForKey("POST", KeyOf(number, key), $$"""{"value":{{value}}}"""));
             Remember(key, created is { Status: 201 } ? created : throw new InvalidOperationException($"A key was not created: {created?.Status}."));
         }
     }
@@ -28,7 +28,8 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     public async Task<int> PutAsync()
     {
         var key = _next++ % keys;
-        var reply = await client.SendAsync(KeyClient.Request("PUT", KeyOf(number, key), $$"""{"value":{{value}},"clock":"{{_clocks[key]}}"}"""));
+        var reply = await client.SendAsync(
+            WireRequest.ForKey("PUT", KeyOf(number, key), $$"""{"value":{{value}},"clock":"{{_clocks[key]}}"}"""));
         return Remember(key, reply);
     }
 
@@ -36,7 +37,8 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     public async Task<int> ReplaceAsync()
     {
         var key = _next++ % keys;
-        var reply = await client.SendAsync(KeyClient.Request("PUT", KeyOf(number, key), $$"""{"value":{{value}}}""", $"If-Match: {_tags[key]}"));
+        var reply = await client.SendAsync(
+            WireRequest.ForKey("PUT", KeyOf(number, key), $$"""{"value":{{value}}}""", $"If-Match: {_tags[key]}"));
         return Remember(key, reply);
     }
 
@@ -46,8 +48,8 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
         while (true)
         {
             var reply = await client.SendAsync(_sharedTag is null
-                ? KeyClient.Request("POST", SharedKey, $$"""{"value":{{value}}}""", "If-None-Match: *")
-                : KeyClient.Request("PUT", SharedKey, $$"""{"value":{{value}}}""", $"If-Match: {_sharedTag}"));
+                ? WireRequest.ForKey("POST", SharedKey, $$"""{"value":{{value}}}""", "If-None-Match: *")
+                : WireRequest.ForKey("PUT", SharedKey, $$"""{"value":{{value}}}""", $"If-Match: {_sharedTag}"));
             if (reply is not { Status: 200 or 201 or 412 })
             {
                 return reply?.Status ?? Tally.NoAnswer;
@@ -75,7 +77,8 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     public async Task<int> PutBatchAsync()
     {
         var first = NextBatch();
-        var reply = await client.SendAsync(KeyClient.Batch(OperationsOf(first, key => $$"""{"put":"{{KeyOf(number, key)}}","value":{{value}},"clock":"{{_clocks[key]}}"}""")));
+        var operations = OperationsOf(first, key => $$"""{"put":"{{KeyOf(number, key)}}","value":{{value}},"clock":"{{_clocks[key]}}"}""");
+        var reply = await client.SendAsync(WireRequest.ForBatch(operations));
         if (reply is not { Status: 200 })
         {
             return reply?.Status ?? Tally.NoAnswer;
@@ -104,7 +107,8 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     /// <inheritdoc/>
     public async Task<int> GetBatchAsync()
     {
-        var reply = await client.SendAsync(KeyClient.Batch(OperationsOf(NextBatch(), key => $$"""{"get":"{{KeyOf(number, key)}}"}""")));
+        var operations = OperationsOf(NextBatch(), key => $$"""{"get":"{{KeyOf(number, key)}}"}""");
+        var reply = await client.SendAsync(WireRequest.ForBatch(operations));
         return reply is { Status: 200, Body.Length: var length } && length < value.Length * BatchSize ? Tally.NoAnswer : reply?.Status ?? Tally.NoAnswer;
     }
 

@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Net.Sockets;
-using System.Text;
 using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Load;
@@ -39,6 +37,16 @@ internal sealed class KeyClient(IReadOnlyList<Uri> nodes, int number) : IDisposa
         }
     }
 
+    /// <summary>Sends a request that must succeed.</summary>
+    /// <exception cref="InvalidOperationException">No response arrived, or its status is neither 200 nor 201.</exception>
+    public async Task<WireReply> RequireSuccessAsync(byte[] request)
+    {
+        var reply = await SendAsync(request);
+        return reply is { Status: 200 or 201 }
+            ? reply
+            : throw new InvalidOperationException($"The request failed: {reply?.Text ?? "no response"}");
+    }
+
     /// <summary>Leaves this node for the next one.</summary>
     public void MoveOn()
     {
@@ -60,31 +68,6 @@ internal sealed class KeyClient(IReadOnlyList<Uri> nodes, int number) : IDisposa
                 await sendAsync(client, number);
             }
         })));
-
-    /// <summary>A request of the key API.</summary>
-    /// <param name="verb">What to do.</param>
-    /// <param name="key">With which key.</param>
-    /// <param name="json">The body; null for none.</param>
-    /// <param name="condition">A header with a condition, as <c>If-Match: "tag"</c>; null for none.</param>
-    /// <param name="query">What stands behind the path, as <c>?consistency=strong</c>.</param>
-    public static byte[] Request(string verb, string key, string? json = null, string? condition = null, string query = "") =>
-        Request($"{verb} /v1/{Uri.EscapeDataString(key)}{query}", json, condition);
-
-    /// <summary>A request with many operations.</summary>
-    /// <param name="json">The body.</param>
-    public static byte[] Batch(string json) => Request("POST /v1", json, condition: null);
-
-    private static byte[] Request(string target, string? json, string? condition)
-    {
-        var head = $"{target} HTTP/1.1\r\nHost: localhost\r\n{(condition is null ? "" : condition + "\r\n")}";
-        if (json is null)
-        {
-            return Encoding.UTF8.GetBytes(head + "\r\n");
-        }
-
-        var length = Encoding.UTF8.GetByteCount(json).ToString(CultureInfo.InvariantCulture);
-        return Encoding.UTF8.GetBytes($"{head}Content-Type: application/json\r\nContent-Length: {length}\r\n\r\n{json}");
-    }
 
     /// <inheritdoc/>
     public void Dispose() => Leave();

@@ -77,7 +77,7 @@ internal sealed class OverloadRun(OverloadOptions options)
     /// <summary>Reads and writes one key in turn.</summary>
     private sealed class Shopper(KeyClient client, string key) : IDisposable
     {
-        private readonly byte[] _get = KeyClient.Request("GET", key);
+        private readonly byte[] _get = WireRequest.ForKey("GET", key);
         private string _clock = "";
         private bool _reads;
 
@@ -87,7 +87,7 @@ internal sealed class OverloadRun(OverloadOptions options)
             while (_clock.Length == 0)
             {
                 // 409 when an earlier measurement made it: the answer has the clock all the same.
-                if (await client.SendAsync(KeyClient.Request("POST", key, """{"value":"first"}""")) is { Status: 201 or 409 } reply)
+                if (await client.SendAsync(WireRequest.ForKey("POST", key, """{"value":"first"}""")) is { Status: 201 or 409 } reply)
                 {
                     _clock = ClockOf(reply);
                 }
@@ -102,7 +102,8 @@ internal sealed class OverloadRun(OverloadOptions options)
         public async Task<int> SendAsync()
         {
             _reads = !_reads;
-            var reply = await client.SendAsync(_reads ? _get : KeyClient.Request("PUT", key, $$"""{"value":"next","clock":"{{_clock}}"}"""));
+            var reply = await client.SendAsync(
+                _reads ? _get : WireRequest.ForKey("PUT", key, $$"""{"value":"next","clock":"{{_clock}}"}"""));
             _clock = reply is { Status: 200 } ? ClockOf(reply) : _clock;
             return reply?.Status ?? Tally.NoAnswer;
         }

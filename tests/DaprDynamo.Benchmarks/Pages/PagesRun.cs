@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Pages;
 
@@ -68,7 +69,9 @@ internal sealed class PagesRun(PagesOptions options)
         await SteadyLoad.SendAsync(Connections, options.Rate, duration, async number =>
         {
             var isWrite = latencies[number].Count % 2 == 0;
-            var request = isWrite ? KeyClient.Request("POST", $"pages/{Guid.NewGuid():N}", """{"value":{"some":"value"}}""") : KeyClient.Request("GET", "pages/none");
+            var request = isWrite
+                ? WireRequest.ForKey("POST", $"pages/{Guid.NewGuid():N}", """{"value":{"some":"value"}}""")
+                : WireRequest.ForKey("GET", "pages/none");
             var sent = Stopwatch.GetTimestamp();
             var reply = await clients[number].SendAsync(request);
             latencies[number].Add(Stopwatch.GetTimestamp() - sent);
@@ -93,7 +96,7 @@ internal sealed class PagesRun(PagesOptions options)
         for (var number = 0; number < options.Seconds / MarkEvery.TotalSeconds && await timer.WaitForNextTickAsync(); number++)
         {
             var mark = $"{MarkedPrefix}{number};";
-            await client.SendAsync(KeyClient.Request("POST", mark, """{"value":1}"""));
+            await client.SendAsync(WireRequest.ForKey("POST", mark, """{"value":1}"""));
             answered[mark] = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         }
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using DaprDynamo.Benchmarks.Compare;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Tail;
 
@@ -83,7 +84,7 @@ internal sealed class FixedRates(FixedRatesOptions options)
     private Task<Tally> GetsAsync(Build build, TimeSpan duration)
     {
         var keys = options.Keys / options.Connections * options.Connections;
-        byte[][] requests = [.. Enumerable.Range(0, keys).Select(key => KeyClient.Request("GET", KeyOf(key)))];
+        byte[][] requests = [.. Enumerable.Range(0, keys).Select(key => WireRequest.ForKey("GET", KeyOf(key)))];
         var next = 0;
         return SendAsync(build.Clients, GetsPerSecond, duration, client => client.SendAsync(requests[Interlocked.Increment(ref next) % keys]));
     }
@@ -91,12 +92,13 @@ internal sealed class FixedRates(FixedRatesOptions options)
     private Task<Tally> CreatesAsync(Build build, TimeSpan duration) =>
         SendAsync(build.Clients, CreatesPerSecond, duration, client => CreateAsync(build, client));
 
-    private Task<TestKit.Wire.WireReply?> CreateAsync(Build build, KeyClient client) =>
-        client.SendAsync(KeyClient.Request("POST", KeyOf(build.NextKey()), _create));
+    private Task<WireReply?> CreateAsync(Build build, KeyClient client) =>
+        client.SendAsync(WireRequest.ForKey("POST", KeyOf(build.NextKey()), _create));
 
     private static string KeyOf(int number) => string.Create(CultureInfo.InvariantCulture, $"rates/{number}");
 
-    private static async Task<Tally> SendAsync(List<KeyClient> clients, int perSecond, TimeSpan duration, Func<KeyClient, Task<TestKit.Wire.WireReply?>> sendAsync)
+    private static async Task<Tally> SendAsync(
+        List<KeyClient> clients, int perSecond, TimeSpan duration, Func<KeyClient, Task<WireReply?>> sendAsync)
     {
         var tally = new Tally();
         var interval = TimeSpan.FromSeconds((double)clients.Count / perSecond);

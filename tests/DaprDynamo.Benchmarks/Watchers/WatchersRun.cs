@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
+using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Watchers;
 
@@ -24,7 +26,8 @@ internal sealed class WatchersRun(WatchersOptions options)
     {
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = options.Nodes, Storage = "memory" });
         var node = cluster.Nodes[0];
-        var tags = await CreateAsync(cluster);
+        using var writer = new KeyClient([cluster.Nodes[^1].Address], 0);
+        var tags = await CreateAsync(writer);
 
         // As many connections as are to wait, for requests that do not: what the server keeps for connections is no matter of waiting.
         List<Watcher> watchers = [.. Enumerable.Range(0, options.Watchers).Select(number => new Watcher(node.Address, KeyOf(number), options.Streams))];
@@ -48,9 +51,8 @@ internal sealed class WatchersRun(WatchersOptions options)
         for (var i = 0; i < Math.Min(Changes, watchers.Count); i++)
         {
             var started = Stopwatch.GetTimestamp();
-            using var put = new StringContent("""{"value":"changed"}""", Encoding.UTF8, "application/json");
-            using var answer = await cluster.Http.PutAsync(new Uri(cluster.Nodes[^1].Address, $"/v1/{watchers[i].Key}?overwrite=true"), put);
-            answer.EnsureSuccessStatusCode();
+            var overwrite = WireRequest.ForKey("PUT", watchers[i].Key, """{"value":"changed"}""", query: "?overwrite=true");
+            await writer.RequireSuccessAsync(overwrite);
             await told[i];
             took.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
         }
@@ -63,14 +65,13 @@ internal sealed class WatchersRun(WatchersOptions options)
 
     private static string KeyOf(int number) => string.Create(CultureInfo.InvariantCulture, $"watched-{number}");
 
-    private async Task<Dictionary<string, string>> CreateAsync(NodeCluster cluster)
+    private async Task<Dictionary<string, string>> CreateAsync(KeyClient writer)
     {
         var tags = new Dictionary<string, string>(StringComparer.Ordinal);
         for (var i = 0; i < options.Watchers; i++)
         {
-            using var post = new StringContent("""{"value":"first"}""", Encoding.UTF8, "application/json");
-            using var answer = await cluster.Http.PostAsync(new Uri(cluster.Nodes[i % cluster.Nodes.Count].Address, $"/v1/{KeyOf(i)}"), post);
-            tags[KeyOf(i)] = answer.EnsureSuccessStatusCode().Headers.ETag!.Tag;
+            var created = await writer.RequireSuccessAsync(WireRequest.ForKey("POST", KeyOf(i), """{"value":"first"}"""));
+            tags[KeyOf(i)] = created.Header("ETag")!;
         }
 
         return tags;
@@ -97,7 +98,7 @@ internal sealed class WatchersRun(WatchersOptions options)
         internal async Task ConnectAsync()
         {
             await _connection.ConnectAsync(node.Host, node.Port);
-            await SendAsync($"/v1/{key}", "");
+            await SendAsync(WireRequest.ForKey("GET", key));
             if (!(await ReadUntilAsync("\r\n\r\n")).Contains("HTTP/1.1 200", StringComparison.Ordinal))
             {
                 throw new InvalidOperationException($"{key} could not be read.");
@@ -109,20 +110,19 @@ internal sealed class WatchersRun(WatchersOptions options)
         {
             if (streams)
             {
-                await SendAsync($"/v1?prefix={key}", "Accept: text/event-stream\r\n");
+                await SendAsync(WireRequest.ForWatch(key));
                 await ReadUntilAsync("event: updated");
                 return;
             }
 
             do
             {
-                await SendAsync($"/v1/{key}?wait=50", $"If-None-Match: {tag}\r\n");
+                await SendAsync(WireRequest.ForKey("GET", key, condition: $"If-None-Match: {tag}", query: "?wait=50"));
             }
             while (!(await ReadUntilAsync("HTTP/1.1 ")).Contains("HTTP/1.1 200", StringComparison.Ordinal));
         }
 
-        private ValueTask SendAsync(string target, string headers) =>
-            _connection.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"GET {target} HTTP/1.1\r\nHost: {node.Authority}\r\n{headers}\r\n"));
+        private ValueTask SendAsync(byte[] request) => _connection.GetStream().WriteAsync(request);
 
         private async Task<string> ReadUntilAsync(string text)
         {

@@ -1,0 +1,69 @@
+using System.Buffers.Binary;
+using DaprDynamo.Client;
+using DaprDynamo.Storage.Log;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace DaprDynamo.Tests.Storage;
+
+/// <summary>The bytes that a replica appends to its write-ahead log for the typed client's writes, which have an idempotency key.</summary>
+public sealed class WriteCostTests(ITestOutputHelper output) : IDisposable
+{
+    private const int SampleSize = 10;
+    private static readonly string Value = new('v', 100);
+
+    private readonly StoreFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Overwrite_5000_of_a_key_logs_at_most_twice_the_bytes_of_overwrite_10()
+    {
+        await using var node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:DataDirectory"] = _folder.FullPath });
+        var client = new DaprDynamoClient(node.Http, new DaprDynamoClientOptions { BaseAddress = node.Address });
+
+        // Writes 6 to 15 and 4,996 to 5,005 are measured. Most of those in between run concurrently, which only saves time.
+        await OverwriteAsync(client, count: 5);
+        var early = await MeasureAsync(client);
+        await OverwriteAsync(client, count: 4_975, concurrency: 32);
+        await OverwriteAsync(client, count: 5);
+        var late = await MeasureAsync(client);
+
+        output.WriteLine($"Bytes per overwrite: {early} around the 10th, {late} around the 5,000th.");
+        Assert.InRange(early, Value.Length, 2_000);
+        Assert.InRange(late, Value.Length, 2 * early);
+    }
+
+    private static Task OverwriteAsync(DaprDynamoClient client, int count, int concurrency = 1) => Parallel.ForAsync(
+        0,
+        count,
+        new ParallelOptions { MaxDegreeOfParallelism = concurrency },
+        async (_, cancellationToken) => await client.OverwriteAsync("session", Value, cancellationToken: cancellationToken));
+
+    /// <returns>The average bytes per write.</returns>
+    private async Task<int> MeasureAsync(DaprDynamoClient client)
+    {
+        var before = ReadLogs();
+        await OverwriteAsync(client, SampleSize);
+        return ReadLogs().Except(before).Sum(batch => batch.SizeBytes) / SampleSize;
+    }
+
+    /// <summary>The files are preallocated and reused, so their sizes do not show what was appended.</summary>
+    private List<(uint Checksum, int SizeBytes)> ReadLogs()
+    {
+        var batches = new List<(uint, int)>();
+        using var copy = _folder.CopyAfterKill();
+        foreach (var file in Directory.GetFiles(copy.FullPath, "records-*.log").Select(File.ReadAllBytes).Where(file => file.Length > 0))
+        {
+            var log = BinaryPrimitives.ReadUInt64LittleEndian(file.AsSpan(LogBatch.NumberOffset));
+            for (var offset = 0; LogBatch.TryRead(file.AsSpan(offset), log, out var batch); offset += batch.SizeBytes)
+            {
+                batches.Add((batch.Checksum, batch.SizeBytes));
+            }
+        }
+
+        return batches;
+    }
+}
