@@ -29,10 +29,15 @@ internal sealed class SqliteReceiptStore(StoreParts parts) : IReceiptStore
 
     private ReceiptLookup Find(ReadSession session, ulong position, ImmutableArray<ulong> requestIds)
     {
-        List<ReceiptLookup> found = [.. parts.Log.MemTables.Select(table => table.FindReceipts(position, requestIds))];
-        found.Add(session.Receipts.Find(position, requestIds));
-        var matches = found.SelectMany(static lookup => lookup.Matches).DistinctBy(static receipt => receipt.RequestId);
-        return new([.. matches], found.Exists(static lookup => lookup.HasAny));
+        var logged = Array.ConvertAll(parts.Log.MemTables, table => table.FindReceipts(position, requestIds));
+        var hasAny = Array.Exists(logged, static lookup => lookup.HasAny) || session.Receipts.HasAny(position);
+        if (!hasAny)
+        {
+            return new([], HasAny: false);
+        }
+
+        var newestFirst = logged.SelectMany(static lookup => lookup.Matches).Concat(session.Receipts.Find(position, requestIds));
+        return new([.. newestFirst.DistinctBy(static receipt => receipt.RequestId)], HasAny: true);
     }
 
     private List<StoredReceipt> Page(ReadSession session, ReceiptKey after, ulong lastPosition, int limit)

@@ -31,8 +31,23 @@ public readonly record struct ReceiptKey(ulong Position, ulong RequestId) : ICom
 /// <param name="StoredAtMs">When this node stored it, in milliseconds by the clock of <see cref="ReceiptRetention"/>.</param>
 public sealed record StoredReceipt(ulong Position, Receipt Receipt, long StoredAtMs)
 {
+    private byte[]? _bytes;
+
+    /// <summary>The receipt. It has no setter, because a copy of this record would keep the old <see cref="Bytes"/>.</summary>
+    public Receipt Receipt { get; } = Receipt;
+
     /// <summary>The primary key.</summary>
     public ReceiptKey Key => new(Position, Receipt.RequestId);
+
+    /// <summary>The serialized receipt, computed once for both the write-ahead log and the database.</summary>
+    public ReadOnlyMemory<byte> Bytes => _bytes ??= ReceiptCodec.Encode(Receipt).ToArray();
+
+    /// <summary>Compares the position, the receipt and the timestamp.</summary>
+    public bool Equals(StoredReceipt? other) =>
+        other is not null && (Position, Receipt, StoredAtMs) == (other.Position, other.Receipt, other.StoredAtMs);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Key.GetHashCode();
 }
 
 /// <summary>The result of a receipt lookup.</summary>

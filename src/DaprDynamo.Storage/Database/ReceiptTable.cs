@@ -13,7 +13,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     private const string After = "(position, request) > (?1, ?2)";
 
     private readonly SqliteStatement _any = new(connection, "SELECT 1 FROM receipts WHERE position = ?1 LIMIT 1");
-    private readonly SqliteStatement _find = new(connection, $"{Select} WHERE position = ?1 AND request = ?2");
+    private readonly SqliteStatement _find = new(connection, $"{Select} WHERE position = ?1 AND request IN (?2, ?3, ?4, ?5)");
     private readonly SqliteStatement _page =
         new(connection, $"{Select} WHERE {After} AND position <= ?3 ORDER BY position, request LIMIT ?4");
     private readonly SqliteStatement _put = new(connection, "INSERT OR REPLACE INTO receipts VALUES (?1, ?2, ?3, ?4, ?5)");
@@ -24,25 +24,29 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     private readonly SqliteStatement _delete = new(
         connection, $"DELETE FROM receipts WHERE {After} AND (position, request) <= (?3, ?4) AND stored_at_ms NOT BETWEEN ?5 AND ?6");
 
-    /// <summary>See <see cref="IReceiptStore.FindAsync"/>.</summary>
-    public ReceiptLookup Find(ulong position, ImmutableArray<ulong> requestIds)
+    /// <summary>Whether a ring position has any receipt.</summary>
+    public bool HasAny(ulong position)
     {
-        if (!HasAny(position))
-        {
-            return new([], HasAny: false);
-        }
+        using var row = _any.Read(ToColumn(position));
+        return row.Read();
+    }
 
-        var matches = ImmutableArray.CreateBuilder<Receipt>();
-        foreach (var requestId in requestIds)
+    /// <summary>Finds the receipts of some requests, four per query: each query is a transaction, and a write has up to four ids.</summary>
+    public List<Receipt> Find(ulong position, ImmutableArray<ulong> requestIds)
+    {
+        var matches = new List<Receipt>();
+        for (var i = 0; i < requestIds.Length; i += 4)
         {
-            using var row = _find.Read(ToColumn(position), ToColumn(requestId));
-            if (row.Read())
+            using var row = _find.Read(ToColumn(position), IdAt(i), IdAt(i + 1), IdAt(i + 2), IdAt(i + 3));
+            while (row.Read())
             {
                 matches.Add(Read(row).Receipt);
             }
         }
 
-        return new(matches.ToImmutable(), HasAny: true);
+        return matches;
+
+        long IdAt(int index) => ToColumn(requestIds[Math.Min(index, requestIds.Length - 1)]);
     }
 
     /// <summary>See <see cref="IReceiptStore.ReadPageAsync"/>.</summary>
@@ -68,7 +72,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     /// <returns>The size of the receipt, in bytes.</returns>
     public int Put(StoredReceipt stored)
     {
-        var bytes = ReceiptCodec.Encode(stored.Receipt);
+        var bytes = stored.Bytes;
         var seal = RowChecksum.OfReceipt(stored.Position, bytes.Span);
         _put.Run(ToColumn(stored.Position), ToColumn(stored.Receipt.RequestId), stored.StoredAtMs, seal, bytes);
         return bytes.Length;
@@ -92,12 +96,6 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         _put.Dispose();
         _nth.Dispose();
         _delete.Dispose();
-    }
-
-    private bool HasAny(ulong position)
-    {
-        using var row = _any.Read(ToColumn(position));
-        return row.Read();
     }
 
     /// <summary>A corrupt row still proves that its request was executed.</summary>

@@ -42,7 +42,7 @@ internal sealed record LogBatch(
         long sizeBytes = HeaderSizeBytes;
         foreach (var receipt in changes.Receipts)
         {
-            sizeBytes += EntryHeaderSizeBytes + ReceiptCodec.Encode(receipt.Receipt).Length;
+            sizeBytes += EntryHeaderSizeBytes + receipt.Bytes.Length;
         }
 
         foreach (var (key, known) in changes.Keys)
@@ -83,9 +83,9 @@ internal sealed record LogBatch(
             }
         }
 
-        foreach (var (position, receipt, storedAtMs) in receipts)
+        foreach (var receipt in receipts)
         {
-            Write(ref rest, key: [], ReceiptMark, position, storedAtMs, ReceiptCodec.Encode(receipt).Span);
+            Write(ref rest, key: [], ReceiptMark, receipt.Position, receipt.StoredAtMs, receipt.Bytes.Span);
         }
 
         var checksum = Crc32C.Of(batch[4..]);

@@ -6,6 +6,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
+using static DaprDynamo.Tests.Paxos.StoredRegisters;
 
 namespace DaprDynamo.Tests.Simulation;
 
@@ -28,12 +29,12 @@ public class DecidedOperationTests
         var (leader, other) = (scenario.Walk[0], scenario.Walk[1]);
         var first = Write(scenario, leader, "first", Condition.NoValue);
         var heal = CutOffBeforeItTells(scenario, leader);
-        Assert.Equal(OperationStatus.QuorumNotReached, Write(scenario, leader, "second", If(first)).Status);
+        Assert.Equal(OperationStatus.QuorumNotReached, Write(scenario, leader, "second", IfMatch(first)).Status);
 
-        var refused = WriteUntilAnswered(scenario, other, "third", If(first));
+        var refused = WriteUntilAnswered(scenario, other, "third", IfMatch(first));
 
         Assert.Equal((OperationStatus.ConditionFailed, "second"), (refused.Status, Scenario.ValuesOf(refused.Versions).Single()));
-        Assert.Equal(OperationStatus.Written, Write(scenario, other, "third", If(refused)).Status);
+        Assert.Equal(OperationStatus.Written, Write(scenario, other, "third", IfMatch(refused)).Status);
         heal();
         scenario.RunUntil(() => scenario.Cluster.Nodes.All(node => Scenario.ValuesOf(Scenario.StoredAt(node)) is ["third"]), "all have the last write alone");
     }
@@ -135,13 +136,11 @@ public class DecidedOperationTests
         {
             scenario.Walk[number % 3].WallClock.Skew += TimeSpan.FromSeconds(seconds);
 
-            last = Write(scenario, scenario.Walk[(number + 1) % 3], $"{number}", If(last));
+            last = Write(scenario, scenario.Walk[(number + 1) % 3], $"{number}", IfMatch(last));
 
             Assert.Equal(OperationStatus.Written, last.Status);
         }
     }
-
-    private static Condition If(OperationResult last) => Condition.AnyValue with { OneOf = [RecordTag.Of(last.Versions)!.Value] };
 
     private static OperationResult Write(Scenario scenario, SimulatedNode at, string value, Condition expected) =>
         scenario.Do(at, WriteKey.Decide(Scenario.SomeKey, null, Encoding.UTF8.GetBytes(value), expected));

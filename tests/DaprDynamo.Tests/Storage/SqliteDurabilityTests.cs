@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.Tests.Storage.StoreSamples;
@@ -153,16 +152,16 @@ public sealed class SqliteDurabilityTests : IDisposable
     [Fact]
     public async Task Foreign_database_is_rejected_and_unchanged()
     {
-        Execute("CREATE TABLE theirs (a); INSERT INTO theirs VALUES (1)");
+        _folder.Execute("CREATE TABLE theirs (a); INSERT INTO theirs VALUES (1)");
         await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Execute("INSERT INTO theirs VALUES (2)");
+        _folder.Execute("INSERT INTO theirs VALUES (2)");
     }
 
     [Fact]
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        Execute("PRAGMA user_version = 7");
+        _folder.Execute("PRAGMA user_version = 7");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
         Assert.Contains("has format 7", error.Message, StringComparison.Ordinal);
     }
@@ -176,10 +175,10 @@ public sealed class SqliteDurabilityTests : IDisposable
         }
 
         // As the release before has it, and something in the way of the upgrade.
-        Execute(
+        _folder.Execute(
             "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4; CREATE TABLE registers (a)");
         await Assert.ThrowsAsync<StoreDamagedException>(() => OpenAsync());
-        Execute("DROP TABLE registers");
+        _folder.Execute("DROP TABLE registers");
 
         await using var upgraded = await OpenAsync();
 
@@ -195,9 +194,7 @@ public sealed class SqliteDurabilityTests : IDisposable
         await using var store = await OpenAsync();
         await store.ChangeAsync(Key("k"), Write("v"), None);
         using var killed = _folder.CopyAfterKill();
-        Execute(
-            "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4",
-            killed.DatabasePath);
+        killed.Execute("DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4");
 
         await using var upgraded = await OpenAsync(new SqliteStoreOptions { Folder = killed.FullPath });
 
@@ -214,17 +211,6 @@ public sealed class SqliteDurabilityTests : IDisposable
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => OpenAsync(options with { MaxCommitSizeBytes = 0 }));
         await Assert.ThrowsAsync<ArgumentException>(() => OpenAsync(options with { Folder = " " }));
         Assert.False(Directory.Exists(folder));
-    }
-
-    private void Execute(string sql, string? path = null)
-    {
-        using var connection = new SqliteConnection($"Data Source={path ?? _folder.DatabasePath};Pooling=False");
-        connection.Open();
-        using var command = connection.CreateCommand();
-#pragma warning disable CA2100 // Constants of this file.
-        command.CommandText = sql;
-#pragma warning restore CA2100
-        command.ExecuteNonQuery();
     }
 
     private Task<SqliteRecordStore> OpenAsync(int partitions = 8) => OpenAsync(new SqliteStoreOptions { Folder = _folder.FullPath }, partitions);

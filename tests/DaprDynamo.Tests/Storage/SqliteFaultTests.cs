@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.Tests.Storage.StoreSamples;
@@ -238,7 +237,7 @@ public sealed class SqliteFaultTests : IDisposable
     public async Task Changed_column_damages_its_record(string sql)
     {
         await FillAsync();
-        Execute(sql);
+        Assert.Equal(1, _folder.Execute(sql));
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
         await Assert.ThrowsAsync<StoreDamagedException>(() => store.ReadAsync(Key("k42"), None).AsTask());
     }
@@ -247,7 +246,7 @@ public sealed class SqliteFaultTests : IDisposable
     public async Task Changed_metadata_is_damaged()
     {
         await FillAsync();
-        Execute("UPDATE metadata SET value = x'FF' WHERE name = 'epoch'");
+        Assert.Equal(1, _folder.Execute("UPDATE metadata SET value = x'FF' WHERE name = 'epoch'"));
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
         await Assert.ThrowsAsync<StoreDamagedException>(() => store.ReadMetadataAsync("epoch", None).AsTask());
     }
@@ -286,17 +285,6 @@ public sealed class SqliteFaultTests : IDisposable
             StringComparison.Ordinal);
         Assert.DoesNotContain("RenewGeneration", error.Message.Split("In a single-node cluster")[0], StringComparison.Ordinal);
         Assert.Contains("copies its data from those replicas", error.Message, StringComparison.Ordinal);
-    }
-
-    private void Execute(string sql)
-    {
-        using var connection = new SqliteConnection($"Data Source={_folder.DatabasePath};Pooling=False");
-        connection.Open();
-        using var command = connection.CreateCommand();
-#pragma warning disable CA2100 // Constants of this file.
-        command.CommandText = sql;
-#pragma warning restore CA2100
-        Assert.Equal(1, command.ExecuteNonQuery());
     }
 
     private static void Overwrite(string path)

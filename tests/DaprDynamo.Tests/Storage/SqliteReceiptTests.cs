@@ -3,7 +3,6 @@ using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
-using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.Tests.Storage.ReceiptContract;
@@ -36,6 +35,23 @@ public sealed class SqliteReceiptTests : IDisposable
         Assert.Equal(all[..2], await recovered.Receipts.ReadPageAsync(default, ulong.MaxValue, 2, None));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    [InlineData(9)]
+    public async Task Lookup_finds_each_requested_receipt_in_the_database_or_the_log(int inDatabase)
+    {
+        StoredReceipt[] all = [.. Enumerable.Range(1, 9).Select(id => ReceiptAt(Key("k").Position, (ulong)id))];
+        await StoreAndCloseAsync([.. all[..inDatabase], ReceiptAt(Key("other").Position, 10)]);
+        await using var store = await OpenAsync(_folder);
+        await store.Receipts.AddAsync(all[inDatabase..], None);
+
+        var found = await store.Receipts.FindAsync(Key("k"), [9, 1, 2, 4, 5, 10, 7], None);
+
+        Assert.Equal<ulong>([1, 2, 4, 5, 7, 9], found.Matches.Select(receipt => receipt.RequestId).Order());
+        Assert.True((await store.Receipts.FindAsync(Key("k"), [10], None)).HasAny);
+    }
+
     [Fact]
     public async Task Only_receipts_outside_the_retained_period_are_deleted()
     {
@@ -55,7 +71,7 @@ public sealed class SqliteReceiptTests : IDisposable
     public async Task Corrupt_receipt_still_proves_that_its_request_was_executed()
     {
         await StoreAndCloseAsync(ReceiptAt(Key("k").Position, 7));
-        Execute("UPDATE receipts SET receipt = x'00'");
+        _folder.Execute("UPDATE receipts SET receipt = x'00'");
         await using var store = await OpenAsync(_folder);
 
         Assert.Equal(Receipt.Unknown(7), Assert.Single((await store.Receipts.FindAsync(Key("k"), [7], None)).Matches));
@@ -69,7 +85,7 @@ public sealed class SqliteReceiptTests : IDisposable
             await old.ChangeRegisterAsync(Key("k"), held => held with { Register = Register("1") }, None);
         }
 
-        Execute("DROP TABLE receipts; PRAGMA user_version = 5");
+        _folder.Execute("DROP TABLE receipts; PRAGMA user_version = 5");
         await StoreAndCloseAsync(ReceiptAt(Key("k").Position, 7));
         await using var store = await OpenAsync(_folder);
 
@@ -84,14 +100,5 @@ public sealed class SqliteReceiptTests : IDisposable
     {
         await using var store = await OpenAsync(_folder);
         await store.Receipts.AddAsync(receipts, None);
-    }
-
-    private void Execute(string sql)
-    {
-        using var connection = new SqliteConnection($"Data Source={_folder.DatabasePath};Pooling=False");
-        connection.Open();
-        using var command = connection.CreateCommand();
-        command.CommandText = sql;
-        command.ExecuteNonQuery();
     }
 }

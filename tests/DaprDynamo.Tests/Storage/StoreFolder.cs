@@ -1,3 +1,5 @@
+using Microsoft.Data.Sqlite;
+
 namespace DaprDynamo.Tests.Storage;
 
 /// <summary>A data directory of its own for one test, deleted with all that is in it.</summary>
@@ -18,6 +20,19 @@ internal sealed class StoreFolder : IDisposable
         }
 
         return copy;
+    }
+
+    /// <summary>Runs SQL on the database file, bypassing the store.</summary>
+    /// <returns>The number of changed rows.</returns>
+    public int Execute(string sql)
+    {
+        using var connection = new SqliteConnection($"Data Source={DatabasePath};Pooling=False");
+        connection.Open();
+        using var command = connection.CreateCommand();
+#pragma warning disable CA2100 // The statements are constants of the tests.
+        command.CommandText = sql;
+#pragma warning restore CA2100
+        return command.ExecuteNonQuery();
     }
 
     public void Dispose() => Directory.Delete(FullPath, recursive: true);
