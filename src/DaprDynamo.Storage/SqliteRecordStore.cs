@@ -106,8 +106,10 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return _parts.Readers.AskAsync(
-            session => _parts.Log.Find(key) is { HasRegister: true } logged ? logged.Register : session.Registers.Find(key), cancellationToken);
+        var cached = _parts.Cache.Find(key, out _);
+        return cached.HasRegister && !_closed.IsValueCreated && !cancellationToken.IsCancellationRequested
+            ? ValueTask.FromResult(cached.Register)
+            : _parts.Readers.AskAsync(session => ReadRegisterFromDisk(session, key), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -222,6 +224,14 @@ public sealed class SqliteRecordStore : IRecordStore
             return known.Record;
         },
         cancellationToken);
+
+    private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key)
+    {
+        var stored = _parts.Log.Find(key) is { HasRegister: true } logged ? logged.Register : session.Registers.Find(key);
+
+        // A commit reaches the log before the cache. The register must not be newer than the record that the caller reads next.
+        return _parts.Cache.Find(key, out _) is { HasRegister: true } cached ? cached.Register : stored;
+    }
 
     private void RequirePage(int partition, int limit)
     {
