@@ -17,7 +17,7 @@ internal sealed class ValuesEndInTime : IChecker
 
     private static IEnumerable<string> CheckReads(CheckedRun run)
     {
-        foreach (var read in run.History.Where(entry => entry is { IsAnsweredRead: true, IsTimeKnown: true, Operation.IsDecided: false }))
+        foreach (var read in run.History.Where(entry => entry is { IsAnsweredRead: true, Operation.IsDecided: false }))
         {
             foreach (var sibling in read.Result!.Versions.Siblings)
             {

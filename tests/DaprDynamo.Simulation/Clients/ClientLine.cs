@@ -136,7 +136,6 @@ internal sealed class ClientLine(Simulator simulator, SimulatedCluster cluster, 
 
         using var gone = new CancellationTokenSource();
         var going = abandonAfter is { } after ? simulator.Schedule(after, process, gone.Cancel) : null;
-        entry.IsTimeKnown &= engine.TimeMs is not null;
         try
         {
             var result = await engine.ExecuteAsync(node.Parse(entry.Operation), Deadline.After(entry.Timeout, node.Clock!), gone.Token);
@@ -168,7 +167,6 @@ internal sealed class ClientLine(Simulator simulator, SimulatedCluster cluster, 
             return;
         }
 
-        batch.ForEach(one => one.Entry.IsTimeKnown &= engine.TimeMs is not null);
         try
         {
             var results = await engine.ExecuteAllAsync(

@@ -36,9 +36,6 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
     /// <summary>Whether the ring was changing when it began or when it ended.</summary>
     internal bool IsDuringChange { get; set; }
 
-    /// <summary>Whether the node that was asked knew the time by then.</summary>
-    internal bool IsTimeKnown { get; set; } = true;
-
     internal Key Key => Operation.Key;
 
     /// <summary>Whether it writes a value that ends by itself.</summary>
@@ -87,6 +84,7 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
 
     private bool IsNothingChangedBy(OperationResult result) => result.Status is
         OperationStatus.AlreadyExists or OperationStatus.NotFound or OperationStatus.Overloaded or OperationStatus.TooManySiblings or OperationStatus.ConditionFailed
+        || result.IsTimeUnknown
         || (Operation.IsDecided && (result.HasChangedNothing || result.Status is OperationStatus.NotServing or OperationStatus.NotSupportedYet));
 
     /// <summary>The value that the run's n-th operation writes: a JSON number.</summary>
