@@ -41,6 +41,7 @@ internal sealed class BatchReport(IAnsiConsole console)
         var judged = tally.Judged;
         Line($"read back: {judged.Reads:N0} reads judged, {judged.ReadsDuringChanges:N0} of them during a change; {judged.RunsWithChanges:N0} runs with changes among theirs; {judged.Lists:N0} lists judged");
         Line($"copies kept: {judged.WritesWatched:N0} writes watched in {judged.CopiesWatched:N0} runs, {judged.LooksDuringChanges:N0} looks during changes; one change at a time: {judged.ChangesWatched:N0} runs");
+        Line($"mirrors: {judged.MirrorEvents:N0} events checked, {judged.MirrorGaps:N0} gaps");
         Line($"{tally.Seeds / took.TotalSeconds:N1} seeds a second, {took.TotalSeconds:N1} s");
         Line($"digest {tally.Digest:x16}");
         Line($"{tally.FailureCount} failures");

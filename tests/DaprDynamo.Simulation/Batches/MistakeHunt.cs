@@ -58,6 +58,9 @@ internal sealed record MistakeHunt(PlantedMistake Mistake, string Checker)
         new(PlantedMistake.ForgetsNewestReceipts, "NothingIsInvented"),
         new(PlantedMistake.RenewsDespiteMismatch, "IfMatchIsHonored"),
         new(PlantedMistake.RenewsWithoutConsensus, "LeasesAreExclusive"),
+        new(PlantedMistake.LogsNoHintsOrRepairs, "MirrorsEqualTheStore"),
+        new(PlantedMistake.StallsAtRenewedKeys, "MirrorsEqualTheStore"),
+        new(PlantedMistake.ReportsNewKeysAsDeleted, "EventsAreReal"),
     ];
 
     /// <summary>Runs one seed with the mistake in it.</summary>

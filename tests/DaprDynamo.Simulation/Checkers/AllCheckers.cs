@@ -18,6 +18,9 @@ internal static class AllCheckers
         new LeasesAreExclusive(),
         new ValuesEndInTime(),
         new ListsAreWhole(),
+        new EventsAreReal(),
+        new EventKindsAreRight(),
+        new StreamsHaveNoGaps(),
     ];
 
     internal static IEnumerable<string> Check(CheckedRun run) =>

@@ -2,6 +2,7 @@ using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Clients;
+using DaprDynamo.Simulation.Mirrors;
 
 namespace DaprDynamo.Simulation.Checkers;
 
@@ -68,6 +69,15 @@ internal sealed record CheckedRun
 
     /// <summary>The lists of all keys that clients got.</summary>
     internal IReadOnlyList<ToldList> Lists { get; init; } = [];
+
+    /// <summary>What the mirrors have received.</summary>
+    internal MirrorLog Mirrors { get; init; } = new();
+
+    /// <summary>What the mirrors could expect.</summary>
+    internal MirrorPromise MirrorPromise { get; init; }
+
+    /// <summary>All that the disks have stored; empty in a run without mirrors.</summary>
+    internal StoredStates States { get; init; } = new();
 
     /// <summary>What nodes keep going at the end.</summary>
     internal IReadOnlyList<IdleNode> IdleNodes { get; init; } = [];

@@ -136,6 +136,7 @@ internal sealed class ClientLine(Simulator simulator, SimulatedCluster cluster, 
 
         using var gone = new CancellationTokenSource();
         var going = abandonAfter is { } after ? simulator.Schedule(after, process, gone.Cancel) : null;
+        using var request = process.BeginRequest();
         try
         {
             var result = await engine.ExecuteAsync(node.Parse(entry.Operation), Deadline.After(entry.Timeout, node.Clock!), gone.Token);
@@ -167,6 +168,7 @@ internal sealed class ClientLine(Simulator simulator, SimulatedCluster cluster, 
             return;
         }
 
+        using var request = node.Process!.BeginRequest();
         try
         {
             var results = await engine.ExecuteAllAsync(

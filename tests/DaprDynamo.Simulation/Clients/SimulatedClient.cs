@@ -23,8 +23,8 @@ internal sealed class SimulatedClient(
     /// <summary>Makes the client contend for a lock instead of sending random operations; null for the latter.</summary>
     internal LockContender? Contender { get; init; }
 
-    internal void Start() =>
-        simulator.Schedule(Contender?.NextDelay(simulator.Now) ?? random.Exponential(Options.ThinkTimeMean), null, DoNext);
+    internal void Start() => simulator.Schedule(
+        work.QuietLeft + (Contender?.NextDelay(simulator.Now) ?? random.Exponential(Options.ThinkTimeMean)), null, DoNext);
 
     private void DoNext()
     {
@@ -198,12 +198,4 @@ internal sealed class SimulatedClient(
     private VersionVector? Context(Key key) => random.Chance(Options.StaleClockProbability) ? _memory.StaleOf(key, random) : _memory.NewestOf(key);
 
     private int? Override(int min) => random.Chance(Options.QuorumOverrideProbability) ? random.Next(min, run.Quorum.Replicas + 2) : null;
-}
-
-/// <summary>How many operations the clients of a run have still to begin.</summary>
-internal sealed class WorkLeft(int operations)
-{
-    private int _left = operations;
-
-    internal bool TryTake() => _left-- > 0;
 }

@@ -53,6 +53,12 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>Told of each record that is removed, and what it said.</summary>
     internal Action<Key, StoredRecord>? RecordRemoved { get; set; }
 
+    /// <summary>Called with each record that is written.</summary>
+    internal Action<Key, DottedVersionVectorSet>? RecordStored { get; set; }
+
+    /// <summary>Called with each hint that is written.</summary>
+    internal Action<Key, DottedVersionVectorSet>? HintStored { get; set; }
+
     /// <summary>Told of each change of a register: what the disk held for its key before, and after.</summary>
     internal Action<Key, StoredKey, StoredKey>? RegisterChanged { get; set; }
 
@@ -226,23 +232,15 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     {
         var after = change(current);
         RegisterChanged?.Invoke(key, current, after);
-        if (current.Record is { } removed && after.Record is null)
-        {
-            RecordRemoved?.Invoke(key, removed);
-        }
-
+        Report(key, current.Record, after.Record, RecordStored, RecordRemoved);
         return after;
     };
 
     /// <summary>The change of a record, with word of its removal.</summary>
-    internal RecordChange Watched(Key key, RecordChange change) => RecordRemoved is null ? change : current =>
+    internal RecordChange Watched(Key key, RecordChange change) => current =>
     {
         var after = change(current);
-        if (current is not null && after is null)
-        {
-            RecordRemoved.Invoke(key, current);
-        }
-
+        Report(key, current, after, RecordStored, RecordRemoved);
         return after;
     };
 
@@ -250,11 +248,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     internal RecordChange Watched(string ownerId, Key key, RecordChange change) => current =>
     {
         var after = change(current);
-        if (current is not null && after is null)
-        {
-            HintRemoved?.Invoke(ownerId, key, current);
-        }
-
+        Report(key, current, after, HintStored, (_, removed) => HintRemoved?.Invoke(ownerId, key, removed));
         return after;
     };
 
@@ -262,6 +256,19 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     {
         counts.RefusedFull++;
         return new StoreFullException("The simulated disk is full.");
+    }
+
+    private static void Report(
+        Key key, StoredRecord? before, StoredRecord? after, Action<Key, DottedVersionVectorSet>? stored, Action<Key, StoredRecord>? removed)
+    {
+        if (after is not null && !ReferenceEquals(before, after))
+        {
+            stored?.Invoke(key, after.Versions);
+        }
+        else if (after is null && before is not null)
+        {
+            removed?.Invoke(key, before);
+        }
     }
 
     private static bool IsRemovalOrNothing(object? record, object? recordAfter, object? register, object? registerAfter) =>

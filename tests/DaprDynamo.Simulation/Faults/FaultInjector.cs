@@ -1,3 +1,4 @@
+using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Time;
@@ -5,7 +6,7 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Faults;
 
 /// <summary>Lets mishaps befall a cluster, one after the other and several at a time, until it is told to heal everything.</summary>
-internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluster, FaultOptions options, Random random)
+internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluster, FaultOptions options, WorkLeft work, Random random)
 {
     /// <summary>By then a node that stood still has heard what went on meanwhile.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(5);
@@ -47,7 +48,7 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
     {
         if (options.Kinds.Count > 0)
         {
-            simulator.Schedule(random.Exponential(options.Interval), null, () =>
+            simulator.Schedule(work.QuietLeft + random.Exponential(options.Interval), null, () =>
             {
                 if (!_healed)
                 {
@@ -79,6 +80,9 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
         {
             case FaultKind.Crash:
                 return TryCrash([node]);
+            case FaultKind.GracefulRestart when node.IsUp:
+                node.StopGracefully(() => node.StartAfter(Duration()));
+                return true;
             case FaultKind.CrashSeveral:
                 return TryCrash([.. cluster.Nodes.Where(_ => random.Chance(0.5))]);
             case FaultKind.CrashAll:

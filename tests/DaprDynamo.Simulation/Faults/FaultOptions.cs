@@ -30,6 +30,9 @@ internal enum FaultKind
 
     /// <summary>Every write returns an I/O error.</summary>
     DiskFails,
+
+    /// <summary>A node completes its requests, saves its change log, and starts again.</summary>
+    GracefulRestart,
 }
 
 /// <summary>Which mishaps a run has, and how often. Drawn once a run.</summary>

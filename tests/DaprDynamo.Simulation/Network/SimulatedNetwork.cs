@@ -10,6 +10,9 @@ internal sealed record NetworkEndpoint(string NodeId, SimulatedProcess Process, 
 {
     /// <summary>The requests the node is working on, in the order in which they came.</summary>
     internal List<Exchange> InProgress { get; } = [];
+
+    /// <summary>Whether the node rejects new requests, because it is stopping.</summary>
+    internal bool IsDraining { get; set; }
 }
 
 /// <summary>
@@ -54,7 +57,8 @@ internal sealed class SimulatedNetwork(Simulator simulator, Random random, Netwo
         }
     }
 
-    internal NetworkEndpoint? ListenerAt(string nodeId) => _listening.GetValueOrDefault(nodeId);
+    internal NetworkEndpoint? ListenerAt(string nodeId) =>
+        _listening.GetValueOrDefault(nodeId) is { IsDraining: false } endpoint ? endpoint : null;
 
     /// <summary>Draws whether a message is lost on its way.</summary>
     internal bool Loses(string from, string to)

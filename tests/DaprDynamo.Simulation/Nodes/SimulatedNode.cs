@@ -29,6 +29,7 @@ internal sealed class SimulatedNode(
     SeedStreams streams)
 {
     private static readonly TimeSpan SupervisorWaits = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan DrainPollInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly Random _random = streams.Open($"machine {nodeId}");
     private SimulatedStore? _store;
@@ -106,6 +107,15 @@ internal sealed class SimulatedNode(
         }
     }
 
+    /// <summary>Stops the node as its host does: ends its streams, completes the requests in flight, and disposes of the engine.</summary>
+    /// <param name="stopped">Called once the process has ended, unless it crashes first.</param>
+    internal void StopGracefully(Action stopped)
+    {
+        var engine = Engine ?? throw new InvalidOperationException($"{NodeId} is not up.");
+        var process = Process!;
+        simulator.Schedule(TimeSpan.Zero, process, () => _ = StopAsync(engine, process, stopped));
+    }
+
     /// <summary>The machine is taken away: nobody starts it again, whatever was planned for it.</summary>
     internal void Retire() => Crash();
 
@@ -150,13 +160,49 @@ internal sealed class SimulatedNode(
         _ => request,
     };
 
+    private async Task StopAsync(StorageNode engine, SimulatedProcess process, Action stopped)
+    {
+        if (network.ListenerAt(Host) is not { } endpoint)
+        {
+            // The node is already stopping.
+            return;
+        }
+
+        Note("stops");
+        CountEngine();
+        Engine = null;
+        endpoint.IsDraining = true;
+        try
+        {
+            engine.EndChangeWaits();
+            process.Stopping?.Invoke();
+            while (endpoint.InProgress.Count > 0 || process.ActiveRequests > 0)
+            {
+                await Task.Delay(DrainPollInterval, endpoint.Clock);
+            }
+
+            await EngineUnderTest.StopAsync(engine);
+            simulator.Schedule(TimeSpan.Zero, process, () =>
+            {
+                Crash();
+                stopped();
+            });
+        }
+        catch (Exception failure)
+        {
+            simulator.Fail($"{NodeId} could not stop: {failure}");
+        }
+    }
+
     private async Task StartEngineAsync(MembershipOptions member, NodePorts ports, SimulatedProcess process)
     {
         try
         {
             var engine = await EngineUnderTest.StartAsync(options.Engine, member, ports);
             simulator.RequireInside(process, "the engine's start");
-            IPeerRequestHandler answers = options.Mistake == PlantedMistake.None ? engine : new MistakenNode(engine, disk, options.Mistake);
+            IPeerRequestHandler answers = options.Mistake == PlantedMistake.None ? engine
+                : FaultyChangeSource.Injects(options.Mistake) ? new FaultyChangeSource(engine, disk, options.Mistake)
+                : new MistakenNode(engine, disk, options.Mistake);
             network.Listen(new NetworkEndpoint(Host, process, ports.Time, answers));
             Engine = engine;
             Note("is ready");

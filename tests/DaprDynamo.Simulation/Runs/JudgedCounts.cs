@@ -11,10 +11,13 @@ namespace DaprDynamo.Simulation.Runs;
 /// <param name="LooksDuringChanges">How often they were looked at.</param>
 /// <param name="ChangesWatched">1 when two changes at once would have been caught: see <see cref="ChangesWatch"/>.</param>
 /// <param name="Lists">Lists that had to have some key: see <see cref="ListsAreWhole"/>.</param>
+/// <param name="MirrorEvents">Events that mirrors have received: see <see cref="EventsAreReal"/>.</param>
+/// <param name="MirrorGaps">Gaps that they have received.</param>
 internal sealed record JudgedCounts(
-    long Reads, long ReadsDuringChanges, int RunsWithChanges, int CopiesWatched, long WritesWatched, long LooksDuringChanges, int ChangesWatched, long Lists)
+    long Reads, long ReadsDuringChanges, int RunsWithChanges, int CopiesWatched, long WritesWatched, long LooksDuringChanges,
+    int ChangesWatched, long Lists, long MirrorEvents, long MirrorGaps)
 {
-    internal static readonly JudgedCounts None = new(0, 0, 0, 0, 0, 0, 0, 0);
+    internal static readonly JudgedCounts None = new(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 
     internal static JudgedCounts Of(CheckedRun run, CopiesWatch copies, ChangesWatch changes)
     {
@@ -27,7 +30,9 @@ internal sealed record JudgedCounts(
             copies.WritesJudged,
             copies.LooksDuringChanges,
             changes.IsJudging ? 1 : 0,
-            ListsAreWhole.CountJudged(run));
+            ListsAreWhole.CountJudged(run),
+            run.Mirrors.Events.Count,
+            run.Mirrors.Gaps.Count);
     }
 
     internal JudgedCounts Plus(JudgedCounts other) => new(
@@ -38,5 +43,7 @@ internal sealed record JudgedCounts(
         WritesWatched + other.WritesWatched,
         LooksDuringChanges + other.LooksDuringChanges,
         ChangesWatched + other.ChangesWatched,
-        Lists + other.Lists);
+        Lists + other.Lists,
+        MirrorEvents + other.MirrorEvents,
+        MirrorGaps + other.MirrorGaps);
 }

@@ -3,6 +3,7 @@ using DaprDynamo.Core.Quorum;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
+using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Network;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -84,6 +85,10 @@ internal static class MistakeDraw
         PlantedMistake.IgnoresUnconditionalDeletes => Calm(seed).Deciding(keys: 1, operations: 1_500).DeletingUnconditionally(),
         PlantedMistake.ForgetsNewestReceipts => Calm(seed).Deciding().Retrying().Losing(0.2),
         PlantedMistake.RenewsDespiteMismatch or PlantedMistake.RenewsWithoutConsensus => Calm(seed).Deciding(operations: 400).Locking(),
+        PlantedMistake.LogsNoHintsOrRepairs => Calm(seed).Writing(everyMs: 100, keys: 100).Sloppy(OneCopy)
+            .With(FaultKind.CutBothWays, everyMs: 2_000, maxForMs: 5_000).Mirrored(MirrorPromise.NoGaps),
+        PlantedMistake.StallsAtRenewedKeys => Calm(seed).Writing(everyMs: 300, withoutClock: 0).Renewing().Mirrored(MirrorPromise.Healthy),
+        PlantedMistake.ReportsNewKeysAsDeleted => Calm(seed).Writing(everyMs: 100, keys: 100).Mirrored(MirrorPromise.Healthy),
         _ => throw new ArgumentOutOfRangeException(nameof(mistake), mistake, "No run is made for it."),
     };
 
@@ -234,6 +239,20 @@ internal static class MistakeDraw
             Expiry = new ExpiryOptions { Share = share, PutOffShare = 0, KeepShare = 0, MinTime = Ms(1_000), MaxTime = Ms(2_000), WrongClocks = [] },
         },
     };
+
+    /// <summary>Every value has a TTL, and every read renews it.</summary>
+    private static RunOptions Renewing(this RunOptions run) => run with
+    {
+        Engine = run.Engine with { TombstoneGraceMs = 3_000 },
+        Clients = run.Clients with
+        {
+            GetShare = 0.6,
+            Expiry = new ExpiryOptions { Share = 1, PutOffShare = 1, KeepShare = 0, MinTime = Ms(8_000), MaxTime = Ms(10_000) },
+        },
+    };
+
+    private static RunOptions Mirrored(this RunOptions run, MirrorPromise promise) =>
+        run with { Mirrors = new MirrorOptions(Count: 2, Prefix: null, promise) };
 
     /// <summary>How often replicas compare what they hold; a tenth of that where they differed.</summary>
     private static RunOptions Comparing(this RunOptions run, int everyMs) => run with { Engine = run.Engine with { ExchangeIntervalMs = everyMs } };

@@ -142,4 +142,13 @@ internal enum PlantedMistake
 
     /// <summary>A renewal with If-Match is executed as a quorum read and an unconditional write.</summary>
     RenewsWithoutConsensus,
+
+    /// <summary>Hints, their deliveries and repairs do not reach the change log.</summary>
+    LogsNoHintsOrRepairs,
+
+    /// <summary>A change log is not read past a renewal until the renewed value has expired.</summary>
+    StallsAtRenewedKeys,
+
+    /// <summary>Log entries do not say whether the key has a value, so a read that misses a new key looks like a delete.</summary>
+    ReportsNewKeysAsDeleted,
 }

@@ -18,7 +18,7 @@ internal sealed class RecordsWatch(Simulator simulator, SimulatedCluster cluster
     private static readonly FaultKind[] Excuses = [FaultKind.DiskLost, FaultKind.OlderCopy, FaultKind.RunningCopy];
     private static readonly FaultKind[] LongSilences =
     [
-        FaultKind.Crash, FaultKind.CrashAll, FaultKind.CrashSeveral, FaultKind.CrashWhileWriting,
+        FaultKind.Crash, FaultKind.CrashAll, FaultKind.CrashSeveral, FaultKind.CrashWhileWriting, FaultKind.GracefulRestart,
         FaultKind.CutBothWays, FaultKind.CutOneWay, FaultKind.CutSomeLines, FaultKind.Pause,
     ];
 
@@ -48,7 +48,7 @@ internal sealed class RecordsWatch(Simulator simulator, SimulatedCluster cluster
         // Who has been silent for long is left out when a record is restored: then it may lack something.
         if (options.Changes.Kinds.Count == 0 && options.LongCut is null && !options.Faults.Kinds.Intersect(LongSilences).Any())
         {
-            node.Disk.RotChanged = (key, restored) => JudgeRestored(node, key, restored);
+            node.Disk.RotChanged += (key, restored) => JudgeRestored(node, key, restored);
         }
     }
 

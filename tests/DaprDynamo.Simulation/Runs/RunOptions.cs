@@ -4,6 +4,7 @@ using DaprDynamo.Core.Quorum;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
+using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Network;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -45,6 +46,12 @@ internal sealed record RunOptions
     /// <summary>How keys are listed meanwhile; null for not at all.</summary>
     public ListOptions? Lists { get; init; }
 
+    /// <summary>The clients that mirror a prefix; null for none.</summary>
+    public MirrorOptions? Mirrors { get; init; }
+
+    /// <summary>The long pauses in the clients' work; null for none.</summary>
+    public QuietPhases? QuietPhases { get; init; }
+
     /// <summary>What is wrong with the nodes on purpose.</summary>
     public PlantedMistake Mistake { get; init; }
 
@@ -70,6 +77,8 @@ internal sealed record RunOptions
         $"{Changes}",
         $"{LongCut?.ToString() ?? "no long cut"}",
         Lists?.ToString() ?? "no lists",
+        Mirrors?.ToString() ?? "no mirrors",
+        QuietPhases?.ToString() ?? "no quiet phases",
         SeedLists is null ? "the cluster is there" : "the nodes form the cluster",
         $"planted mistake: {Mistake}",
     ];

@@ -18,7 +18,7 @@ internal static class RunOptionsDraw
     private static readonly FaultKind[] DiskDestroyers = [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy, FaultKind.RunningCopy];
 
     /// <summary>The seed's run.</summary>
-    internal static RunOptions Of(long seed) => CapacityDraw.Of(RenewalDraw.Of(ListsDraw.Of(BatchDraw.Of(Unlisted(seed)))));
+    internal static RunOptions Of(long seed) => MirrorDraw.Of(CapacityDraw.Of(RenewalDraw.Of(ListsDraw.Of(BatchDraw.Of(Unlisted(seed))))));
 
     /// <summary>The seed's run without lists and batches.</summary>
     internal static RunOptions Unlisted(long seed) => ExpiryDraw.Of(DecidedDraw.Of(Plain(seed)));

@@ -3,6 +3,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Faults;
+using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
 
@@ -34,6 +35,7 @@ internal sealed class SimulationRun
     private readonly Watches _watches;
     private readonly ClientLine _line;
     private readonly SimulatedLister _lister;
+    private readonly MirrorMonitor _mirrors;
     private readonly Auditor _auditor;
     private readonly List<SimulatedClient> _clients;
     private readonly List<ClusterSnapshot> _snapshots = [];
@@ -48,16 +50,17 @@ internal sealed class SimulationRun
         _options = options;
         _simulator = new Simulator(trace);
         _cluster = new SimulatedCluster(_simulator, options, streams);
-        _faults = new FaultInjector(_simulator, _cluster, options.Faults, streams.Open("faults"));
+        var work = new WorkLeft(_simulator, options.Clients.Operations, options.QuietPhases);
+        _faults = new FaultInjector(_simulator, _cluster, options.Faults, work, streams.Open("faults"));
         _operator = new Operator(_simulator, _cluster, options, streams.Open("operator"));
         _stepCrashes = new StepCrashes(_simulator, _cluster, options, streams.Open("crashes at steps"));
         _starts = streams.Open("starts");
         _line = new ClientLine(_simulator, _cluster, _history, streams.Open("client line"));
         var keys = KeysOf(options);
         _longCut = new LongCut(_simulator, _cluster, _operator, options, keys, streams.Open("long cut"));
-        var work = new WorkLeft(options.Clients.Operations);
         _watches = new Watches(_simulator, _cluster, options, _history);
         _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
+        _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
         _auditor = new Auditor(_simulator, _cluster, _line, keys);
         _clients =
         [
@@ -105,6 +108,7 @@ internal sealed class SimulationRun
         }
 
         _violations.AddRange(_watches.Violations);
+        _violations.AddRange(_mirrors.Violations);
         var toCheck = ToCheck();
         if (!_simulator.HasFailed)
         {
@@ -185,6 +189,7 @@ internal sealed class SimulationRun
         _longCut.Start();
         _watches.Start();
         _lister.Start();
+        _mirrors.Start();
         foreach (var client in _clients)
         {
             client.Start();
@@ -192,11 +197,15 @@ internal sealed class SimulationRun
 
         // Asked after every event: most often one client's answer is enough.
         var working = _clients[0];
-        var done = _simulator.RunUntil(() => working.IsDone && (working = _clients.Find(client => !client.IsDone) ?? working).IsDone && _longCut.IsOver, MaxWorkTime, _options.MaxEvents);
+        var done = _simulator.RunUntil(
+            () => working.IsDone && (working = _clients.Find(client => !client.IsDone) ?? working).IsDone && _longCut.IsOver,
+            MaxWorkTime + (_options.QuietPhases?.Total ?? TimeSpan.Zero),
+            _options.MaxEvents);
         _faults.HealAll();
         _operator.EndSettingGoing();
         _stepCrashes.End();
         _watches.BeginHealed();
+        _mirrors.BeginHealed();
         _simulator.Trace.Write(_simulator.NowTicks, "run", $"everything heals");
         return Require(done, "The clients' work did not end.");
     }
@@ -246,8 +255,10 @@ internal sealed class SimulationRun
     {
         _simulator.Trace.Write(_simulator.NowTicks, "run", $"a quiet time begins");
         _watches.BeginQuiet();
+        _mirrors.BeginConverged();
         _simulator.RunFor(_options.Network.MessageLifetime + TimeSpan.FromMilliseconds(_options.Engine.MessageLifetimeMs + (2 * _options.Engine.TombstoneGraceMs)) + RestTime, _options.MaxEvents);
         _watches.EndQuiet();
+        _mirrors.End();
         _quietSince = _simulator.Now;
         return !_simulator.HasFailed;
     }
@@ -323,6 +334,9 @@ internal sealed class SimulationRun
         RingChanges = _operator.Counts.Values.Sum(),
         IsCutOrFrozen = _options.LongCut is not null || (_options.Faults.Kinds.Intersect([FaultKind.CutBothWays, FaultKind.CutOneWay, FaultKind.CutSomeLines, FaultKind.Pause]).Any() && !IsOneFrozenAtATime),
         Lists = _lister.Lists,
+        Mirrors = _mirrors.Log,
+        States = _mirrors.States,
+        MirrorPromise = _options.Mirrors?.Promise ?? MirrorPromise.Convergence,
         IdleNodes = _idleNodes,
         StoppedNodes = _stoppedNodes,
         MessagesUnderWay = _cluster.Network.MessagesUnderWay,

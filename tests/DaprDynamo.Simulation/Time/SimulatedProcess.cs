@@ -17,6 +17,19 @@ internal sealed class SimulatedProcess(Simulator simulator, string name) : Synch
     /// <summary>Posts, timers and completions that are still to come: what a leak would make grow.</summary>
     internal int PendingEvents { get; set; }
 
+    /// <summary>The clients' requests that the process is serving. A graceful stop waits for them.</summary>
+    internal int ActiveRequests { get; private set; }
+
+    /// <summary>Called within the process when a graceful stop begins.</summary>
+    internal Action? Stopping { get; set; }
+
+    /// <summary>Counts a request as active until the result is disposed of.</summary>
+    internal IDisposable BeginRequest()
+    {
+        ActiveRequests++;
+        return new Request(this);
+    }
+
     /// <inheritdoc/>
     public override void Post(SendOrPostCallback d, object? state)
     {
@@ -60,4 +73,9 @@ internal sealed class SimulatedProcess(Simulator simulator, string name) : Synch
     }
 
     internal void Hold(ScheduledEvent scheduled) => _held.Add(scheduled);
+
+    private sealed class Request(SimulatedProcess process) : IDisposable
+    {
+        public void Dispose() => process.ActiveRequests--;
+    }
 }

@@ -42,12 +42,9 @@ internal static class WatchScenario
     /// <summary>Stops a node as its host does, and waits until its next process serves clients.</summary>
     internal static void RestartGracefully(this Scenario scenario, SimulatedNode node, double downSeconds = 0)
     {
-        scenario.Cluster.Network.StopListening(node.Host);
-        scenario.Ask(node, static async stopping =>
-        {
-            await stopping.Engine!.DisposeAsync();
-            return true;
-        });
+        var hasStopped = false;
+        node.StopGracefully(() => hasStopped = true);
+        scenario.RunUntil(() => hasStopped, $"{node.NodeId} has stopped");
         scenario.RestartAfterCrash(node, downSeconds);
     }
 

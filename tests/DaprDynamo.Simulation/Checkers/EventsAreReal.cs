@@ -1,0 +1,48 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Watches;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Mirrors;
+using DaprDynamo.Simulation.Time;
+
+namespace DaprDynamo.Simulation.Checkers;
+
+/// <summary>
+/// No event reports a state that never existed: its ETag is that of a merge of records that were stored before it. A key is reported as
+/// deleted only after a delete, and as expired only after an expiry.
+/// </summary>
+internal sealed class EventsAreReal : IChecker
+{
+    public IEnumerable<string> Check(CheckedRun run)
+    {
+        foreach (var received in run.Mirrors.Events)
+        {
+            if (ProblemOf(run, received) is { } problem)
+            {
+                yield return $"{received}, but {problem}.";
+            }
+        }
+    }
+
+    private static string? ProblemOf(CheckedRun run, MirrorEvent received)
+    {
+        var (key, kind, tag) = received.Change;
+        var latestMs = SimulatedClock.MsAt(received.At) + ValuesEndInTime.ToleranceMs;
+        return kind switch
+        {
+            _ when (kind is ChangeKind.Deleted or ChangeKind.Expired) != (tag is null) => "the kind contradicts the ETag",
+            ChangeKind.Deleted when !WasDeleted() => "the key was never deleted",
+            ChangeKind.Expired when !run.States.Until(key, received.At).Any(state => ExpiriesOf(state.Record).Any()) =>
+                "no value had expired",
+            _ when run.States.HasMerge(key, received.At, CanHaveTag) == false => "the key never had that state",
+            _ => null,
+        };
+
+        bool WasDeleted() =>
+            run.History.Any(entry => entry.Key == key && entry.InvokedAt <= received.At && entry.Operation is WriteKey { Value: null });
+
+        bool CanHaveTag(DottedVersionVectorSet record) => ExpiriesOf(record).Prepend(0).Any(ms => RecordTag.Of(record.At(ms)) == tag);
+
+        IEnumerable<long> ExpiriesOf(DottedVersionVectorSet record) =>
+            record.Siblings.Select(static sibling => sibling.ExpiresAtMs).Where(ms => ms != 0 && ms <= latestMs);
+    }
+}

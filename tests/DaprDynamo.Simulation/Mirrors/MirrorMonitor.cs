@@ -1,0 +1,169 @@
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
+using DaprDynamo.Simulation.Time;
+
+namespace DaprDynamo.Simulation.Mirrors;
+
+/// <summary>
+/// Runs the mirrors, and compares them with the disks. In a healthy run, and in every run once the replicas have converged, a connected
+/// mirror's key may differ from the store only for a few seconds without an event. In the end, no key may differ.
+/// </summary>
+internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions run, SeedStreams streams)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>An expiry is reported after about two seconds.</summary>
+    private static readonly TimeSpan MaxHealthyDelay = TimeSpan.FromSeconds(4);
+
+    /// <summary>Allows for slow messages, and for retries of the requests that were in flight when the cluster healed.</summary>
+    private static readonly TimeSpan MaxConvergedDelay = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan MaxCatchUpTime = TimeSpan.FromSeconds(60);
+
+    private readonly List<SimulatedMirror> _mirrors = [];
+    private readonly Dictionary<(SimulatedMirror Mirror, Key Key), TimeSpan> _differsSince = [];
+    private readonly List<string> _violations = [];
+    private LostWrites? _lostWrites;
+    private TimeSpan? _maxDelay = run.Mirrors?.Promise == MirrorPromise.Healthy ? MaxHealthyDelay : null;
+    private bool _areEqual;
+    private bool _isOver;
+
+    internal MirrorLog Log { get; } = new();
+
+    internal StoredStates States { get; } = new();
+
+    internal IReadOnlyList<string> Violations => _violations;
+
+    internal void Start()
+    {
+        if (run.Mirrors is not { } options)
+        {
+            return;
+        }
+
+        _lostWrites = new LostWrites(cluster, States);
+        cluster.Added += Observe;
+        foreach (var node in cluster.Nodes)
+        {
+            Observe(node);
+        }
+
+        _mirrors.AddRange(Enumerable.Range(1, options.Count).Select(number => $"mirror-{number}")
+            .Select(name => new SimulatedMirror(name, simulator, cluster, options, Log, streams.Open(name))));
+        _mirrors.ForEach(static mirror => mirror.Start());
+        Poll();
+    }
+
+    internal void BeginHealed() => _mirrors.ForEach(static mirror => mirror.BeginHealed());
+
+    internal void BeginConverged() => _maxDelay ??= MaxConvergedDelay;
+
+    /// <summary>Waits until every mirror is connected and equals the store, and disconnects them.</summary>
+    internal void End()
+    {
+        if (_mirrors.Count > 0 && !simulator.RunUntil(() => _areEqual, MaxCatchUpTime, run.MaxEvents))
+        {
+            var first = Differences().Select(difference => Describe(difference.Mirror, difference.Key)).FirstOrDefault();
+            Report($"MirrorsEqualTheStore: {first ?? "a mirror has no stream after healing."}");
+        }
+
+        _isOver = true;
+        _mirrors.ForEach(static mirror => mirror.End());
+    }
+
+    private void Observe(SimulatedNode node)
+    {
+        node.Disk.HintStored += (key, hint) => Add(node, "hint", key, hint);
+        node.Disk.RecordStored += OnStored;
+        node.Disk.RotChanged += (key, restored) =>
+        {
+            _lostWrites!.OnCorrupted(node, key);
+            OnStored(key, restored ?? DottedVersionVectorSet.Empty);
+        };
+
+        void OnStored(Key key, DottedVersionVectorSet record)
+        {
+            Add(node, "record", key, record);
+            _lostWrites!.OnStored(node, key, record);
+        }
+    }
+
+    private void Add(SimulatedNode node, string what, Key key, DottedVersionVectorSet record)
+    {
+        States.Add(key, record, simulator.Now);
+        simulator.Trace.Write(
+            simulator.NowTicks, node.NodeId, $"stores {what} '{key}' {RecordTag.Of(record)} {record} {ExpiriesOf(record)}");
+    }
+
+    private void Poll()
+    {
+        if (_isOver)
+        {
+            return;
+        }
+
+        simulator.Schedule(PollInterval, null, Poll);
+        if (_maxDelay is not { } maxDelay)
+        {
+            return;
+        }
+
+        var differences = Differences().ToList();
+        _areEqual = differences.Count == 0 && _mirrors.TrueForAll(static mirror => mirror.SteadyFor > TimeSpan.Zero);
+        foreach (var resolved in _differsSince.Keys.Except(differences).ToList())
+        {
+            _differsSince.Remove(resolved);
+        }
+
+        foreach (var (mirror, key) in differences)
+        {
+            _differsSince.TryAdd((mirror, key), simulator.Now);
+            var delays = (Store: simulator.Now - _differsSince[(mirror, key)], Event: simulator.Now - mirror[key].Since);
+            if (delays.Store > maxDelay && delays.Event > maxDelay && mirror.SteadyFor > maxDelay)
+            {
+                Report($"MirrorsEqualTheStore: {Describe(mirror, key)}");
+            }
+        }
+    }
+
+    private IEnumerable<(SimulatedMirror Mirror, Key Key)> Differences()
+    {
+        var view = cluster.View;
+        return from key in States.Keys
+               where run.Mirrors!.Prefix is not { } prefix || key.Utf8.Span.StartsWith(prefix.Utf8.Span)
+               let tag = RecordTag.Of(RecordOf(key, view.PreferenceListOf(key).Primaries))
+               from mirror in _mirrors
+               where mirror[key].Tag != tag && !_lostWrites!.Includes(key)
+               select (mirror, key);
+    }
+
+    private DottedVersionVectorSet RecordOf(Key key, IReadOnlyList<string> replicas) => cluster.Nodes
+        .Where(node => replicas.Contains(node.NodeId))
+        .Select(node => StoredPages.RecordOf(node.Disk.Durable, key)?.Versions ?? DottedVersionVectorSet.Empty)
+        .Aggregate(DottedVersionVectorSet.Empty, static (all, record) => all.Merge(record))
+        .At(SimulatedClock.MsAt(simulator.Now));
+
+    private string Describe(SimulatedMirror mirror, Key key)
+    {
+        var record = RecordOf(key, cluster.View.PreferenceListOf(key).Primaries);
+        var held = FormattableString.Invariant($"'{mirror[key].Tag}' since {mirror[key].Since.TotalSeconds:F3} s");
+        var stored = $"'{RecordTag.Of(record)}' {record}";
+        return FormattableString.Invariant($"key '{key}': at {simulator.Now.TotalSeconds:F3} s {mirror.Name} has {held}, not {stored}.");
+    }
+
+    /// <summary>In seconds of the run, like the trace's times.</summary>
+    private static string ExpiriesOf(DottedVersionVectorSet record) => string.Join(' ', record.Siblings
+        .Where(static sibling => sibling.ExpiresAtMs != 0)
+        .Select(static sibling => FormattableString.Invariant($"expires {(sibling.ExpiresAtMs - SimulatedClock.MsAt(default)) / 1000.0}")));
+
+    private void Report(string violation)
+    {
+        if (_violations.Count == 0)
+        {
+            _violations.Add(violation);
+        }
+    }
+}

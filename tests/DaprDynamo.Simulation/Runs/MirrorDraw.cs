@@ -1,0 +1,101 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Faults;
+using DaprDynamo.Simulation.Mirrors;
+
+namespace DaprDynamo.Simulation.Runs;
+
+/// <summary>
+/// Adds mirrors to some runs. Nearly every run has a fault that permits gaps and delays, so some of those that have no other aim get milder
+/// faults, or none.
+/// </summary>
+internal static class MirrorDraw
+{
+    private const double Share = 0.4;
+
+    /// <summary>Of the runs with mirrors and no other aim.</summary>
+    private const double LongShare = 0.04;
+
+    private static readonly FaultKind[] Partitions = [FaultKind.CutBothWays, FaultKind.CutOneWay, FaultKind.CutSomeLines, FaultKind.Pause];
+
+    internal static RunOptions Of(RunOptions run)
+    {
+        var random = new SeedStreams(run.Seed).Open("mirrors");
+        if (!random.Chance(Share))
+        {
+            return run;
+        }
+
+        var prefix = random.Pick<Key?>([null, Key.FromText("key-"), Key.FromText("key-1")]);
+        var mirrors = new MirrorOptions(random.Next(1, 3), prefix, MirrorPromise.Convergence)
+        {
+            MeanConnectedTime = random.Chance(0.7) ? random.BetweenMs(1_000, 20_000) : null,
+            MaxDisconnectedTime = random.BetweenMs(100, 10_000),
+            SlowShare = random.Pick([0, 0.3]),
+        };
+        var kinds = run.Faults.Kinds;
+        kinds = kinds.Contains(FaultKind.Crash) ? [.. kinds, FaultKind.GracefulRestart] : kinds;
+        run = run with { Mirrors = mirrors, Faults = run.Faults with { Kinds = kinds } };
+        if (run is not { Aim: RunAim.Anything, SeedLists: null })
+        {
+            return run;
+        }
+
+        run = random.NextDouble() switch
+        {
+            < 0.2 => Healthy(random, run),
+            < 0.35 => WithoutGaps(run, [FaultKind.GracefulRestart]),
+            < 0.5 => WithoutGaps(run, Partitions),
+            _ => run,
+        };
+        return random.Chance(LongShare) ? Long(random, run) : run;
+    }
+
+    private static RunOptions WithoutGaps(RunOptions run, IReadOnlyList<FaultKind> faults)
+    {
+        var usual = new WatchLimits();
+        var limits = run.Engine.Watches with
+        {
+            LogSizeBytes = usual.LogSizeBytes,
+            LogRetentionMs = usual.LogRetentionMs,
+            SavedLogSizeBytes = usual.SavedLogSizeBytes,
+        };
+        return run with
+        {
+            Mirrors = run.Mirrors! with { Promise = MirrorPromise.NoGaps },
+            Engine = run.Engine with { Watches = limits },
+            Faults = run.Faults with { Kinds = faults },
+            Changes = ChangeOptions.None,
+
+            // Rejected changes would include the saved log.
+            Disks = run.Disks with { MaxChanges = 1_000 },
+        };
+    }
+
+    /// <summary>The clients work slowly, so that the streams are open for long enough to be checked.</summary>
+    private static RunOptions Healthy(Random random, RunOptions run)
+    {
+        run = WithoutGaps(run, []);
+        return run with
+        {
+            Mirrors = run.Mirrors! with { Promise = MirrorPromise.Healthy },
+            Engine = run.Engine with { MaxBackgroundTasks = 4096, Watches = new WatchLimits() },
+            Faults = run.Faults with { IsNetworkUnreliable = false },
+            Network = run.Network with { StragglerProbability = 0 },
+            Clients = run.Clients with { ThinkTimeMean = random.BetweenMs(50, 150) * run.Clients.Clients },
+        };
+    }
+
+    /// <summary>Two to three hours. A quiet phase outlasts the retention of the logs. Periodic work is rare, to save time.</summary>
+    private static RunOptions Long(Random random, RunOptions run) => run with
+    {
+        QuietPhases = new QuietPhases(Count: 6, random.Between(TimeSpan.FromMinutes(20), TimeSpan.FromMinutes(30))),
+        Nodes = Math.Max(run.Quorum.Replicas, Math.Min(run.Nodes, 4)),
+        Engine = run.Engine with { HeartbeatIntervalMs = 1_000, ExchangeIntervalMs = 20_000, ScrubIntervalMs = 20_000 },
+        Clients = run.Clients with { Expiry = run.Clients.Expiry is { } expiry ? expiry with { WrongClocks = [] } : null },
+        Changes = run.Changes with { MaxCount = Math.Min(run.Changes.MaxCount, 1) },
+        Lists = null,
+        Mirrors = run.Mirrors! with { MeanConnectedTime = TimeSpan.FromMinutes(30), MaxDisconnectedTime = TimeSpan.FromMinutes(20) },
+        MaxEvents = 30_000_000,
+    };
+}
