@@ -39,6 +39,9 @@ internal sealed class MemberTable : IMembership
     /// <summary>Tells this cluster from all others ever formed; null while the node belongs to none.</summary>
     internal string? Formation { get; private set; }
 
+    /// <summary>Whether an earlier run on this disk was a member of a cluster.</summary>
+    internal bool WasMember { get; private init; }
+
     /// <summary>Whether the node, having left, may join anew: it was started since, and holds nothing from before.</summary>
     internal bool MayReturn { get; set; }
 
@@ -79,6 +82,7 @@ internal sealed class MemberTable : IMembership
         var table = new MemberTable(options, store, logger, changed, formation, view, kept: isGiven ? new ClusterView(options.Settings, []) : view)
         {
             DiskMarks = await DiskMarks.OpenAsync(store, wasMember: saved is not null, cancellationToken),
+            WasMember = saved is not null,
             IsStartedAgain = isStartedAgain,
             MustListenFirst = isStartedAgain,
             MayReturn = view.Members.GetValueOrDefault(options.NodeId) is { } own

@@ -49,7 +49,7 @@ internal sealed class ChangeLogStore
         {
             recorder.Log.Restore(saved.After, saved.Entries.Span);
         }
-        else if (node.Members.Formation is not null)
+        else if (node.Members.WasMember)
         {
             // The node has been a member before, so even a read from the beginning misses entries.
             recorder.Log.MarkLoss();
