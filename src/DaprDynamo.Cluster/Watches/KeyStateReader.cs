@@ -29,7 +29,7 @@ internal sealed class KeyStateReader(NodeContext node, EpochTracker views, Repli
     /// <summary>How long the read waits for more than a majority, so that one slow replica does not slow down every stream.</summary>
     private static readonly TimeSpan WaitForAll = TimeSpan.FromMilliseconds(50);
 
-    /// <returns>Null if the state could not be written back.</returns>
+    /// <returns>Null if no replica responded, or the state could not be written back.</returns>
     internal async Task<KeyState?> ReadAsync(Key key)
     {
         using var use = views.Enter();
@@ -53,6 +53,12 @@ internal sealed class KeyStateReader(NodeContext node, EpochTracker views, Repli
             .ToDictionary(static response => response.Key, static response => ((ReplicaRead)response.Value).Versions);
         var merged = records.Values.Aggregate(DottedVersionVectorSet.Empty, static (all, record) => all.Merge(record));
         List<string> responding = [.. primaries.Where(records.ContainsKey)];
+        if (responding.Count == 0)
+        {
+            // A hint may be outdated. Its delivery then changes no replica, so no log entry would correct the event.
+            return null;
+        }
+
         List<string> stale = [.. responding.Where(nodeId => !records[nodeId].Equals(merged))];
         var missing = Math.Min(majority, responding.Count) - (responding.Count - stale.Count);
         if (missing > 0)
