@@ -13,6 +13,9 @@ internal readonly record struct SendResult(Verdict Verdict, HttpResponseMessage?
 {
     /// <summary>Whether another attempt of the same request may have been applied.</summary>
     internal bool FollowsUnknownAttempt { get; init; }
+
+    /// <summary>The node that sent <see cref="Response"/>; null if there is none.</summary>
+    internal NodeAddress? Node { get; init; }
 }
 
 /// <summary>One request in flight to one node.</summary>
@@ -74,7 +77,7 @@ internal sealed class Attempt : IDisposable
             var verdict = Verdict.Of(response, body);
             if (verdict.Kind != VerdictKind.NoResponse)
             {
-                return new SendResult(verdict, response);
+                return new SendResult(verdict, response) { Node = node };
             }
 
             var failure = new HttpRequestException(Problems.DescribeUnexpected(response, body), inner: null, response.StatusCode);

@@ -24,6 +24,7 @@ internal sealed class Cluster : INodeObserver
 
         Log = new ClientLog(logger ?? NullLogger.Instance, time);
         Failover = new Failover(TimeSpan.FromMilliseconds(options.TimeoutMs * NodeTimeoutShare), time, this);
+        Streams = new StreamRouting(time);
         _nodes = new KnownNodes(options.NamedNodes, time);
         _search = new NodeSearch(_nodes, http, options, Log, time);
     }
@@ -31,6 +32,8 @@ internal sealed class Cluster : INodeObserver
     internal ClientLog Log { get; }
 
     internal Failover Failover { get; }
+
+    internal StreamRouting Streams { get; }
 
     public void OnResponse(NodeAddress node, TimeSpan retryAfter) => _nodes.MarkResponsive(node, retryAfter);
 

@@ -9,13 +9,13 @@ public sealed partial class DaprDynamoClient
     private const int WaitSeconds = 30;
 
     /// <summary>
-    /// Reports changes to the keys that start with a prefix, until the watch is cancelled. After a lost connection, the watch reconnects
-    /// automatically, to another node if necessary.
+    /// Reports changes to the keys that start with a prefix, until the watch is cancelled. When a stream ends or is rejected, the watch
+    /// resumes automatically, at another node if the client knows one.
     /// </summary>
     /// <remarks>
-    /// Delivery is best effort. An event can be repeated, quick changes to one key can be combined into one event, and changes can be
-    /// missed, for example after a network partition. To keep a local copy of the data correct, read the key on every event, and list the
-    /// keys again periodically.
+    /// The watch delivers each key's newest state, or throws <see cref="ChangesForgottenException"/>. An event can be repeated, and quick
+    /// changes to one key can be combined into one event. While any node runs release 0.2.0, changes can be missed after a network
+    /// partition.
     /// </remarks>
     /// <example>
     /// Get the position before you list the keys, so that the watch covers changes made during the listing:

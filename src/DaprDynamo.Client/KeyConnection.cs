@@ -16,6 +16,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     internal ClientLog Log => cluster.Log;
 
+    internal StreamRouting Streams => cluster.Streams;
+
     /// <summary>Sends a request that is applied at most once. With several nodes, reads and rejected requests are retried.</summary>
     /// <exception cref="DaprDynamoUnavailableException">No response arrived in time.</exception>
     internal Task<KeyAnswer> SendOnceAsync(KeyRequest request, CancellationToken cancellationToken)
@@ -43,13 +45,14 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <summary>Opens a stream at any node.</summary>
     /// <param name="request">Creates the message for a node's address.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <returns>A response with status 200 whose body has not been read.</returns>
+    /// <returns>A response with status 200 whose body has not been read, and the node that sent it.</returns>
     /// <exception cref="DaprDynamoException">No node opened the stream in time.</exception>
-    internal async Task<HttpResponseMessage> OpenStreamAsync(Func<Uri, HttpRequestMessage> request, CancellationToken cancellationToken)
+    internal async Task<(HttpResponseMessage Response, NodeAddress Node)> OpenStreamAsync(
+        Func<Uri, HttpRequestMessage> request, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(options.TimeoutMs);
-        var order = cluster.Route("");
+        var order = Streams.Order(cluster.Route(""));
         var open = new FailoverRequest(order, RetrySafety.ReadOnly, OpenAsync);
         var result = await cluster.Failover.SendAsync(open, deadline.Token, cancellationToken).ConfigureAwait(false);
         if (result.Response is not { } response)
@@ -59,7 +62,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
         if (response.StatusCode == HttpStatusCode.OK)
         {
-            return response;
+            return (response, result.Node!);
         }
 
         using var refusal = await KeyAnswer.ReadAsync(response, isReadOnly: true, followsUnknownAttempt: false, cancellationToken)
@@ -98,7 +101,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var mayHaveArrived = false;
         for (var rounds = 1; ; rounds++)
         {
-            var round = await SendRoundAsync(request, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
+            var remaining = request.After(time.GetElapsedTime(startedAt));
+            var round = await SendRoundAsync(remaining, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
             mayHaveArrived = round.MayHaveArrived;
             if (IsFinal(round, request, safety, rounds, isAfterUnknown: unknown is not null))
             {
@@ -175,7 +179,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         KeyRequest request, RetrySafety safety, bool mayHaveArrived, CancellationToken deadline, CancellationToken cancellationToken)
     {
         var order = cluster.Route(request.Key);
-        var send = new FailoverRequest(order, safety, (node, token) => SendToAsync(request, node, token))
+        var startedAt = time.GetTimestamp();
+        var send = new FailoverRequest(
+            order, safety, (node, token) => SendToAsync(request.After(time.GetElapsedTime(startedAt)), node, token))
         {
             Wait = TimeSpan.FromSeconds(request.WaitSeconds),
             IsSingleKey = request.Address is null,

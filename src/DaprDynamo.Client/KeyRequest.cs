@@ -93,6 +93,10 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// </summary>
     internal KeyRequest RejectedByOldNodes() => this with { IfMatch = EntityTagHeaderValue.Any };
 
+    /// <summary>The same request for a later attempt. A long poll waits only for the rest of its time.</summary>
+    internal KeyRequest After(TimeSpan elapsed) =>
+        WaitSeconds == 0 ? this : this with { WaitSeconds = LongPoll.RemainingSeconds(WaitSeconds, elapsed) };
+
     /// <summary>Makes the message, which can be sent once.</summary>
     /// <param name="store">The store's address.</param>
     /// <param name="bearerToken">The token to show; null for none.</param>

@@ -5,16 +5,19 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
-/// <summary>Follows a stream of changes, and opens it again where it was cut.</summary>
+/// <summary>Reads a stream of changes. When it ends, resumes from the last event ID at another node.</summary>
 /// <param name="store">The store.</param>
-/// <param name="options">What a request shows, and how long its answer may take.</param>
-/// <param name="time">The clock of the waits between tries.</param>
+/// <param name="options">The token and the timeout.</param>
+/// <param name="time">The clock of the delays between retries.</param>
 internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions options, TimeProvider time)
 {
-    /// <summary>A node says every 10 seconds that it is there.</summary>
+    /// <summary>A node sends a keep-alive every 10 seconds.</summary>
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(35);
 
-    /// <summary>Tells where the store is now: the first id of a stream.</summary>
+    /// <summary>A stream that ends sooner without a change is a failed attempt, so the delay before the next one grows.</summary>
+    private static readonly TimeSpan MinHealthyDuration = TimeSpan.FromSeconds(5);
+
+    /// <summary>Returns the current position: the first ID of a new stream.</summary>
     /// <exception cref="DaprDynamoException">The request was refused, or no node sent a position within the timeout.</exception>
     internal async Task<string> ReadPositionAsync(CancellationToken cancellationToken)
     {
@@ -26,9 +29,9 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
             for (var tries = 1; ; tries++)
             {
                 var events = OpenAsync("", from: null, failure => lastFailure = failure, deadline.Token);
-                await foreach (var told in events.ConfigureAwait(false))
+                await foreach (var received in events.ConfigureAwait(false))
                 {
-                    if (told.Id is { } id)
+                    if (received.Id is { } id)
                     {
                         return id;
                     }
@@ -44,67 +47,72 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
         }
     }
 
-    /// <summary>Tells changes for ever.</summary>
-    /// <exception cref="ChangesForgottenException">Some may have been missed.</exception>
+    /// <summary>Returns changes until it is cancelled.</summary>
+    /// <exception cref="ChangesForgottenException">Changes may have been missed.</exception>
     internal async IAsyncEnumerable<ChangedKey> ReadAsync(string prefix, string? from, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var position = from;
         for (var tries = 1; ; tries++)
         {
-            await foreach (var told in OpenAsync(prefix, position, store.Log.WatchRetries, cancellationToken).ConfigureAwait(false))
+            var startedAt = time.GetTimestamp();
+            await foreach (var received in OpenAsync(prefix, position, store.Log.WatchRetries, cancellationToken).ConfigureAwait(false))
             {
-                (position, tries) = (told.Id ?? position, 0);
-                if (Parse(told) is { } change)
+                position = received.Id ?? position;
+                tries = time.GetElapsedTime(startedAt) >= MinHealthyDuration ? 0 : tries;
+                if (Parse(received) is { } change)
                 {
+                    tries = 0;
                     yield return change with { Position = position };
                 }
             }
 
-            // Ended by the node, by a sidecar or a proxy: sooner or later all streams are.
+            // Every stream is eventually ended by the node, a sidecar or a proxy.
             cancellationToken.ThrowIfCancellationRequested();
             await Task.Delay(Backoff.After(tries + 1), time, cancellationToken).ConfigureAwait(false);
         }
     }
 
-    private static ChangedKey? Parse(StreamEvent told)
+    private static ChangedKey? Parse(StreamEvent received)
     {
-        if (told.Data.Length == 0)
+        if (received.Data.Length == 0)
         {
             return null;
         }
 
-        return told.Name switch
+        return received.Name switch
         {
             "created" => Changed(KeyChangeKind.Created),
             "updated" => Changed(KeyChangeKind.Updated),
             "deleted" => Changed(KeyChangeKind.Deleted),
             "expired" => Changed(KeyChangeKind.Expired),
-            "gap" => throw new ChangesForgottenException(JsonElement.Parse(told.Data).GetProperty("detail").GetString()!)
+            "gap" => throw new ChangesForgottenException(JsonElement.Parse(received.Data).GetProperty("detail").GetString()!)
             {
                 ProblemType = ProblemTypes.ChangesForgotten,
                 Outcome = OperationOutcome.NotApplied,
             },
 
-            // An event of a later release, whose data need not be JSON.
+            // A position, a notice that the stream ends, or an event of a later release, whose data need not be JSON.
             _ => null,
         };
 
         ChangedKey Changed(KeyChangeKind kind)
         {
-            var data = JsonElement.Parse(told.Data);
+            var data = JsonElement.Parse(received.Data);
             return new(data.GetProperty("key").GetString()!, kind, Problems.Text(data, "etag"));
         }
     }
 
     /// <summary>Opens a stream.</summary>
-    /// <returns>The response; null after a transient failure, which is passed to <paramref name="onTransient"/>.</returns>
-    private async Task<HttpResponseMessage?> ConnectAsync(
+    /// <returns>The response and its node; null after a transient failure, which is passed to <paramref name="onTransient"/>.</returns>
+    private async Task<(HttpResponseMessage Response, NodeAddress Node)?> ConnectAsync(
         string prefix, string? from, Action<DaprDynamoException> onTransient, CancellationToken cancellationToken)
     {
         HttpResponseMessage response;
+        NodeAddress node;
         try
         {
-            response = await store.OpenStreamAsync(node => RequestTo(node, prefix, from), cancellationToken).ConfigureAwait(false);
+            (response, node) = await store.OpenStreamAsync(address => RequestTo(address, prefix, from), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (DaprDynamoException failure) when (failure.IsTransient)
         {
@@ -132,19 +140,19 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
             };
         }
 
-        return response;
+        return (response, node);
     }
 
     /// <summary>Returns the events of one stream until it ends or is disconnected.</summary>
     private async IAsyncEnumerable<StreamEvent> OpenAsync(
         string prefix, string? from, Action<DaprDynamoException> onTransient, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var response = await ConnectAsync(prefix, from, onTransient, cancellationToken).ConfigureAwait(false);
-        if (response is null)
+        if (await ConnectAsync(prefix, from, onTransient, cancellationToken).ConfigureAwait(false) is not { } opened)
         {
             yield break;
         }
 
+        using var response = opened.Response;
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false), Encoding.UTF8);
         var next = new StreamEvent("", "", null);
@@ -167,12 +175,14 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
                 _ => next,
             };
         }
+
+        store.Streams.OnEnded(opened.Node);
     }
 
     private HttpRequestMessage RequestTo(Uri node, string prefix, string? from)
     {
-        var question = prefix.Length == 0 ? "" : $"?{KeyApi.PrefixParameter}={Uri.EscapeDataString(prefix)}";
-        var request = new HttpRequestMessage(HttpMethod.Get, node.Below(KeyApi.Path + question));
+        var query = prefix.Length == 0 ? "" : $"?{KeyApi.PrefixParameter}={Uri.EscapeDataString(prefix)}";
+        var request = new HttpRequestMessage(HttpMethod.Get, node.Below(KeyApi.Path + query));
         request.Headers.TryAddWithoutValidation("Accept", Requests.StreamAccept);
         request.Identify(options.BearerToken);
         if (from is not null)
@@ -183,7 +193,7 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
         return request;
     }
 
-    /// <summary>Reads a line; null when there is none any more.</summary>
+    /// <summary>Reads a line; null if the stream has ended, was disconnected or timed out.</summary>
     private static async Task<string?> ReadLineAsync(StreamReader lines, CancellationTokenSource silence, CancellationToken cancellationToken)
     {
         silence.CancelAfter(MaxSilence);
@@ -191,14 +201,15 @@ internal sealed class KeyWatches(KeyConnection store, DaprDynamoClientOptions op
         {
             return await lines.ReadLineAsync(silence.Token).ConfigureAwait(false);
         }
-        catch (Exception cut) when (cut is IOException or HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception lost)
+            when (lost is IOException or HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
             return null;
         }
     }
 
-    /// <param name="Name">What kind of event it is.</param>
-    /// <param name="Data">What it says; empty when it only brings an id.</param>
-    /// <param name="Id">From where to go on; null when it brings none.</param>
+    /// <param name="Name">The event type.</param>
+    /// <param name="Data">The data; empty in the keep-alives of release 0.2.0.</param>
+    /// <param name="Id">The position to resume from; null if the event has none.</param>
     private sealed record StreamEvent(string Name, string Data, string? Id);
 }

@@ -92,7 +92,8 @@ public static class NodeHost
         app.Services.GetRequiredService<AdminEndpoints>().Map(admin);
         app.Services.GetRequiredService<RingChangeEndpoints>().Map(admin);
         app.Services.GetRequiredService<TelemetryEndpoints>().Map(app.MapGroup("/telemetry").WithTags("Telemetry").AddEndpointFilter(clusterToken));
-        QuietRequests.At(app.MapPeers());
+        // Through Dapr, a link is one request that lasts as long as the link.
+        QuietRequests.At(app.MapPeers().DisableHttpMetrics());
         return app;
     }
 
@@ -132,7 +133,7 @@ public static class NodeHost
         services.AddSingleton<KeyAnswer>();
         services.AddSingleton<PublicAccess>();
         services.AddSingleton<NodesEndpoint>();
-        services.AddSingleton<WatchPlaces>();
+        services.AddSingleton<WatchLimiter>();
         services.AddSingleton<ChangeWaits>();
         services.AddSingleton<ChangeStreamEndpoint>();
         services.AddSingleton<KeyEndpoints>();

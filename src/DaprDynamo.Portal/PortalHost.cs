@@ -99,14 +99,24 @@ public static class PortalHost
         app.Services.GetRequiredService<ProxyEndpoints>().Map(forPrograms);
         forPrograms.MapDocs();
         app.MapStaticAssets().AllowAnonymous();
-        app.MapHub<ClusterHub>(ClusterHubEndpoint.Path);
+        app.MapHub<ClusterHub>(ClusterHubEndpoint.Path).DisableHttpMetrics();
         app.Services.GetRequiredService<ConnectionCheck>().Map(app);
         app.MapSignOut();
         app.MapAudit();
         // The portal's own policy says who may frame it.
-        app.MapRazorComponents<App>().AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null);
+        app.MapRazorComponents<App>().AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null)
+            .Add(OmitCircuitsFromHttpMetrics);
         map?.Invoke(app);
         return app;
+    }
+
+    /// <summary>A circuit's request lasts as long as the page is open, so its duration is not a latency.</summary>
+    private static void OmitCircuitsFromHttpMetrics(EndpointBuilder endpoint)
+    {
+        if (endpoint is RouteEndpointBuilder { RoutePattern.RawText: "/_blazor" })
+        {
+            endpoint.Metadata.Add(new DisableHttpMetricsAttribute());
+        }
     }
 
     private static void AddPortal(IServiceCollection services)

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using DaprDynamo.Cluster.Watches;
@@ -7,162 +6,180 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Dapr;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Net.Http.Headers;
+using DaprDynamo.ServiceDefaults;
+using DaprDynamo.ServiceDefaults.Watches;
 
 namespace DaprDynamo.Node.PublicApi;
 
-/// <summary>
-/// Streams the keys that change as server-sent events (WHATWG HTML, section 9.2): <c>GET /v1?prefix=</c> with
-/// <c>Accept: text/event-stream</c>.
-/// </summary>
-internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode running, WatchPlaces places)
+/// <summary>Streams changes of keys as server-sent events: <c>GET /v1?prefix=</c> with <c>Accept: text/event-stream</c>.</summary>
+internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode running, WatchLimiter limiter)
 {
-    private const string MediaType = "text/event-stream";
-
-    private static readonly Problem BadId = Problem.BadRequest(
-        $"'{KeyApi.LastEventIdHeader}' or '{KeyApi.FromParameter}' must be an unmodified event id. Omit it to watch from now on.");
+    private const string GapDetail =
+        "The watch cannot resume, because some changes since this event ID are no longer available. "
+        + "List the keys again, and watch from the list's 'changesFrom'.";
 
     private static readonly Problem Gap = new(410, ProblemTypes.ChangesForgotten, GapDetail);
 
-    private const string GapDetail =
-        "The watch cannot resume, because some changes since this event id are no longer available. "
-        + "List the keys again, and watch from the list's 'changesFrom'.";
+    private static readonly Problem BadId = Problem.BadRequest(
+        $"'{KeyApi.LastEventIdHeader}' or '{KeyApi.FromParameter}' must be an unmodified event ID. Omit it to watch from now on.");
 
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>Whether a client wants a stream, not a list.</summary>
-    internal static bool IsAsked(HttpRequest request) =>
-        MediaTypeHeaderValue.TryParseList(request.Headers.Accept, out var accepted)
-        && accepted.Any(static type => type.MediaType.Equals(MediaType, StringComparison.OrdinalIgnoreCase) && type.Quality != 0);
+    /// <summary>Responds with a problem. An <c>EventSource</c> receives a temporary one inside a stream, so that it reconnects.</summary>
+    internal static Task RejectAsync(HttpContext context, Problem problem)
+    {
+        // The portal of 0.2.0 forwards a browser's headers unchanged, and needs the status to fail over. It adds a correlation ID, which a
+        // browser's EventSource cannot send.
+        var isFromPortal = context.Request.Headers.ContainsKey(CorrelationId.HeaderName);
+        return EventStream.IsTemporary(problem.Status) && EventStream.IsFromEventSource(context.Request) && !isFromPortal
+            ? EventStream.RejectTemporarilyAsync(context, problem)
+            : problem.WriteAsync(context);
+    }
 
-    /// <summary>Streams until the client goes, the node stops, or changes may have been missed.</summary>
+    /// <summary>Streams until the client disconnects, changes may have been missed, or this node can no longer serve the watch.</summary>
     internal async Task StreamAsync(HttpContext context)
     {
-        var (request, problem) = ListRequest.ReadStream(context.Request);
-        ChangePosition? from = null;
-        problem ??= ProblemOf(context.Request, out from);
-        if (problem is not null)
+        var (request, invalid) = ListRequest.ReadStream(context.Request);
+        var isIdValid = TryReadPosition(context.Request, out var from);
+        if ((invalid ?? limiter.Rejection ?? (isIdValid ? null : BadId)) is { } problem)
         {
-            await problem.WriteAsync(context);
+            await RejectAsync(context, problem);
             return;
         }
 
-        using var place = places.TryEnter();
-        if (place is null)
+        using var permit = limiter.TryAcquire();
+        if (permit is null)
         {
-            await Problem.Overloaded.WriteAsync(context);
+            await RejectAsync(context, Problem.Overloaded);
             return;
         }
 
-        using var over = places.EndWith(context.RequestAborted);
+        context.OmitFromRequestDuration();
+        context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
+        using var cancellation = limiter.CreateCancellation(context);
         try
         {
-            await using var batches = running.Node.ReadChangesAsync(request!.Prefix, from, over.Token).GetAsyncEnumerator(over.Token);
-            var isServed = await batches.MoveNextAsync();
-            if (!isServed)
+            var batches = running.Node.ReadChangesAsync(request!.Prefix, from, cancellation.Token);
+            var endedWithGap = await WriteBatchesAsync(context, batches, from, cancellation.Token);
+            if (endedWithGap)
             {
-                await Problem.NotServing("The node reaches too few members to serve watches.").WriteAsync(context);
                 return;
             }
-
-            context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
-
-            // Sidecars pass on streams only, and make a failure of their own of any refusal: there the stream begins, and says the same.
-            if (batches.Current.IsGap && !context.Request.CameThroughSidecar())
-            {
-                await Gap.WriteAsync(context);
-                return;
-            }
-
-            Begin(context);
-            do
-            {
-                Write(context.Response.BodyWriter, batches.Current);
-                await context.Response.BodyWriter.FlushAsync(over.Token);
-            }
-            while (await batches.MoveNextAsync());
         }
-        catch (OperationCanceledException) when (over.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // The client has gone, or goes on at another node. A browser does so only when it was given a stream, if an empty one.
-            if (!context.Response.HasStarted)
-            {
-                Begin(context);
-            }
+            // The client has disconnected, or the node is stopping.
+        }
+
+        if (context.Response.HasStarted)
+        {
+            EventStream.WriteUnavailable(context, limiter.Interruption);
+        }
+        else if (!context.RequestAborted.IsCancellationRequested)
+        {
+            await RejectAsync(context, limiter.Interruption);
         }
     }
 
-    private Problem? ProblemOf(HttpRequest request, out ChangePosition? from)
+    /// <summary>Reads the position to resume from, which is null if the watch starts now.</summary>
+    /// <returns>False if the request has an invalid event ID.</returns>
+    private static bool TryReadPosition(HttpRequest request, out ChangePosition? from)
     {
         from = null;
-        if (running.Node.NotServingReason is { } reason)
-        {
-            return Problem.NotServing(reason);
-        }
 
-        if (!running.Node.CanWatch)
-        {
-            return WatchPlaces.NotSupportedYet;
-        }
-
-        // A browser that connects again sends the header beside the address it began with.
+        // A browser reconnects to its original URL, and sends its latest ID in the header.
         var (header, parameter) = (request.Headers[KeyApi.LastEventIdHeader], request.Query[KeyApi.FromParameter]);
         var ids = header.Count > 0 && header != "" ? header : parameter;
-        return ids.Count == 0 || (ids is [{ } id] && ChangePosition.TryParse(id, out from)) ? null : BadId;
+        return ids.Count == 0 || (ids is [{ } id] && ChangePosition.TryParse(id, out from));
     }
 
-    private static void Begin(HttpContext context)
+    /// <summary>Writes the batches. The response starts with the first one.</summary>
+    /// <returns>True if a gap was reported; false if the engine ended the stream.</returns>
+    private static async Task<bool> WriteBatchesAsync(
+        HttpContext context, IAsyncEnumerable<ChangeBatch> batches, ChangePosition? from, CancellationToken cancellationToken)
     {
-        var response = context.Response;
-        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        response.ContentType = MediaType;
-        response.Headers.CacheControl = "no-store";
+        var position = from;
+        await foreach (var batch in batches)
+        {
+            if (!context.Response.HasStarted)
+            {
+                // Sidecars can turn the status of a rejected stream into 500, so there the gap is an event.
+                if (batch.IsGap && !context.Request.CameThroughSidecar())
+                {
+                    await Gap.WriteAsync(context);
+                    return true;
+                }
 
-        // nginx gathers an answer otherwise.
-        response.Headers["X-Accel-Buffering"] = "no";
+                EventStream.Begin(context);
+            }
+
+            Write(context.Response.BodyWriter, batch, position);
+            position = batch.UpTo ?? position;
+            await context.Response.BodyWriter.FlushAsync(cancellationToken);
+            if (batch.IsGap)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
-    /// <summary>Writes an event for each change. The last has the id: from there all after it is told, and none before is missing.</summary>
-    private static void Write(IBufferWriter<byte> to, ChangeBatch batch)
+    /// <summary>
+    /// Writes one event per change. Only the last has the batch's ID, so a client that is disconnected earlier receives the batch again.
+    /// </summary>
+    private static void Write(IBufferWriter<byte> output, ChangeBatch batch, ChangePosition? previous)
     {
         for (var i = 0; i < batch.Changes.Length; i++)
         {
-            var change = batch.Changes[i];
             if (i == batch.Changes.Length - 1 && batch.UpTo is { } upTo)
             {
-                WriteLine(to, $"id: {upTo}");
+                EventStream.WriteField(output, "id", upTo.ToString());
             }
 
-            WriteLine(to, change.Kind switch
-            {
-                ChangeKind.Created => "event: created",
-                ChangeKind.Updated => "event: updated",
-                ChangeKind.Expired => "event: expired",
-                _ => "event: deleted",
-            });
-            WriteData(to, change);
-            WriteLine(to, "");
+            WriteChange(output, batch.Changes[i]);
         }
 
         if (batch.IsGap)
         {
-            WriteLine(to, "event: gap");
-            WriteLine(to, $$"""data: {"type":"{{ProblemTypes.ChangesForgotten}}","detail":"{{GapDetail}}"}""");
-            WriteLine(to, "");
+            WriteEvent(output, "gap", $$"""{"type":"{{ProblemTypes.ChangesForgotten}}","detail":"{{GapDetail}}"}""");
         }
         else if (batch.Changes.IsEmpty)
         {
-            // Without data it is no event; the client remembers the id all the same.
-            WriteLine(to, batch.UpTo is { } upTo ? $"id: {upTo}" : ":");
-            WriteLine(to, "");
+            WriteKeepAlive(output, batch.UpTo ?? previous);
         }
     }
 
-    private static void WriteData(IBufferWriter<byte> to, KeyChange change)
+    /// <summary>Some clients ignore an ID without data. The event has a name so that it does not raise a page's <c>onmessage</c>.</summary>
+    private static void WriteKeepAlive(IBufferWriter<byte> output, ChangePosition? position)
     {
-        to.Write("data: "u8);
-        using (var writer = new Utf8JsonWriter(to, Readable))
+        if (position?.ToString() is not { } id)
+        {
+            output.Write(":\n\n"u8);
+            return;
+        }
+
+        EventStream.WriteField(output, "id", id);
+        WriteEvent(output, "position", $$"""{"position":"{{id}}"}""");
+    }
+
+    private static void WriteEvent(IBufferWriter<byte> output, string name, string json)
+    {
+        EventStream.WriteField(output, "event", name);
+        EventStream.WriteField(output, "data", json);
+        output.Write("\n"u8);
+    }
+
+    private static void WriteChange(IBufferWriter<byte> output, KeyChange change)
+    {
+        output.Write(change.Kind switch
+        {
+            ChangeKind.Created => "event: created\ndata: "u8,
+            ChangeKind.Updated => "event: updated\ndata: "u8,
+            ChangeKind.Expired => "event: expired\ndata: "u8,
+            _ => "event: deleted\ndata: "u8,
+        });
+        using (var writer = new Utf8JsonWriter(output, Readable))
         {
             writer.WriteStartObject();
             writer.WriteString("key", change.Key.Utf8.Span);
@@ -174,12 +191,6 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
             writer.WriteEndObject();
         }
 
-        to.Write("\n"u8);
-    }
-
-    private static void WriteLine(IBufferWriter<byte> to, string line)
-    {
-        Encoding.UTF8.GetBytes(line, to);
-        to.Write("\n"u8);
+        output.Write("\n\n"u8);
     }
 }

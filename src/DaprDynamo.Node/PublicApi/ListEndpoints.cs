@@ -1,6 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.ServiceDefaults.Watches;
 
 namespace DaprDynamo.Node.PublicApi;
 
@@ -16,7 +17,7 @@ internal sealed class ListEndpoints(NodeOptions options, KeyList list, KeysDelet
 
     private async Task ListAsync(HttpContext context)
     {
-        if (ChangeStreamEndpoint.IsAsked(context.Request))
+        if (EventStream.IsRequested(context.Request))
         {
             await changes.StreamAsync(context);
             return;

@@ -14,8 +14,8 @@ internal sealed class TelemetryEndpoints(NodeOptions options, EventBuffer events
 
     /// <summary>Adds the endpoint to the group <c>/telemetry</c>, which is guarded already.</summary>
     internal void Map(RouteGroupBuilder guarded) =>
-        guarded.MapGet("/events", ReadAsync).WithName("getEvents").Produces<TelemetryResponse>().Produces(400).WithSummary(
-            "Get this node's events that follow a given sequence number (long polling)");
+        guarded.MapGet("/events", ReadAsync).DisableHttpMetrics().WithName("getEvents").Produces<TelemetryResponse>().Produces(400)
+            .WithSummary("Get this node's events that follow a given sequence number (long polling)");
 
     internal async Task<TelemetryResponse> ReadAsync(CancellationToken cancellationToken, long after = 0, double wait = 0)
     {

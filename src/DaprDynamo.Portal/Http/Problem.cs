@@ -49,6 +49,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : Problem
     internal static Problem Overloaded { get; } =
         new(503, ProblemTypes.Overloaded, "The portal is overloaded. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
 
+    internal static Problem Stopping { get; } =
+        new(503, ProblemTypes.NotServing, "The portal is stopping. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
+
     internal static Problem ReadTimedOut { get; } =
         new(504, ProblemTypes.Unreachable, "No node responded in time. Nothing was changed; try again.");
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Configuration;
@@ -18,9 +19,14 @@ namespace DaprDynamo.Portal.Proxy;
 /// <param name="cluster">Knows the nodes.</param>
 /// <param name="logger">Told when no node answers.</param>
 /// <param name="local">The local cluster that the portal belongs to; null for none.</param>
+/// <param name="stopping">Cancelled when the portal stops. It ends streams and long polls; other requests complete.</param>
 internal sealed class FailoverHandler(
-    HttpMessageHandler inner, PortalOptions options, LiveCluster cluster, ILogger<FailoverHandler> logger, INodeStarter? local = null)
-    : DelegatingHandler(inner)
+    HttpMessageHandler inner,
+    PortalOptions options,
+    LiveCluster cluster,
+    ILogger<FailoverHandler> logger,
+    INodeStarter? local = null,
+    CancellationToken stopping = default) : DelegatingHandler(inner)
 {
     /// <summary>Where to send a request that any node may get.</summary>
     internal static readonly Uri AnyNode = new("http://cluster");
@@ -29,6 +35,7 @@ internal sealed class FailoverHandler(
     private static readonly TimeSpan TimeoutMargin = TimeSpan.FromSeconds(1);
 
     private readonly bool _throughDapr = options.Transport == TransportKind.Dapr;
+    private readonly StreamRouting _streams = new(TimeProvider.System);
     private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, TimeProvider.System);
 
     /// <summary>After which time there is a response to any request, if only one that no node gave.</summary>
@@ -45,17 +52,21 @@ internal sealed class FailoverHandler(
 
         var isRead = ProxyAccess.IsRead(request.Method.Method);
         var wait = ChangeRequests.WaitOf(request.RequestUri.Query);
+        var isStream = isRead && ChangeRequests.IsStream(request.Headers);
         var forwarded = await ForwardedRequest.ReadAsync(request, cancellationToken);
+        var nodes = KeyNodes.Of(cluster.Current, target.Key, NamedNodes.Of(options, local));
+        var startedAt = Stopwatch.GetTimestamp();
         var send = new FailoverRequest(
-            KeyNodes.Of(cluster.Current, target.Key, NamedNodes.Of(options, local)),
+            isStream ? _streams.Order(nodes) : nodes,
             isRead ? RetrySafety.ReadOnly : IsKnownAgain(request) ? RetrySafety.Idempotent : RetrySafety.NotIdempotent,
-            (node, token) => base.SendAsync(forwarded.CreateMessage(target.At(node.Uri)), token))
+            SendToAsync)
         {
             Wait = wait,
             IsSingleKey = target.Key is not null,
         };
 
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var interruption = isStream || (isRead && wait > TimeSpan.Zero) ? stopping : CancellationToken.None;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interruption);
         deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + wait);
         var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
 
@@ -64,16 +75,32 @@ internal sealed class FailoverHandler(
         var isMisleading = isRenewal && result is { FollowsUnknownAttempt: true, Verdict.Kind: VerdictKind.Rejected };
         if (result.Response is { } response && !isMisleading)
         {
+            if (response.Content.Headers.ContentType?.MediaType == Requests.StreamMediaType)
+            {
+                await RelayedStream.WrapAsync(response, () => _streams.OnEnded(result.Node!), stopping);
+            }
+
             return response;
         }
 
         result.Response?.Dispose();
+        if (interruption.IsCancellationRequested)
+        {
+            return Problem.Stopping.ToResponse();
+        }
+
         var problem = result.Verdict == Verdict.NotDelivered ? Problem.Unreachable
             : isRead && !isRenewal ? Problem.ReadTimedOut
             : deadline.IsCancellationRequested ? Problem.WriteTimedOut
             : Problem.WriteLost;
         logger.LogWarning("Failed to forward a request: {Problem} {Cause}", problem.Detail, result.Failure?.Message);
         return problem.ToResponse();
+
+        Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
+        {
+            var address = target.WithRemainingWait(wait, Stopwatch.GetElapsedTime(startedAt)).At(node.Uri);
+            return base.SendAsync(forwarded.CreateMessage(address), token);
+        }
     }
 
     /// <summary>Whether nodes carry a write out once, however often it comes: one that has a name, and is conditional or an overwrite.</summary>

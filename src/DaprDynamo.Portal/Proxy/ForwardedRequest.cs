@@ -39,7 +39,7 @@ internal sealed class ForwardedRequest
             Copy(_original.Content?.Headers, message.Content.Headers);
         }
 
-        if (AsksForStream(message))
+        if (ChangeRequests.IsStream(message.Headers))
         {
             message.Headers.Remove(HeaderNames.Accept);
             message.Headers.TryAddWithoutValidation(HeaderNames.Accept, Requests.StreamAccept);
@@ -47,12 +47,6 @@ internal sealed class ForwardedRequest
 
         return message;
     }
-
-    private static bool AsksForStream(HttpRequestMessage message) =>
-        message.Headers.NonValidated.TryGetValues(HeaderNames.Accept, out var accept)
-        && Microsoft.Net.Http.Headers.MediaTypeHeaderValue.TryParseList([.. accept], out var types)
-        && types.Any(static type => type.Quality != 0
-            && type.MediaType.Equals(Requests.StreamMediaType, StringComparison.OrdinalIgnoreCase));
 
     private static void Copy(HttpHeaders? source, HttpHeaders destination)
     {

@@ -36,6 +36,7 @@ internal static class NodeTransforms
             SetHeaders(transform.ProxyRequest, transform.HttpContext.TraceIdentifier);
             return ValueTask.CompletedTask;
         });
+        transforms.ResponseTransforms.Add(new ResponseFuncTransform(EventSourceErrors.TransformAsync));
     }
 
     private static void SetAddress(RequestTransformContext transform)

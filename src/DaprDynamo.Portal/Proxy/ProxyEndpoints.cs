@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Watches;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
@@ -20,10 +21,14 @@ internal sealed class ProxyEndpoints(
     ClientLimit limit,
     RequestBodies bodies,
     ProxyAccess access,
-    ProxyAudit audit) : IDisposable
+    ProxyAudit audit,
+    IHostApplicationLifetime lifetime) : IDisposable
 {
     /// <summary>So many clients may wait for each request that may be under way.</summary>
     private const int WaitingForEach = 20;
+
+    /// <summary>How long a stopping portal waits for a watcher that does not read its response.</summary>
+    private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrencyLimiter _places = new(new ConcurrencyLimiterOptions { PermitLimit = options.MaxProxyRequests, QueueLimit = 0 });
 
@@ -78,7 +83,7 @@ internal sealed class ProxyEndpoints(
     {
         if (await RefusalAsync(context) is { } refusal)
         {
-            await refusal.WriteAsync(context);
+            await EventSourceErrors.RejectAsync(context, refusal);
             return;
         }
 
@@ -103,7 +108,7 @@ internal sealed class ProxyEndpoints(
         using var place = (waits ? _waitingPlaces : _places).AttemptAcquire();
         if (body is null || !place.IsAcquired)
         {
-            await Problem.Overloaded.WriteAsync(context);
+            await EventSourceErrors.RejectAsync(context, Problem.Overloaded);
             return;
         }
 
@@ -116,12 +121,26 @@ internal sealed class ProxyEndpoints(
             headers.Remove(name);
         }
 
-        var error = await forwarder.SendAsync(context, FailoverHandler.AnyNode.OriginalString, _http, waits ? _patientConfig : _config, _transformer);
+        var error = waits ? await ForwardWaitAsync(context) : await ForwardAsync(context, _config, CancellationToken.None);
         if (error != ForwarderError.None && !context.Response.HasStarted)
         {
-            await ProblemOf(error, context).WriteAsync(context);
+            context.Response.Clear();
+            await EventSourceErrors.RejectAsync(context, ProblemOf(error, context));
         }
     }
+
+    private async ValueTask<ForwarderError> ForwardWaitAsync(HttpContext context)
+    {
+        context.OmitFromRequestDuration();
+
+        // FailoverHandler ends the response when the portal stops, but that does not unblock a write to a client that has stalled.
+        using var abort = new CancellationTokenSource();
+        await using var registration = lifetime.ApplicationStopping.Register(() => abort.CancelAfter(StopGrace));
+        return await ForwardAsync(context, _patientConfig, abort.Token);
+    }
+
+    private ValueTask<ForwarderError> ForwardAsync(HttpContext context, ForwarderRequestConfig config, CancellationToken abort) =>
+        forwarder.SendAsync(context, FailoverHandler.AnyNode.OriginalString, _http, config, _transformer, abort);
 
     private async Task<Problem?> RefusalAsync(HttpContext context) =>
         KeyTargets.RawTargetOf(context) is null ? Problem.NoSuchPath

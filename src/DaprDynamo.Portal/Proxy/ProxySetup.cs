@@ -17,7 +17,8 @@ internal static class ProxySetup
             provider.GetRequiredService<PortalOptions>(),
             provider.GetRequiredService<LiveCluster>(),
             provider.GetRequiredService<ILogger<FailoverHandler>>(),
-            provider.GetService<INodeStarter>()));
+            provider.GetService<INodeStarter>(),
+            provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         services.AddSingleton(provider => new ClientLimit(provider.GetRequiredService<PortalOptions>()));
         services.AddSingleton(new RequestBodies());
         services.AddSingleton<ProxyAccess>();

@@ -21,7 +21,7 @@ public static class KeyApiDescription
     private static readonly ApiParameter Wait = new(
         "wait",
         "Maximum time to wait for a change, from 1 to 50 seconds. With 'If-None-Match', the request waits until the key's ETag changes. "
-        + "Without that header, the request waits until the key has a value",
+        + "Without that header, the request waits until the key has a value. A node that might miss the change responds with 503",
         IsNumber: true);
 
     private static readonly ApiParameter IfMatch =
@@ -115,8 +115,12 @@ public static class KeyApiDescription
                 event means that the watch cannot resume. In that case, list the keys again, and start a new watch from the `changesFrom`
                 value of that list.
 
-                Watches are best effort. Events can be repeated, combined or missed, and the event type can be wrong. To keep a local copy
-                of the data up to date, read the key on every event, and list the keys again periodically.
+                A `position` event is a keep-alive, and carries the ID to resume from. An `unavailable` event contains problem details and
+                ends the stream: resume, preferably at another node. A browser's `EventSource` receives temporary errors as this event
+                instead of an error status, so that it reconnects.
+
+                A stream delivers each key's newest state, or reports a gap, or ends. Events can be repeated, and quick changes to one key
+                can be combined into one event.
                 """,
             Parameters =
             [

@@ -81,7 +81,7 @@ public abstract record ProblemAnswer(int Status, string Type, string Detail)
 
     /// <summary>The body.</summary>
     /// <param name="requestId">Stands for the trace id where there is none.</param>
-    protected ReadOnlyMemory<byte> ToJson(string? requestId = null)
+    protected internal ReadOnlyMemory<byte> ToJson(string? requestId = null)
     {
         var body = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(body, Readable))

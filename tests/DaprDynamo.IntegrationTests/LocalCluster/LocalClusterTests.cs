@@ -1,5 +1,6 @@
 using DaprDynamo.IntegrationTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -53,6 +54,22 @@ public sealed class LocalClusterTests(ITestOutputHelper output) : IDisposable
                 (await ApiOf(port + node).GetAsync("hello")).ShouldHold("\"world\"");
             }
         }
+    }
+
+    [Fact]
+    public async Task Stop_ends_an_open_watch_instead_of_waiting_for_it()
+    {
+        var (process, port) = await LocalClusterProcess.StartReadyAsync(_folder, 1, "--ephemeral");
+        await using var started = process;
+        _http.BaseAddress = new Uri($"http://127.0.0.1:{port}");
+        using var stream = await WatchResponse.OpenAsync(_http);
+        await stream.NextAsync();
+
+        process.SendTerminate();
+
+        // After the host's shutdown timeout, the connection would be aborted, and this would throw.
+        await stream.ReadToEndAsync();
+        Assert.Equal(0, await process.WaitForExitAsync());
     }
 
     [Fact]

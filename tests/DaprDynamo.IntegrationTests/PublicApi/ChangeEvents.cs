@@ -36,19 +36,20 @@ public sealed class ChangeEvents : IDisposable
         return LastId;
     }
 
-    /// <summary>The next event: its name, the key and the ETag.</summary>
+    /// <summary>The next event other than a position: its name, the key and the ETag.</summary>
     public async Task<(string Name, string Key, string? Tag)> NextAsync()
     {
         // For the whole event: a quiet stream has lines too.
         using var patience = new CancellationTokenSource(Patience.Max);
         var (name, data) = ("", "");
-        while (await ReadLineAsync(patience.Token) is var line && (line.Length > 0 || data.Length == 0))
+        while (await ReadLineAsync(patience.Token) is var line && (line.Length > 0 || data.Length == 0 || name == "position"))
         {
             name = line.StartsWith("event: ", StringComparison.Ordinal) ? line["event: ".Length..] : name;
             data = line.StartsWith("data: ", StringComparison.Ordinal) ? line["data: ".Length..] : data;
         }
 
         var change = JsonElement.Parse(data);
+        Assert.True(change.TryGetProperty("key", out _), $"{name}: {data}");
         return (name, change.GetProperty("key").GetString()!, change.TryGetProperty("etag", out var tag) ? tag.GetString() : null);
     }
 

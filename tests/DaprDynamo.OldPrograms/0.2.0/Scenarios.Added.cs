@@ -53,6 +53,19 @@ public static partial class Scenarios
         return $"created {created.Result.Created}, sum {sum}, watched {change.Key[key.Length..]}, deleted {deleted}";
     }
 
+    /// <summary>Watches a key with a client that discovers the other nodes.</summary>
+    public static async Task<string> WatchWithDiscovery(Uri node, string key)
+    {
+        using var http = new HttpClient();
+        var store = new DaprDynamoClient(http, new DaprDynamoClientOptions { Nodes = [node.ToString()], TimeoutMs = TimeoutMs });
+        using var timeout = new CancellationTokenSource(TimeoutMs);
+
+        var position = await store.GetWatchPositionAsync(timeout.Token);
+        await store.CreateAsync(key + "/Århus", 1);
+        var change = await store.WatchAsync(key, position).FirstAsync(timeout.Token);
+        return $"{change.Kind} {change.Key[key.Length..]}";
+    }
+
     /// <summary>Uses the store as a distributed cache.</summary>
     public static async Task<string> Cache(Uri node, string key)
     {

@@ -25,6 +25,17 @@ internal sealed class ScriptedNode : IAsyncDisposable
         return new ScriptedNode(host);
     }
 
+    /// <summary>Starts or continues a stream with a position event.</summary>
+    internal static Task WritePositionAsync(HttpContext context, string id)
+    {
+        if (!context.Response.HasStarted)
+        {
+            context.Response.ContentType = "text/event-stream; charset=utf-8";
+        }
+
+        return context.Response.WriteAsync($"id: {id}\nevent: position\ndata: {{}}\n\n", context.RequestAborted);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _host.StopAsync();

@@ -19,7 +19,8 @@ public class LayerTests
         ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
         ["DaprDynamo.Contracts"] = ["PublicApi", "Admin", "Telemetry", "Hub"],
-        ["DaprDynamo.ServiceDefaults"] = ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Docs"],
+        ["DaprDynamo.ServiceDefaults"] =
+            ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Docs"],
         ["DaprDynamo.Node"] = ["Configuration", "Hosting", "Telemetry", "PublicApi", "Admin"],
         ["DaprDynamo.Portal"] =
         [

@@ -1,0 +1,88 @@
+namespace DaprDynamo.Portal.Proxy;
+
+/// <summary>
+/// The body of a node's event stream, as the proxy reads it. It ends normally when the portal stops or the connection to the node is lost,
+/// because not every <c>EventSource</c> reconnects after a connection reset. Clients discard an incomplete last event.
+/// </summary>
+/// <param name="body">The node's response body.</param>
+/// <param name="onEndedByNode">Called when the node ends the stream or the connection is lost, before the client sees the end.</param>
+/// <param name="stopping">Cancelled when the portal stops.</param>
+internal sealed class RelayedStream(Stream body, Action onEndedByNode, CancellationToken stopping) : Stream
+{
+    private bool _hasEnded;
+
+    public override bool CanRead => true;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>Replaces the body of a node's response with a relayed one.</summary>
+    internal static async Task WrapAsync(HttpResponseMessage response, Action onEndedByNode, CancellationToken stopping)
+    {
+        var original = response.Content;
+        var body = await original.ReadAsStreamAsync(CancellationToken.None);
+        response.Content = new StreamContent(new RelayedStream(body, onEndedByNode, stopping));
+        response.Content.Headers.ContentType = original.Headers.ContentType;
+        foreach (var encoding in original.Headers.ContentEncoding)
+        {
+            response.Content.Headers.ContentEncoding.Add(encoding);
+        }
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (_hasEnded)
+        {
+            return 0;
+        }
+
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping);
+        try
+        {
+            // YARP waits for data with an empty buffer, which returns 0 although the stream continues.
+            var count = await body.ReadAsync(buffer, either.Token);
+            if (count > 0 || buffer.IsEmpty)
+            {
+                return count;
+            }
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            // The connection was lost, or the portal is stopping.
+        }
+
+        _hasEnded = true;
+        onEndedByNode();
+        return 0;
+    }
+
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    public override void Flush()
+    {
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            body.Dispose();
+        }
+
+        base.Dispose(disposing);
+    }
+}

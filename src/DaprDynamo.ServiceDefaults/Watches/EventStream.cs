@@ -1,0 +1,93 @@
+using System.Buffers;
+using System.Text;
+using DaprDynamo.ServiceDefaults.Problems;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Net.Http.Headers;
+
+namespace DaprDynamo.ServiceDefaults.Watches;
+
+/// <summary>The parts of a watch's server-sent events (WHATWG HTML, section 9.2) that the node and the portal share.</summary>
+public static class EventStream
+{
+    private const string MediaType = "text/event-stream";
+
+    /// <summary>Returns whether a request asks for a stream.</summary>
+    public static bool IsRequested(HttpRequest request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return Accepts(request, MediaType);
+    }
+
+    /// <summary>
+    /// Returns whether a request comes from an <c>EventSource</c>, which closes permanently on any status but 200, and reconnects after a
+    /// stream that ends. Other clients need the status in order to fail over.
+    /// </summary>
+    /// <remarks>
+    /// The .NET client of 0.2.0 sends the same <c>Accept</c> header as an <c>EventSource</c>, but not <c>Cache-Control: no-cache</c>.
+    /// </remarks>
+    public static bool IsFromEventSource(HttpRequest request) =>
+        IsRequested(request)
+        && !Accepts(request, ProblemAnswer.ContentType)
+        && CacheControlHeaderValue.TryParse(request.Headers.CacheControl.ToString(), out var cache)
+        && cache.NoCache;
+
+    /// <summary>Returns whether an error with this status may be gone when the client reconnects.</summary>
+    public static bool IsTemporary(int status) =>
+        status is StatusCodes.Status429TooManyRequests or StatusCodes.Status502BadGateway
+            or StatusCodes.Status503ServiceUnavailable or StatusCodes.Status504GatewayTimeout;
+
+    /// <summary>Sets the headers of a stream.</summary>
+    public static void Begin(HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+
+        // Without the charset, some clients decode text/* as ISO-8859-1.
+        context.Response.ContentType = MediaType + "; charset=utf-8";
+
+        // nginx buffers responses by default.
+        context.Response.Headers["X-Accel-Buffering"] = "no";
+    }
+
+    /// <summary>Writes one field of an event.</summary>
+    /// <param name="output">The response body.</param>
+    /// <param name="name">The name of the field.</param>
+    /// <param name="value">The value, without line breaks.</param>
+    public static void WriteField(IBufferWriter<byte> output, string name, string value) =>
+        Encoding.UTF8.GetBytes($"{name}: {value}\n", output);
+
+    /// <summary>
+    /// Writes the event <c>unavailable</c>, which says why a stream ends and when to reconnect. The caller then ends the response.
+    /// </summary>
+    public static void WriteUnavailable(HttpContext context, ProblemAnswer problem)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(problem);
+        var output = context.Response.BodyWriter;
+        WriteField(output, "retry", FormattableString.Invariant($"{(problem.RetryAfterSeconds ?? 1) * 1000L}"));
+        WriteField(output, "event", "unavailable");
+        output.Write("data: "u8);
+        output.Write(problem.ToJson(context.TraceIdentifier).Span);
+        output.Write("\n\n"u8);
+    }
+
+    /// <summary>Responds with a problem in a form that an <c>EventSource</c> survives: a stream that opens, reports it and ends.</summary>
+    public static async Task RejectTemporarilyAsync(HttpContext context, ProblemAnswer problem)
+    {
+        Begin(context);
+
+        // By the letter of the standard, the first event of a stream clears the client's last event ID unless it has an ID.
+        if (context.Request.Headers["Last-Event-ID"] is [{ Length: > 0 } id])
+        {
+            WriteField(context.Response.BodyWriter, "id", id);
+        }
+
+        WriteUnavailable(context, problem);
+        await context.Response.BodyWriter.FlushAsync();
+    }
+
+    private static bool Accepts(HttpRequest request, string mediaType) =>
+        MediaTypeHeaderValue.TryParseList(request.Headers.Accept, out var accepted)
+        && accepted.Any(type => type.MediaType.Equals(mediaType, StringComparison.OrdinalIgnoreCase) && type.Quality != 0);
+}

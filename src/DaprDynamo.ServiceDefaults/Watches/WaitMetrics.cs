@@ -1,0 +1,18 @@
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace DaprDynamo.ServiceDefaults.Watches;
+
+/// <summary>Keeps waiting time out of the server's latency metric.</summary>
+public static class WaitMetrics
+{
+    /// <summary>Omits a stream or long poll from <c>http.server.request.duration</c>: its duration is not a latency.</summary>
+    public static void OmitFromRequestDuration(this HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        if (context.Features.Get<IHttpMetricsTagsFeature>() is { } metrics)
+        {
+            metrics.MetricsDisabled = true;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using DaprDynamo.TestKit.Wire;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Releases;
+
+/// <summary>The client and the portal of 0.2.0 fail over from a current node that rejects watches, and read its streams.</summary>
+public sealed class ReleasedWatchTests : IAsyncLifetime
+{
+    private TestCluster _cluster = null!;
+
+    public async Task InitializeAsync()
+    {
+        _cluster = await TestCluster.StartAsync(3);
+
+        // The node keeps serving everything but watches.
+        _cluster[1].Host.Lifetime.StopApplication();
+    }
+
+    public Task DisposeAsync() => _cluster.DisposeAsync().AsTask();
+
+    [Fact]
+    public async Task Released_client_watches_at_another_node()
+    {
+        var program = new OldProgram("0.2.0", ClientBuild.Released);
+
+        Assert.Equal("Created /Århus", await program.RunAsync("WatchWithDiscovery", _cluster[1].Address));
+    }
+
+    [Fact]
+    [Trait("Check", "Release")]
+    public async Task Released_portal_sends_an_EventSource_to_another_node()
+    {
+        var assembly = await ReleasedBuilds.PortalAsync(Release.Of("0.2.0"));
+        var nodes = _cluster.Nodes.Values.Select((node, index) => $"--Portal:Nodes:{index}={node.Address}");
+        await using var portal = await PortalProcess.StartAsync(_cluster.Http, [.. nodes], environment: null, assembly);
+        using var http = new HttpClient { BaseAddress = portal.Address, Timeout = Patience.Max };
+
+        using var stream = await WatchResponse.OpenAsync(http, WatchResponse.EventSource);
+
+        Assert.Equal("position", (await stream.NextAsync()).EventType);
+    }
+}

@@ -1,0 +1,202 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.WebSockets;
+using DaprDynamo.Contracts.Hub;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Proxy;
+using DaprDynamo.Portal.Tests.Access;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Proxy;
+
+/// <summary>Streams and long polls through the portal's proxy.</summary>
+public sealed class WatchProxyTests
+{
+    [Fact]
+    public async Task Unreachable_cluster_is_a_stream_for_an_EventSource_and_503_otherwise()
+    {
+        await using var portal = await StartAsync($"http://127.0.0.1:{LoopbackPorts.FreeRange(1)}");
+
+        await AssertEventSourceIsToldToRetryAsync(portal, ProblemTypes.Unreachable);
+        foreach (var headers in (string[])[WatchResponse.Client, WatchResponse.ReleasedClient])
+        {
+            using var other = await WatchResponse.OpenAsync(portal.Http, headers);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, other.Status);
+        }
+    }
+
+    [Fact]
+    public async Task EventSource_fails_over_from_a_node_that_rejects_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        cluster[1].Host.Lifetime.StopApplication();
+        await using var portal = await StartAsync([.. cluster.Nodes.Values.Select(node => node.Address.OriginalString)]);
+
+        using var stream = await WatchResponse.OpenAsync(portal.Http, WatchResponse.EventSource);
+        Assert.Equal("position", (await stream.NextAsync()).EventType);
+
+        cluster[2].Host.Lifetime.StopApplication();
+        cluster[3].Host.Lifetime.StopApplication();
+        await AssertEventSourceIsToldToRetryAsync(portal, "The node is stopping.");
+    }
+
+    [Fact]
+    public async Task Rate_limit_is_a_stream_for_an_EventSource()
+    {
+        await using var node = await ScriptedNode.StartAsync(static context => ScriptedNode.WritePositionAsync(context, "p1"));
+        await using var portal = await PortalUnderTest.StartAsync(
+            $"--Portal:Nodes:0={node.Address}", "--Portal:MaxRequestBurst=1", "--Portal:MaxRequestsPerSecond=1");
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                using var stream = await WatchResponse.OpenAsync(portal.Http, WatchResponse.EventSource);
+                Assert.Equal(HttpStatusCode.OK, stream.Status);
+                return (await stream.NextAsync()).Data.Contains(ProblemTypes.RateLimited, StringComparison.Ordinal);
+            },
+            () => "The limit is never reached.");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stream_that_a_node_ended_resumes_at_another_node(bool isAborted)
+    {
+        var hasOpened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var resumedFrom = new ConcurrentQueue<string?>();
+        await using var first = await ScriptedNode.StartAsync(async context =>
+        {
+            await ScriptedNode.WritePositionAsync(context, "p1");
+            await hasOpened.Task.WaitAsync(context.RequestAborted);
+            if (isAborted)
+            {
+                context.Abort();
+            }
+        });
+        await using var second = await ScriptedNode.StartAsync(context =>
+        {
+            resumedFrom.Enqueue(context.Request.Headers[KeyApi.LastEventIdHeader]);
+            return ScriptedNode.WritePositionAsync(context, "p2");
+        });
+        await using var portal = await StartAsync(first.Address, second.Address);
+        using var ended = await WatchResponse.OpenAsync(portal.Http);
+        var id = (await ended.NextAsync()).EventId;
+        hasOpened.SetResult();
+        Assert.Empty(await ended.ReadToEndAsync());
+
+        using var resumed = await WatchResponse.OpenAsync(portal.Http, $"{WatchResponse.Client}\nLast-Event-ID: {id}");
+
+        Assert.Equal("p2", (await resumed.NextAsync()).EventId);
+        Assert.Equal("p1", Assert.Single(resumedFrom));
+    }
+
+    [Theory]
+    [InlineData("/v1/a?wait=30", 0, "/v1/a?wait=30")]
+    [InlineData("/v1/a&wait=30?quorum=1&wait=30&x=%2F", 20, "/v1/a&wait=30?quorum=1&wait=10&x=%2F")]
+    [InlineData("/v1/a?wait=30", 33, "/v1/a?wait=1")]
+    public void Long_poll_waits_for_the_remaining_time_at_the_next_node(string sent, int elapsedSeconds, string forwarded)
+    {
+        var target = KeyTarget.Read(sent, throughSidecar: false);
+
+        Assert.Equal(forwarded, target.WithRemainingWait(TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(elapsedSeconds)).PathAndQuery);
+    }
+
+    [Fact]
+    public async Task Stopping_portal_ends_streams_and_long_polls()
+    {
+        var isPolling = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var node = await ScriptedNode.StartAsync(async context =>
+        {
+            if (context.Request.Query.ContainsKey(KeyApi.WaitParameter))
+            {
+                isPolling.SetResult();
+            }
+            else
+            {
+                await ScriptedNode.WritePositionAsync(context, "p1");
+            }
+
+            await Task.Delay(Timeout.Infinite, context.RequestAborted);
+        });
+        await using var portal = await StartAsync(node.Address);
+        using var stream = await WatchResponse.OpenAsync(portal.Http);
+        await stream.NextAsync();
+        var poll = portal.Http.GetAsync("/v1/a?wait=50");
+        await isPolling.Task.WaitAsync(Patience.Now);
+
+        await portal.Host.StopAsync().WithinPatienceAsync(() => "The portal waits for its watchers.");
+
+        Assert.Empty(await stream.ReadToEndAsync());
+        using var interrupted = await poll;
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, interrupted.StatusCode);
+        Assert.NotNull(interrupted.Headers.RetryAfter);
+    }
+
+    [Fact]
+    public async Task Watcher_that_does_not_read_does_not_block_the_stop()
+    {
+        var isBlocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var node = await ScriptedNode.StartAsync(async context =>
+        {
+            while (!context.RequestAborted.IsCancellationRequested)
+            {
+                var write = ScriptedNode.WritePositionAsync(context, new string('p', 64 * 1024));
+                if (await Task.WhenAny(write, Task.Delay(200)) != write)
+                {
+                    isBlocked.TrySetResult();
+                }
+
+                await write;
+            }
+        });
+        await using var portal = await StartAsync(node.Address);
+        using var stream = await WatchResponse.OpenAsync(portal.Http);
+        await isBlocked.Task.WaitAsync(Patience.Now);
+
+        await portal.Host.StopAsync().WithinPatienceAsync(() => "The portal waits for the watcher.");
+    }
+
+    [Fact]
+    public async Task Waiting_time_is_not_in_the_request_duration()
+    {
+        await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));
+        await using var portal = await StartAsync(node.Address);
+        using var durations = new RequestDurations(portal.Host.Services);
+        using var stream = await WatchResponse.OpenAsync(portal.Http);
+        await portal.Http.GetStringAsync("/v1/a?wait=1");
+        await portal.Http.GetStringAsync("/v1/a");
+        foreach (var path in (string[])[ClusterHubEndpoint.Path, "/_blazor"])
+        {
+            using var socket = new ClientWebSocket();
+            await socket.ConnectAsync(new Uri($"ws://{portal.Http.BaseAddress!.Authority}{path}"), CancellationToken.None);
+        }
+
+        await portal.Host.StopAsync();
+
+        Assert.Equal(["/v1/{key}"], durations.Routes);
+    }
+
+    private static async Task AssertEventSourceIsToldToRetryAsync(PortalUnderTest portal, string reason)
+    {
+        using var stream = await WatchResponse.OpenAsync(portal.Http, WatchResponse.EventSource);
+        Assert.Equal(HttpStatusCode.OK, stream.Status);
+        Assert.Equal("text/event-stream; charset=utf-8", stream.Message.Content.Headers.ContentType?.ToString());
+        var notice = Assert.Single(await stream.ReadToEndAsync());
+        Assert.Equal(("unavailable", TimeSpan.FromSeconds(1)), (notice.EventType, notice.ReconnectionInterval));
+        Assert.Contains(reason, notice.Data, StringComparison.Ordinal);
+    }
+
+    /// <summary>Starts a portal that no timeout helps to stop.</summary>
+    private static Task<PortalUnderTest> StartAsync(params string[] nodes) => PortalUnderTest.StartAsync(
+        services => services.Configure<HostOptions>(host => host.ShutdownTimeout = Patience.Max * 2),
+        [
+            "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000",
+            .. nodes.Select((node, index) => $"--Portal:Nodes:{index}={node}"),
+        ]);
+}

@@ -1,0 +1,71 @@
+using System.Net;
+using System.Net.ServerSentEvents;
+
+namespace DaprDynamo.TestKit.Wire;
+
+/// <summary>The response to a watch. Its events are read with .NET's parser, which ignores an ID without data, as npm's does.</summary>
+public sealed class WatchResponse : IDisposable
+{
+    /// <summary>The headers of a browser's <c>EventSource</c>, one per line.</summary>
+    public const string EventSource = "Accept: text/event-stream\nCache-Control: no-cache";
+
+    /// <summary>The headers of the .NET client.</summary>
+    public const string Client = "Accept: text/event-stream, application/problem+json";
+
+    /// <summary>The headers of the .NET client of release 0.2.0.</summary>
+    public const string ReleasedClient = "Accept: text/event-stream";
+
+    private readonly IAsyncEnumerator<SseItem<string>> _events;
+
+    private WatchResponse(HttpResponseMessage message, Stream body)
+    {
+        Message = message;
+        _events = SseParser.Create(body).EnumerateAsync().GetAsyncEnumerator();
+    }
+
+    /// <summary>The response, for its headers.</summary>
+    public HttpResponseMessage Message { get; }
+
+    /// <summary>The status code.</summary>
+    public HttpStatusCode Status => Message.StatusCode;
+
+    /// <summary>Requests <c>GET /v1</c>, and returns when the response headers have arrived.</summary>
+    /// <param name="http">A client with a base address.</param>
+    /// <param name="headers">The request headers, one per line.</param>
+    public static async Task<WatchResponse> OpenAsync(HttpClient http, string headers = Client)
+    {
+        ArgumentNullException.ThrowIfNull(http);
+        ArgumentNullException.ThrowIfNull(headers);
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1");
+        foreach (var header in headers.Split('\n').Select(line => line.Split(": ", 2)))
+        {
+            request.Headers.Add(header[0], header[1]);
+        }
+
+        var message = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        return new WatchResponse(message, await message.Content.ReadAsStreamAsync());
+    }
+
+    /// <summary>Reads the next event.</summary>
+    /// <exception cref="EndOfStreamException">The stream has ended.</exception>
+    public async Task<SseItem<string>> NextAsync() =>
+        await _events.MoveNextAsync().AsTask().WaitAsync(Patience.Now) ? _events.Current : throw new EndOfStreamException();
+
+    /// <summary>Reads the remaining events until the stream ends.</summary>
+    /// <exception cref="IOException">The connection was aborted.</exception>
+    public Task<List<SseItem<string>>> ReadToEndAsync() => ReadAllAsync().WithinPatienceAsync(() => "The stream does not end.");
+
+    /// <inheritdoc/>
+    public void Dispose() => Message.Dispose();
+
+    private async Task<List<SseItem<string>>> ReadAllAsync()
+    {
+        var events = new List<SseItem<string>>();
+        while (await _events.MoveNextAsync())
+        {
+            events.Add(_events.Current);
+        }
+
+        return events;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Http.Headers;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Tests.Client;
+
+/// <summary>Streams, long polls and lock waits continue at another node when one ends or rejects them.</summary>
+public sealed class WatchFailoverTests
+{
+    private readonly ConcurrentQueue<string> _sent = [];
+
+    [Fact]
+    public async Task Watch_resumes_from_the_last_id_at_a_node_that_has_not_ended_it()
+    {
+        var client = Client(request =>
+        {
+            var node = request.RequestUri!.Host;
+            var lastId = request.Headers.TryGetValues(KeyApi.LastEventIdHeader, out var ids) ? ids.Single() : "now";
+            _sent.Enqueue($"{node} from {lastId}");
+            var events = node == "n3"
+                ? "event: created\ndata: {\"key\":\"a\"}\n\n"
+                : $"id: p-{node}\nevent: position\ndata: {{}}\n\nretry: 1000\nevent: unavailable\ndata: {{}}\n\nid: incomplete\n";
+            return ScriptedNodes.Answer(HttpStatusCode.OK, events, "text/event-stream");
+        });
+
+        var change = await client.WatchAsync().FirstAsync().AsTask().WithinPatienceAsync(() => string.Join(", ", _sent.Take(9)));
+
+        Assert.Equal(("a", "p-n2"), (change.Key, change.Position));
+        Assert.Equal(["n1 from now", "n2 from p-n1", "n3 from p-n2"], _sent);
+    }
+
+    [Fact]
+    public void Node_that_ended_a_stream_longest_ago_is_tried_first()
+    {
+        var time = new FakeTimeProvider();
+        var routing = new StreamRouting(time);
+        NodeAddress[] nodes = [new("n1", new("http://n1")), new("n2", new("http://n2"))];
+
+        routing.OnEnded(nodes[1]);
+        time.Advance(TimeSpan.FromSeconds(1));
+        routing.OnEnded(nodes[0]);
+        Assert.Equal([nodes[1], nodes[0]], routing.Order(nodes));
+
+        time.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal(nodes, routing.Order(nodes));
+    }
+
+    [Fact]
+    public async Task Interrupted_long_poll_waits_for_the_remaining_time_at_the_next_node()
+    {
+        var time = new FakeTimeProvider();
+        var client = Client(
+            request =>
+            {
+                _sent.Enqueue(request.RequestUri!.Host + request.RequestUri.Query);
+                time.Advance(TimeSpan.FromSeconds(20));
+                return request.RequestUri.Host == "n1"
+                    ? ScriptedNodes.Refusal()
+                    : ScriptedNodes.Answer(HttpStatusCode.OK, """{"value":[7],"clock":"c"}""");
+            },
+            time);
+
+        Assert.Equal(7, (await client.WaitForChangeAsync<int>("a", etag: null)).Value);
+        Assert.Equal(["n1?wait=30", "n2?wait=10"], _sent);
+    }
+
+    [Fact]
+    public async Task Interrupted_lock_wait_continues_at_the_next_node()
+    {
+        using var cancellation = new CancellationTokenSource();
+        var client = Client(request =>
+        {
+            if (!request.RequestUri!.Query.Contains("wait=", StringComparison.Ordinal))
+            {
+                var held = ScriptedNodes.Answer(HttpStatusCode.OK, """{"value":["rival"],"clock":"c","expiresAt":"2100-01-01T00:00Z"}""");
+                held.Headers.ETag = new EntityTagHeaderValue("\"1\"");
+                return held;
+            }
+
+            _sent.Enqueue(request.RequestUri.Host);
+            if (_sent.Count == 2)
+            {
+                cancellation.Cancel();
+            }
+
+            return ScriptedNodes.Refusal();
+        });
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => client.AcquireLockAsync("a", TimeSpan.FromMinutes(1), cancellation.Token));
+
+        Assert.Equal(["n1", "n2"], _sent);
+    }
+
+    private static DaprDynamoClient Client(Func<HttpRequestMessage, HttpResponseMessage> respond, TimeProvider? time = null) => new(
+        new HttpClient(new Answering(request => request.RequestUri!.AbsolutePath == KeyApi.NodesPath
+            ? ScriptedNodes.Answer(HttpStatusCode.NotFound, "no such page", "text/html")
+            : respond(request))),
+        new DaprDynamoClientOptions { Nodes = ["http://n1", "http://n2", "http://n3"], TimeoutMs = 600_000 },
+        time);
+}

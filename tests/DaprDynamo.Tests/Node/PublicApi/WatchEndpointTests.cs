@@ -1,0 +1,168 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.PublicApi;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Wire;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace DaprDynamo.Tests.Node.PublicApi;
+
+/// <summary>How a node writes streams, and how it rejects and ends streams and long polls.</summary>
+public sealed class WatchEndpointTests
+{
+    private const string ReleasedPortal = WatchResponse.EventSource + "\nX-Correlation-Id: 1";
+
+    [Fact]
+    public async Task Client_that_ignores_ids_without_data_resumes_without_missing_a_write()
+    {
+        await using var node = await StartAsync();
+        using var first = await WatchResponse.OpenAsync(node.Http, WatchResponse.EventSource);
+        var position = await first.NextAsync();
+        using var created = await node.Http.PostAsJsonAsync("/v1/town/Århus", new { value = 1 });
+
+        using var second = await WatchResponse.OpenAsync(node.Http, $"{WatchResponse.EventSource}\nLast-Event-ID: {position.EventId}");
+        var (opening, change) = (await second.NextAsync(), await second.NextAsync());
+        while (change.EventType == "position")
+        {
+            change = await second.NextAsync();
+        }
+
+        Assert.Equal("text/event-stream; charset=utf-8", first.Message.Content.Headers.ContentType?.ToString());
+        Assert.Equal(("position", position.EventId), (position.EventType, Text(position.Data, "position")));
+        Assert.Equal("position", opening.EventType);
+        Assert.NotNull(opening.EventId);
+        Assert.Equal("town/Århus", Text(change.Data, "key"));
+    }
+
+    [Theory]
+    [InlineData("starting", ProblemTypes.NotServing)]
+    [InlineData("stopping", ProblemTypes.NotServing)]
+    [InlineData("overloaded", ProblemTypes.Overloaded)]
+    public async Task Temporary_rejection_is_a_stream_for_an_EventSource_and_503_otherwise(string state, string type)
+    {
+        var absentSeed = $"a=http://127.0.0.1:{LoopbackPorts.FreeRange(1)}";
+        await using var node = state == "starting"
+            ? await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:Seeds:0"] = absentSeed })
+            : await StartAsync();
+        using var load = state == "overloaded" ? node.Host.Services.GetRequiredService<RequestLimit>().TryEnter(1_000_000) : null;
+        if (state == "stopping")
+        {
+            node.Host.Lifetime.StopApplication();
+        }
+
+        using var browser = await WatchResponse.OpenAsync(node.Http, WatchResponse.EventSource + "\nLast-Event-ID: p1");
+
+        Assert.Equal(HttpStatusCode.OK, browser.Status);
+        var notice = Assert.Single(await browser.ReadToEndAsync());
+        Assert.Equal(("unavailable", type, "p1"), (notice.EventType, Text(notice.Data, "type"), notice.EventId));
+        Assert.Equal(TimeSpan.FromSeconds(1), notice.ReconnectionInterval);
+        foreach (var headers in (string[])[WatchResponse.Client, WatchResponse.ReleasedClient, ReleasedPortal])
+        {
+            using var other = await WatchResponse.OpenAsync(node.Http, headers);
+            AssertAsksForFailover(other.Message);
+        }
+    }
+
+    [Fact]
+    public async Task Permanent_rejection_keeps_its_status_for_an_EventSource()
+    {
+        await using var node = await StartAsync();
+
+        using var browser = await WatchResponse.OpenAsync(node.Http, WatchResponse.EventSource + "\nLast-Event-ID: invalid");
+
+        Assert.Equal(HttpStatusCode.BadRequest, browser.Status);
+    }
+
+    [Fact]
+    public async Task Stopping_node_ends_streams_and_long_polls()
+    {
+        await using var node = await StartAsync();
+
+        await AssertWatchesEndAsync(node, () => Task.Run(node.Host.Lifetime.StopApplication));
+    }
+
+    [Fact]
+    public async Task Node_that_has_left_ends_streams_and_long_polls()
+    {
+        await using var cluster = await TestCluster.StartAsync(4);
+
+        await AssertWatchesEndAsync(cluster[4], async () =>
+        {
+            using var leave = await cluster[4].Http.PostAsync("/admin/leave", content: null);
+            Assert.Equal(HttpStatusCode.Accepted, leave.StatusCode);
+            await cluster.WaitUntilLeftAsync("node-4");
+        });
+    }
+
+    [Fact]
+    public async Task Node_that_is_cut_off_ends_streams_and_long_polls()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+
+        await AssertWatchesEndAsync(cluster[1], async () =>
+        {
+            await cluster.StopAsync("node-2");
+            await cluster.StopAsync("node-3");
+        });
+    }
+
+    [Fact]
+    public async Task Waiting_time_is_not_in_the_request_duration()
+    {
+        await using var node = await StartAsync();
+        using var durations = new RequestDurations(node.Host.Services);
+        using var stream = await WatchResponse.OpenAsync(node.Http);
+        await node.Http.GetStringAsync("/telemetry/events?wait=0.01");
+        await node.Http.GetStringAsync("/v1?prefix=listed");
+
+        await node.Host.StopAsync();
+
+        Assert.StartsWith("/v1", Assert.Single(durations.Routes), StringComparison.Ordinal);
+    }
+
+    private static async Task AssertWatchesEndAsync(TestNode node, Func<Task> cause)
+    {
+        var poll = node.Http.GetAsync("/v1/absent?wait=50");
+        using var stream = await WatchResponse.OpenAsync(node.Http);
+        await stream.NextAsync();
+
+        // Gives the long poll, which was sent first, the time to complete its first read.
+        using var shortPoll = await node.Http.GetAsync("/v1/absent?wait=1");
+        Assert.Equal(HttpStatusCode.NotFound, shortPoll.StatusCode);
+        await cause();
+
+        var events = await stream.ReadToEndAsync();
+        Assert.Equal(["unavailable"], events.Select(item => item.EventType).Where(type => type != "position"));
+        using var interrupted = await poll;
+        AssertAsksForFailover(interrupted);
+        using var nextStream = await WatchResponse.OpenAsync(node.Http);
+        AssertAsksForFailover(nextStream.Message);
+        using var nextPoll = await node.Http.GetAsync("/v1/absent?wait=50");
+        AssertAsksForFailover(nextPoll);
+    }
+
+    private static void AssertAsksForFailover(HttpResponseMessage response)
+    {
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        Assert.NotNull(response.Headers.RetryAfter);
+    }
+
+    private static string? Text(string json, string name) => JsonElement.Parse(json).GetProperty(name).GetString();
+
+    private static async Task<TestNode> StartAsync()
+    {
+        var node = await TestNode.StartAsync();
+        await Poll.UntilAsync(
+            async () =>
+            {
+                using var ready = await node.Http.GetAsync("/healthz/ready");
+                return ready.IsSuccessStatusCode;
+            },
+            () => node.Output(20));
+        return node;
+    }
+}
