@@ -24,14 +24,17 @@ internal sealed class RunningNode(
     TimeProvider time,
     ILoggerFactory loggers) : IHostedLifecycleService, IPeerRequestHandler, IAsyncDisposable
 {
-    // Late acknowledgements and repairs end by their own deadlines; this is only the bound on waiting for them.
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+    // The engine waits for late acknowledgements and repairs (by default up to 5 s), and only then saves its change log (up to 3 s).
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DrainCheckInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan LeaveLookEvery = TimeSpan.FromMilliseconds(100);
 
     private readonly ILogger<RunningNode> _logger = loggers.CreateLogger<RunningNode>();
     private StorageNode? _node;
     private IRecordStore? _store;
+    private int _peerRequests;
 
     /// <summary>The engine.</summary>
     /// <exception cref="InvalidOperationException">The host has not started.</exception>
@@ -50,8 +53,18 @@ internal sealed class RunningNode(
     internal IMembership Membership => Node.Membership;
 
     /// <summary>Passes a peer's request on: endpoints are mapped before the engine runs, and take requests only after.</summary>
-    public Task<PeerAnswer> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
-        Node.HandleAsync(request, deadline, cancellationToken);
+    public async Task<PeerAnswer> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
+    {
+        Interlocked.Increment(ref _peerRequests);
+        try
+        {
+            return await Node.HandleAsync(request, deadline, cancellationToken);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _peerRequests);
+        }
+    }
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -78,10 +91,11 @@ internal sealed class RunningNode(
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => CloseAsync(cancellationToken);
+    // Ignores the token: even after the host's shutdown timeout, the engine must persist its change log before the store closes.
+    public Task StoppedAsync(CancellationToken cancellationToken) => CloseAsync();
 
     // A host whose start failed is disposed without having been stopped.
-    public async ValueTask DisposeAsync() => await CloseAsync(CancellationToken.None);
+    public async ValueTask DisposeAsync() => await CloseAsync();
 
     private async Task LeaveAsync(StorageNode node, CancellationToken cancellationToken)
     {
@@ -107,7 +121,17 @@ internal sealed class RunningNode(
         }
     }
 
-    private async Task CloseAsync(CancellationToken cancellationToken)
+    /// <summary>A closed link cancels its requests but does not wait for them, and a write may already be on its way to the disk.</summary>
+    private async Task DrainPeerRequestsAsync()
+    {
+        var deadline = Deadline.After(DrainTimeout, time);
+        while (Volatile.Read(ref _peerRequests) > 0 && !deadline.HasPassed(time))
+        {
+            await Task.Delay(DrainCheckInterval, time);
+        }
+    }
+
+    private async Task CloseAsync()
     {
         if (Interlocked.Exchange(ref _store, null) is not { } store)
         {
@@ -116,9 +140,10 @@ internal sealed class RunningNode(
 
         if (_node is not null)
         {
+            await DrainPeerRequestsAsync();
             try
             {
-                await _node.DisposeAsync().AsTask().WaitAsync(StopTimeout, time, cancellationToken);
+                await _node.DisposeAsync().AsTask().WaitAsync(StopTimeout, time);
             }
             catch (Exception unfinished) when (unfinished is TimeoutException or OperationCanceledException)
             {
