@@ -48,8 +48,10 @@ internal sealed class ChangeRecorder
     /// <summary>Records a change that failed in a way that leaves open whether it is stored.</summary>
     internal void OnPossiblyChanged(Key key, StoredRecord? before, StoredRecord? after)
     {
-        var loggedUpToMs = Expiries.Replace(key, DottedVersionVectorSet.Empty, VersionsOf(after));
-        Append(key, VersionsOf(before), VersionsOf(after), digest: 0, loggedUpToMs);
+        Expiries.LoadWhenDue(key, VersionsOf(after));
+
+        // The queue keeps the earlier record's expiries, so none of them needs to be logged here.
+        Append(key, VersionsOf(before), VersionsOf(after), digest: 0, loggedUpToMs: long.MaxValue);
     }
 
     /// <summary>Records a stored hint, because it counts towards a write's quorum.</summary>

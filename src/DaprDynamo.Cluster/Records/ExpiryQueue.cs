@@ -72,6 +72,20 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         }
     }
 
+    /// <summary>Leaves the expiries of a record that may not be stored to a scan, so that only real ones are logged.</summary>
+    internal void LoadWhenDue(Key key, DottedVersionVectorSet record)
+    {
+        var partition = space.PartitionOf(key);
+        lock (_lock)
+        {
+            var loggedUpToMs = LoggedUpToMsIn(partition);
+            foreach (var sibling in record.Siblings.Where(sibling => sibling.ExpiresAtMs > loggedUpToMs))
+            {
+                MarkMissing(partition, sibling.ExpiresAtMs);
+            }
+        }
+    }
+
     /// <summary>Logs the queued expiries up to a time.</summary>
     /// <returns>False if the limit was reached first.</returns>
     internal bool AdvanceTo(long timeMs, int limit)

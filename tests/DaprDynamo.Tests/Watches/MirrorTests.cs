@@ -1,0 +1,73 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.Tests.Watches;
+
+/// <summary>Faults that would leave a client's mirror of a prefix different from the store.</summary>
+public class MirrorTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+
+    [Fact]
+    public void Outdated_hint_is_not_reported_while_no_replica_responds()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 7);
+        var walk = scenario.Walk;
+        Isolate(scenario, [walk[2]]);
+        scenario.Write(walk[0], Scenario.SomeKey, "1");
+        scenario.RunSeconds(1);
+
+        // The fallback keeps its hint, and misses the next write. The stream will read its log from the beginning.
+        Isolate(scenario, [walk[3]]);
+        scenario.Write(walk[0], Scenario.SomeKey, "2");
+        scenario.RunSeconds(1);
+        var reader = scenario.Watch(walk[6], from: scenario.PositionAt(walk[6]));
+        Isolate(scenario, walk.Take(3));
+        Isolate(scenario, []);
+
+        var newest = RecordTag.Of(scenario.Do(walk[0], new ReadKey(Scenario.SomeKey, null)).Versions);
+        Assert.Equal([newest], reader.Events.Select(static change => change.Tag));
+    }
+
+    [Fact]
+    public void Members_that_have_never_restarted_cause_no_gap_when_they_become_reachable()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 7);
+        var walk = scenario.Walk;
+        Isolate(scenario, walk.Take(3));
+        var reader = scenario.Watch(walk[6], from: scenario.PositionAt(walk[6]));
+
+        Isolate(scenario, []);
+
+        Assert.False(reader.HasEnded);
+    }
+
+    [Fact]
+    public void Value_that_a_full_disk_has_rejected_is_not_reported_as_expired()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+        var reader = scenario.Watch(node);
+        scenario.RunSeconds(2);
+        var put = WriteKey.Put(Scenario.SomeKey, null, "1"u8.ToArray(), VersionVector.Empty);
+
+        node.Disk.IsFull = true;
+        var result = scenario.Do(node, put with { ExpiresAtMs = node.Engine!.TimeMs!.Value + 2_000 });
+        node.Disk.IsFull = false;
+        scenario.RunSeconds(10);
+
+        Assert.Equal(OperationStatus.StoreFull, result.Status);
+        Assert.Empty(reader.Events);
+    }
+
+    /// <summary>Replaces the network partition, and runs until all nodes have noticed.</summary>
+    private static void Isolate(Scenario scenario, IEnumerable<SimulatedNode> nodes)
+    {
+        scenario.Cluster.Network.Conditions.Isolate(nodes.Select(static node => node.NodeId).ToHashSet());
+        scenario.RunSeconds(10);
+    }
+}
