@@ -74,6 +74,11 @@ internal sealed class ChangeRecorder
             var isRenewal = hasSameValues && nowMs != 0 && before.FirstExpiresAtMs > nowMs + MaxClockSkewMs;
             Log.Add(key, digest, ChangeTraits.HasValue | If(was.IsLive, ChangeTraits.WasLive) | If(isRenewal, ChangeTraits.IsRenewal));
         }
+        else if (hasNewWrites && after.IsLive)
+        {
+            // The value has expired before it arrived. Once it is reaped, only this entry shows that it was not deleted.
+            Log.Add(key, (ulong)after.ExpiresAtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry);
+        }
         else if (hasNewWrites || (was.IsLive && !after.IsEmpty))
         {
             // Even if this node missed the value that is gone now, a client may have seen it elsewhere.
