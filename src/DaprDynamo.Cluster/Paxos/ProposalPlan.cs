@@ -81,10 +81,21 @@ internal sealed class ProposalPlan
 
         List<QueuedOperation> reads = [.. batch.Where(static queued => queued.Write is null)];
         reads.ForEach(plan.Renew);
-        var readStatus = plan.Change.IsLive ? OperationStatus.Found : OperationStatus.NotFound;
-        reads.ForEach(queued => plan.ReportFinalRecord(queued, readStatus, RetryKind.FirstAttempt));
+        reads.ForEach(queued => plan.ReportFinalRecord(queued, plan.StatusOfRead(queued), RetryKind.FirstAttempt));
         plan._failures.ForEach(failed => plan.ReportFinalRecord(failed.Queued, failed.Status, failed.Retry));
         return plan;
+    }
+
+    private OperationStatus StatusOfRead(QueuedOperation queued)
+    {
+        if (!Change.IsLive)
+        {
+            return OperationStatus.NotFound;
+        }
+
+        // An earlier attempt may have extended the value before a sibling appeared, so 412 would wrongly say that nothing changed.
+        var isOutcomeUnknown = queued is { WasProposed: true, Operation.Operation: ReadKey renewal } && !renewal.RenewsIf.IsMetBy(Change);
+        return isOutcomeUnknown ? OperationStatus.QuorumNotReached : OperationStatus.Found;
     }
 
     private void ReportFinalRecord(QueuedOperation queued, OperationStatus status, RetryKind retry)

@@ -26,6 +26,9 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     /// <summary>Each form in which the write was proposed. At most one is ever chosen.</summary>
     internal IReadOnlyList<ProposedWrite> Proposed => _proposed;
 
+    /// <summary>Whether any proposal has contained the operation.</summary>
+    internal bool WasProposed => _mayTakeEffect;
+
     internal Task<OperationResult> Result => _result.Task;
 
     internal bool IsCompleted => _result.Task.IsCompleted;

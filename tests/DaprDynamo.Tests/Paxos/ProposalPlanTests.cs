@@ -1,0 +1,30 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Tests.Cluster;
+using DaprDynamo.Tests.Storage;
+using Xunit;
+
+namespace DaprDynamo.Tests.Paxos;
+
+public class ProposalPlanTests
+{
+    [Theory]
+    [InlineData(false, OperationStatus.Found)]
+    [InlineData(true, OperationStatus.QuorumNotReached)]
+    public async Task Renewal_whose_etag_is_stale_has_an_unknown_outcome_once_proposed(bool wasProposed, OperationStatus expected)
+    {
+        var node = await IdleNode.CreateAsync();
+        var own = Condition.AnyValue with { OneOf = [RecordTag.Of(StoreSamples.Ending(5_000).Versions)!.Value] };
+        var renewal = new ReadKey(Key.FromText("lock"), null) { IsDecided = true, PutsOffToMs = 9_000, RenewsIf = own };
+        var queued = new QueuedOperation(new(node.Members.Current, renewal, Deadline.Never, Trace: null));
+        Assert.True(!wasProposed || queued.TryMarkProposed(write: null));
+        var withSibling = StoreSamples.Ending(5_000, 7_000).Versions;
+
+        var plan = ProposalPlan.Of([queued], new(withSibling, new TimeReading(1_000, IsKnown: true), default, _ => null));
+
+        Assert.Equal((expected, false), (Assert.Single(plan.Results).Status, plan.NeedsProposal));
+    }
+}
