@@ -12,7 +12,7 @@ namespace DaprDynamo.Simulation.Clients;
 /// </summary>
 internal sealed class LockContender(Random random)
 {
-    private static readonly Key LockKey = Key.FromText("lock");
+    internal static readonly Key LockKey = Key.FromText("lock");
 
     private RecordTag? _heldTag;
     private bool _hasRenewed;

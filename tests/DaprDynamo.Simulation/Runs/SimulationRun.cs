@@ -61,7 +61,8 @@ internal sealed class SimulationRun
         _watches = new Watches(_simulator, _cluster, options, _history);
         _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
         _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
-        _auditor = new Auditor(_simulator, _cluster, _line, keys);
+        var hasLock = options.Clients.Expiry is { LockContenders: > 0 };
+        _auditor = new Auditor(_simulator, _cluster, _line, hasLock ? [.. keys, LockContender.LockKey] : keys);
         _clients =
         [
             .. Enumerable.Range(1, options.Clients.Clients).Select(number => new SimulatedClient(
