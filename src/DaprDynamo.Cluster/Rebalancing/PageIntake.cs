@@ -106,7 +106,9 @@ internal sealed class PageIntake(NodeContext node, Registers registers, ReplicaC
 
             if (results.Contains(Intake.Busy))
             {
-                if (++refusals > node.Options.Capacity.TransferRetries)
+                // Only rounds without progress count, or a large page on a busy disk would start over forever.
+                refusals = results.Contains(Intake.Taken) ? 0 : refusals + 1;
+                if (refusals > node.Options.Capacity.TransferRetries)
                 {
                     return false;
                 }
