@@ -61,7 +61,8 @@ public sealed class MirrorTests(BrowserFixture browser, ITestOutputHelper output
     public async Task Mirrors_equal_the_store_without_a_gap_after_a_rolling_restart()
     {
         Needs.Chromium();
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { MoreArguments = [NodeClusterOptions.PatientRequests] });
+        await using var cluster = await NodeCluster.StartAsync(
+            new NodeClusterOptions { MoreArguments = [NodeClusterOptions.PatientRequests] });
         await using var portal = await PortalProcess.StartAsync(
             cluster.Http, cluster.Nodes, "--Portal:NodeTimeoutMs=60000", "--Portal:ProxyTimeoutMs=120000");
         var nodes = cluster.Nodes.Select(node => node.Address.GetLeftPart(UriPartial.Authority)).ToList();
