@@ -53,7 +53,7 @@ internal sealed class EmittedStates(int minKeys)
             return null;
         }
 
-        var kind = next.Tag is null ? KindOfRemoval(change, last, next, nowMs) : KindOfValue(change, last, next, nowMs);
+        var kind = next.Tag is null ? KindOfRemoval(change, next) : KindOfValue(change, last, next, nowMs);
         if (kind is null)
         {
             return null;
@@ -81,17 +81,15 @@ internal sealed class EmittedStates(int minKeys)
         return change.WasLive ? ChangeKind.Updated : ChangeKind.Created;
     }
 
-    private static ChangeKind? KindOfRemoval(PendingChange change, Emitted? last, Emitted next, long nowMs)
+    private static ChangeKind? KindOfRemoval(PendingChange change, Emitted next)
     {
-        // Otherwise the read missed a new value, or the removal's own entry is still to come.
-        var isRemoval = change.MayBeRemoval || (last is not null && !next.State.Record.IsEmpty);
-        if (!isRemoval)
+        // The read missed a new value, or the removal's own entry is still to come. A tombstone does not show why the value is gone.
+        if (!change.MayBeRemoval)
         {
             return null;
         }
 
-        var hasExpired = next.HadExpiredValues || (change.ExpiredAtMs != 0 && last?.State.Record.At(nowMs).IsLive != true);
-        return hasExpired ? ChangeKind.Expired : ChangeKind.Deleted;
+        return next.HadExpiredValues || change.ExpiredAtMs != 0 ? ChangeKind.Expired : ChangeKind.Deleted;
     }
 
     /// <summary>An empty record is not older: the key's tombstone may have been reaped.</summary>
