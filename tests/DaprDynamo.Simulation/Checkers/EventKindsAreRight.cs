@@ -23,12 +23,19 @@ internal sealed class EventKindsAreRight : IChecker
 
     private static string? ProblemOf(CheckedRun run, MirrorEvent received) => received.Change switch
     {
-        { Tag: var tag } when tag == received.Before.Tag && !WasWrittenRecently(run, received) && !WasRenewedLate(run, received) =>
-            "nothing had changed",
+        { Tag: var tag } when tag == received.Before.Tag && !MayRepeat(run, received) => "nothing had changed",
         { Kind: ChangeKind.Updated } when received.Before.Tag is null => "the mirror lacked the key",
         { Kind: ChangeKind.Created } when received.Before.Tag is not null && !WasAbsentRecently(run, received) => "the key had a value",
         _ => null,
     };
+
+    private static bool MayRepeat(CheckedRun run, MirrorEvent received) =>
+        WasWrittenRecently(run, received) || WasRenewedLate(run, received) || HadReplicaToCatchUp(run, received);
+
+    /// <summary>A replica that learns of replaced writes logs that, because a client may have seen them as siblings.</summary>
+    private static bool HadReplicaToCatchUp(CheckedRun run, MirrorEvent received) => run.States.Until(received.Change.Key, received.At)
+        .Where(state => state.Record.IsLive && RecordTag.Of(state.Record) == received.Change.Tag)
+        .Select(static state => state.Record.Context).Distinct().Count() > 1;
 
     /// <summary>A value that was written and removed again can cause an event that changes nothing.</summary>
     private static bool WasWrittenRecently(CheckedRun run, MirrorEvent received)
