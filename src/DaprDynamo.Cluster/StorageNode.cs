@@ -321,9 +321,13 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _loops.DisposeAsync();
-        await _changes.WhenIdleAsync();
-        await WhenIdleAsync();
-        await _changeLog.SaveAsync();
+        await _changeLog.SaveAfterAsync(WhenAllIdleAsync());
+
+        async Task WhenAllIdleAsync()
+        {
+            await _changes.WhenIdleAsync();
+            await WhenIdleAsync();
+        }
     }
 
     /// <summary>Completes when the repairs and acknowledgements that outlive their requests are done.</summary>

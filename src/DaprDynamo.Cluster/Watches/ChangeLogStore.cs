@@ -14,6 +14,7 @@ internal sealed class ChangeLogStore
 {
     private const string MetadataName = "change-log";
     private const int MaxFeeds = 16;
+    private static readonly TimeSpan MaxWaitBeforeSave = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -21,7 +22,7 @@ internal sealed class ChangeLogStore
     private readonly IRecordStore _store;
     private readonly ChangeRecorder _recorder;
     private bool _needsClearing;
-    private bool _isSaved;
+    private long? _savedUpTo;
 
     private ChangeLogStore(NodeContext node, IRecordStore store, ChangeRecorder recorder, SavedChangeLog? saved)
     {
@@ -70,18 +71,36 @@ internal sealed class ChangeLogStore
         }
     }
 
-    /// <summary>Saves the log, once. Call it after the last change. If it fails, the restart counts as a crash.</summary>
-    internal async Task SaveAsync()
+    /// <summary>Saves the log after the node's last work. If that fails, the restart counts as a crash.</summary>
+    /// <param name="lastWork">Completes when no record changes any more.</param>
+    internal async Task SaveAfterAsync(Task lastWork)
     {
-        if (_isSaved)
+        try
+        {
+            await lastWork.WaitAsync(MaxWaitBeforeSave, _node.Time, CancellationToken.None);
+        }
+        catch (TimeoutException)
+        {
+            // The work waits for an unresponsive peer, and the process may be killed before it ends.
+            await SaveAsync();
+            await lastWork;
+        }
+
+        await SaveAsync();
+    }
+
+    private async Task SaveAsync()
+    {
+        var last = _recorder.Log.Last;
+        if (_savedUpTo == last)
         {
             return;
         }
 
-        _isSaved = true;
+        _savedUpTo = last;
         var expiriesUpToMs = Math.Max(ExpiriesUpToMs, _recorder.Expiries.LoggedUpToMs);
         var (after, entries) = _recorder.Log.Tail(_node.Options.Watches.SavedLogSizeBytes);
-        var feeds = EarlierFeeds.Append(new(_node.Clock.Session, _recorder.Log.Last)).TakeLast(MaxFeeds);
+        var feeds = EarlierFeeds.Append(new(_node.Clock.Session, last)).TakeLast(MaxFeeds);
         var saved = new SavedChangeLog([.. feeds], expiriesUpToMs, after, entries);
         try
         {
