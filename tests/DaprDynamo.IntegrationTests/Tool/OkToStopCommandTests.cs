@@ -14,7 +14,7 @@ public sealed class OkToStopCommandTests
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
         using var tool = new ToolRun((ClusterChoice.AddressVariable, cluster[1].Address.ToString()));
         var safe = await tool.RunAsync("ok-to-stop", "node-2", "--disk", "--wait").WithinPatienceAsync(() => cluster.Output(20));
-        Assert.Equal("Stop node-2: safe\nLose the disk of node-2: safe\n", safe.ShouldSucceed().Output.ReplaceLineEndings("\n"));
+        Assert.Equal("Stop node-2: safe\nErase the disk of node-2: safe\n", safe.ShouldSucceed().Output.ReplaceLineEndings("\n"));
 
         await cluster.StopAsync("node-3");
         var notSafe = (await tool.RunAsync("ok-to-stop", "--json")).ShouldEndWith(ExitCodes.Unsafe).Json;

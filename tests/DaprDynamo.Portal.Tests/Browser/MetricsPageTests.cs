@@ -12,7 +12,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
     {
         await portal.CreateAsync($"metrics-{Guid.NewGuid():n}", 1);
         await using var tab = await portal.OpenAsync("/charts");
-        var requests = tab.Page.GetByRole(AriaRole.Slider, new() { Name = "Requests" });
+        var requests = tab.Page.GetByRole(AriaRole.Slider, new() { Name = "Requests", Exact = true });
         await PointAtAsync(tab, requests);
         Assert.All(await tab.Page.Locator(".pointed").AllTextContentsAsync(), value => Assert.NotEmpty(value));
         await Assertions.Expect(tab.Page.GetByText("· traces")).ToHaveCountAsync(1);

@@ -171,7 +171,8 @@ public sealed class KeyPaneTests : PortalContext
         (User.MayChange, _values) = (false, values);
         var pane = RenderPane();
         Assert.DoesNotContain(pane.FindAll("button, input"), control =>
-            control.TextContent.Trim() is "Edit" or "Delete" or "Rename" or "Save result" or "Keep this value" || control.TagName == "INPUT");
+            control.TextContent.Trim() is "Edit" or "Delete" or "Rename" or "Save result" or "Keep this value"
+            || control.TagName == "INPUT");
     }
 
     [Fact]
