@@ -47,7 +47,9 @@ public class BatchTests
         {
             if (nodeId == dying.NodeId && request is RequestBundle && --messagesBefore == 0)
             {
-                dying.Crash();
+                // The current event may complete further responses, so the process ends after it.
+                scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { nodeId });
+                SynchronizationContext.Current!.Post(_ => dying.Crash(), null);
             }
         };
 

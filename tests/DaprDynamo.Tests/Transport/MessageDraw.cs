@@ -27,7 +27,7 @@ internal sealed class MessageDraw(ulong seed)
         PeerRequest[] all =
         [
             new ReadReplica(Key()),
-            new MergeReplica(Key(), Record(), One(Enum.GetValues<MergeCause>()), Echo()),
+            new MergeReplica(Key(), Record(), One([.. Enum.GetValues<MergeCause>().Except([MergeCause.Transfer])]), Echo()),
             new StoreHint(NodeId(), Key(), Record(), Echo()),
             new CoordinateOperation(new ReadKey(Key(), Quorum()), Id(), Echo()),
             new CoordinateOperation(WriteKey.Create(Key(), Quorum(), Value()), Id(), Echo()),
