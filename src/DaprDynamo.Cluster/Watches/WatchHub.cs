@@ -122,7 +122,7 @@ internal sealed class WatchHub(NodeContext node)
             _feeds = NoFeeds.AddRange(present.Select(id => KeyValuePair.Create(id, _feeds.GetValueOrDefault(id) ?? new(default, 0))));
             var reachable = _feeds.Values.Count(IsReachable);
             var wasInterrupted = _isInterrupted;
-            _isInterrupted = !isServing || reachable * 2 < present.Length || reachable < Math.Min(2, present.Length);
+            _isInterrupted = !isServing || reachable * 2 < present.Length;
             if (!hadSameMembers || wasInterrupted != _isInterrupted)
             {
                 WakeAll();
