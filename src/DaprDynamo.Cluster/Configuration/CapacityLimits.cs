@@ -57,7 +57,10 @@ public sealed record CapacityLimits
     /// <summary>How often a transfer retries after overload. The copy then fails, and is attempted again later.</summary>
     public int TransferRetries { get; init; } = 50;
 
-    /// <summary>How often a record is sent to a new owner that is overloaded. The node then keeps the record for its next pass.</summary>
+    /// <summary>
+    /// How often a record is sent to a new owner that is overloaded. The node then keeps the record for its next pass. It must suffice for
+    /// an idle owner to merge all concurrently sent records, <see cref="StorageNodeOptions.MaxBackgroundMerges"/> at a time.
+    /// </summary>
     public int HandoffAttempts { get; init; } = 20;
 
     /// <summary>How many seeds are contacted concurrently. The others take turns.</summary>

@@ -16,6 +16,7 @@ internal static class CapacityDraw
         var random = new SeedStreams(run.Seed).Open("capacities");
         var limits = run.Engine.Capacity;
         var hasFewEpochs = random.Chance(SmallShare);
+        var handoffRounds = (int)Math.Ceiling((double)run.Engine.MaxHandoffInFlight / run.Engine.MaxBackgroundMerges);
         var picked = limits with
         {
             ComparedPartitions = Pick(limits.ComparedPartitions, 1, 6),
@@ -28,7 +29,7 @@ internal static class CapacityDraw
             TransferReadRecords = Pick(limits.TransferReadRecords, 1, 3),
             ConcurrentTransferMerges = Pick(limits.ConcurrentTransferMerges, 1, 3),
             TransferRetries = Pick(limits.TransferRetries, 1, 3),
-            HandoffAttempts = Pick(limits.HandoffAttempts, 1, 3),
+            HandoffAttempts = Pick(limits.HandoffAttempts, handoffRounds, handoffRounds + 2),
             ConcurrentSeeds = Pick(limits.ConcurrentSeeds, 1, 3),
             ConcurrentBatchOperations = Pick(limits.ConcurrentBatchOperations, 1, 4),
             BundleSizeBytes = PickLong(limits.BundleSizeBytes, 1, 12),
