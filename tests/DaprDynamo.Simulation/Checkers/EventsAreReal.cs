@@ -30,7 +30,7 @@ internal sealed class EventsAreReal : IChecker
         return kind switch
         {
             _ when (kind is ChangeKind.Deleted or ChangeKind.Expired) != (tag is null) => "the kind contradicts the ETag",
-            ChangeKind.Deleted when !WasDeleted() => "the key was never deleted",
+            ChangeKind.Deleted when !WasDeleted() && !MayHaveMissedValue() => "the key was never deleted",
             ChangeKind.Expired when !run.States.Until(key, received.At).Any(state => ExpiriesOf(state.Record).Any()) =>
                 "no value had expired",
             _ when run.States.HasMerge(key, received.At, CanHaveTag) == false => "the key never had that state",
@@ -39,6 +39,10 @@ internal sealed class EventsAreReal : IChecker
 
         bool WasDeleted() =>
             run.History.Any(entry => entry.Key == key && entry.InvokedAt <= received.At && entry.Operation is WriteKey { Value: null });
+
+        // A proposal records an expiry as a tombstone. A replica that has missed the value cannot tell that from a delete.
+        bool MayHaveMissedValue() =>
+            run.MirrorPromise != MirrorPromise.Healthy && run.States.Until(key, received.At).Any(static state => state.Record.IsTombstone);
 
         bool CanHaveTag(DottedVersionVectorSet record) => ExpiriesOf(record).Prepend(0).Any(ms => RecordTag.Of(record.At(ms)) == tag);
 
