@@ -30,7 +30,9 @@ internal static class CapacityDraw
             ConcurrentTransferMerges = Pick(limits.ConcurrentTransferMerges, 1, 3),
             TransferRetries = Pick(limits.TransferRetries, 1, 3),
             HandoffAttempts = Pick(limits.HandoffAttempts, handoffRounds, handoffRounds + 2),
-            ConcurrentSeeds = Pick(limits.ConcurrentSeeds, 1, 3),
+
+            // Forming a cluster needs a round in which all seeds respond. With heavy loss, slow rounds rarely achieve that in time.
+            ConcurrentSeeds = Math.Max(Pick(limits.ConcurrentSeeds, 1, 3), run.Network.LossProbability > 0.1 ? limits.ConcurrentSeeds : 1),
             ConcurrentBatchOperations = Pick(limits.ConcurrentBatchOperations, 1, 4),
             BundleSizeBytes = PickLong(limits.BundleSizeBytes, 1, 12),
             BundleResponseSizeBytes = PickLong(limits.BundleResponseSizeBytes, 1, 12),
