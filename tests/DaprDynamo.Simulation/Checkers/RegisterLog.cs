@@ -56,4 +56,8 @@ internal sealed class RegisterLog
     internal VersionVector ForgottenBy(Key key, TimeSpan at) => !_forgotten.TryGetValue(key, out var all)
         ? VersionVector.Empty
         : all.Where(removal => removal.At <= at).Aggregate(VersionVector.Empty, (known, removal) => known.Merge(removal.Context));
+
+    /// <returns>The context of the first proposed delete that knows of some writes; null if there is none.</returns>
+    internal VersionVector? FirstDeleteCovering(Key key, VersionVector writes) =>
+        _deletes.GetValueOrDefault(key)?.Find(context => context.Descends(writes));
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Clients;
@@ -59,7 +60,7 @@ internal sealed class WriteIndex
 
             if (IssuedDelete.Of(entry) is { } delete)
             {
-                index[entry.Key].Deletes.Add(delete);
+                index[entry.Key].Deletes.Add(index.AsProposed(delete));
             }
         }
 
@@ -93,6 +94,11 @@ internal sealed class WriteIndex
     /// coordinator has made other writes.
     /// </summary>
     internal static bool IsToldAtOnce(HistoryEntry writer, Dot dot) => writer.IsAcknowledgedWrite && writer.Result!.Seen.CounterOf(dot.Actor) == dot.Counter;
+
+    /// <summary>A delete that is replayed after its tombstone was reaped reports only its own dot, not what it has removed.</summary>
+    private IssuedDelete AsProposed(IssuedDelete delete) => delete is { Entry.Result.Retry: RetryKind.Replay, Context: { } reported }
+        ? delete with { Context = _registers.FirstDeleteCovering(delete.Entry.Key, reported) ?? reported }
+        : delete;
 
     private KnownWrite WriteOf(HistoryEntry writer, Dot dot)
     {
