@@ -50,7 +50,7 @@ public readonly ref struct PackedChange
     /// </summary>
     public ulong Digest { get; }
 
-    /// <summary>What the entry says about the key.</summary>
+    /// <summary>The entry's flags.</summary>
     public ChangeTraits Traits { get; }
 
     /// <summary>How many bytes a change of this key takes.</summary>

@@ -68,7 +68,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         });
 }
 
-/// <summary>What all rounds of one attempt share.</summary>
+/// <summary>The parameters that all rounds of one attempt share.</summary>
 /// <param name="View">The cluster.</param>
 /// <param name="Key">The key.</param>
 /// <param name="KnownSince">A timestamp from before the attempt read anything; see <see cref="ClockEcho"/>.</param>

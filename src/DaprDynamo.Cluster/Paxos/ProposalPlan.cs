@@ -61,7 +61,7 @@ internal sealed class ProposalPlan
     /// </summary>
     internal bool NeedsProposal => _receipts.Count > 0 || !Change.Equals(Known);
 
-    /// <summary>Whether a client is told that its write succeeded, now or in an earlier attempt.</summary>
+    /// <summary>Whether any result reports a successful write, from this attempt or an earlier one.</summary>
     internal bool ReportsWrites =>
         _results.Exists(static result => result.Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted);
 

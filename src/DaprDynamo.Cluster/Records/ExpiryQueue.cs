@@ -263,7 +263,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
             }
         }
 
-        /// <summary>What is already due bypasses the queue, or a full queue could drop it again and again.</summary>
+        /// <summary>Logs an overdue expiry directly, because a full queue could drop it on every scan.</summary>
         private void Load(Item item)
         {
             lock (queue._lock)

@@ -3,7 +3,7 @@ using DaprDynamo.Cluster.Messages;
 
 namespace DaprDynamo.Cluster.Watches;
 
-/// <summary>What log entries report. Of several entries for one key, the last of these values counts.</summary>
+/// <summary>The reason for a log entry. When entries are merged, the highest value takes precedence.</summary>
 internal enum ChangeReason
 {
     Renewal,

@@ -107,7 +107,11 @@ internal sealed class MistakenNode(StorageNode node, SimulatedDisk disk, Planted
         StoredPages.Now(disk.Durable.ChangeRegisterAsync(
             accept.Key,
             held => held.Register is { Bytes.IsEmpty: false } register
-                ? held with { Register = new(RegisterCodec.Encode(RegisterCodec.Decode(register.Bytes) with { Promised = accept.Proposal.Id.Ballot, Accepted = null })) }
+                ? held with
+                {
+                    Register = new(RegisterCodec.Encode(
+                        RegisterCodec.Decode(register.Bytes) with { Promised = accept.Proposal.Id.Ballot, Accepted = null })),
+                }
                 : held,
             CancellationToken.None));
         return node.HandleAsync(accept with { Basis = null }, deadline, cancellationToken);

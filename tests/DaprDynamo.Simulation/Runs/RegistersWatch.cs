@@ -71,7 +71,9 @@ internal sealed class RegistersWatch(Simulator simulator, SimulatedCluster clust
             simulator.Trace.Write(
                 simulator.NowTicks,
                 nodeId,
-                $"promised {register?.Promised}, committed {register?.Committed}, accepted {register?.Accepted?.Id} {register?.Accepted?.Change} ({register?.Accepted?.Receipts.Length} receipts), {register?.Receipts.Length} receipts, for {key}: {after.Record?.Versions}");
+                $"promised {register?.Promised}, committed {register?.Committed}, accepted {register?.Accepted?.Id} "
+                + $"{register?.Accepted?.Change} ({register?.Accepted?.Receipts.Length} receipts), "
+                + $"{register?.Receipts.Length} receipts, for {key}: {after.Record?.Versions}");
             if (register is { Accepted.Change: var proposed })
             {
                 Log.AddProposed(key, proposed);

@@ -176,7 +176,8 @@ public sealed class SqliteDurabilityTests : IDisposable
 
         // As the release before has it, and something in the way of the upgrade.
         _folder.Execute(
-            "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4; CREATE TABLE registers (a)");
+            "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; "
+            + "PRAGMA user_version = 4; CREATE TABLE registers (a)");
         await Assert.ThrowsAsync<StoreDamagedException>(() => OpenAsync());
         _folder.Execute("DROP TABLE registers");
 
