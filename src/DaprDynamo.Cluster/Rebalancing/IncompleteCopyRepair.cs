@@ -82,7 +82,7 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
             // Note whether the other member's own copy of the partition was incomplete when this node last pulled from it. If so, end this
             // pull as soon as the member reports that again, because it has nothing new to offer until its copy is complete.
             var wasIncomplete = wasPulled && last.Result == PullResult.Incomplete;
-            var result = await copy.PullAsync(view, otherId, partition, _ => { }, stopping, stopIfIncomplete: wasIncomplete);
+            var (result, _) = await copy.PullAsync(view, otherId, partition, stopping, stopIfIncomplete: wasIncomplete);
             _lastPulls[(partition, otherId)] = (result, node.Time.GetTimestamp());
             if (result == PullResult.Complete && awaited.Contains(otherId))
             {

@@ -37,9 +37,8 @@ internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, 
         foreach (var partition in GetPartitionsToPush(view).Where(partition => !_pushedPartitions.Contains(partition)))
         {
             var ownerIds = view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.RemoveAll(barrier.IsDown);
-            var hasPushedRecords = await handoff.PushAsync(
-                view, partition, ownerIds, onConfirmed: _ => Task.CompletedTask, _throttle, stopping);
-            if (!hasPushedRecords)
+            var pushed = await handoff.PushAsync(view, partition, ownerIds, deleteAsync: null, _throttle, stopping);
+            if (!pushed.IsComplete)
             {
                 return false;
             }

@@ -65,8 +65,11 @@ internal sealed class OrphanedRecordCleaner(
         var notOwned = Enumerable.Range(0, view.Settings.Space.Count).Where(partition => !view.IsReplica(node.SelfId, partition));
         foreach (var partition in notOwned)
         {
-            var isConfirmed = await handoff.PushAsync(view, partition, GetRequiredOwners(view, partition), DropAsync, _throttle, stopping);
-            areAllDeleted &= isConfirmed;
+            var ownerIds = GetRequiredOwners(view, partition);
+            var pushed = await handoff.PushAsync(
+                view, partition, ownerIds, confirmed => DeleteConfirmedAsync(view, confirmed), _throttle, stopping);
+            areAllDeleted &= pushed.IsComplete && pushed.DeletedCount == pushed.ConfirmedCount;
+            count += pushed.DeletedCount;
             if (node.Members.Current.Epoch != view.Epoch)
             {
                 return false;
@@ -83,23 +86,24 @@ internal sealed class OrphanedRecordCleaner(
         }
 
         return areAllDeleted;
+    }
 
-        async Task DropAsync(IReadOnlyList<KeyValuePair<Key, StoredRecord>> confirmed)
+    /// <summary>Deletes records that the owners have confirmed, unless the record or the ring has changed since.</summary>
+    /// <returns>The number of deleted records.</returns>
+    private async Task<int> DeleteConfirmedAsync(ClusterView view, IReadOnlyList<KeyValuePair<Key, StoredRecord>> confirmed)
+    {
+        var count = 0;
+        foreach (var (key, record) in confirmed)
         {
-            foreach (var (key, record) in confirmed)
+            var isDeleted = await records.RemoveAsync(
+                key, current => current.Versions.Equals(record.Versions) && node.Members.Current.Epoch == view.Epoch);
+            if (isDeleted)
             {
-                var isDeleted = await records.RemoveAsync(
-                    key, current => current.Versions.Equals(record.Versions) && node.Members.Current.Epoch == view.Epoch);
-                if (isDeleted)
-                {
-                    count++;
-                }
-                else
-                {
-                    areAllDeleted = false;
-                }
+                count++;
             }
         }
+
+        return count;
     }
 
     /// <summary>

@@ -225,14 +225,14 @@ internal sealed class OwnershipTransfer(
         {
             while (NextPartition() is { } partition)
             {
-                var sizeBytes = 0L;
-                var sources = await copy.CopyAsync(view, partition, size => sizeBytes += size, stopping);
-                if (sources is not null)
+                var copied = await copy.CopyAsync(view, partition, stopping);
+                if (copied is not null)
                 {
-                    await ledger.SaveCopySourcesAsync(partition, sources);
+                    await ledger.SaveCopySourcesAsync(partition, copied.Sources);
                     // Mark the partition as copied, and add its size to the byte count in the same step instead of page by page. The
                     // transfer's total size is extrapolated from the bytes per copied partition, so both counts must advance together.
-                    await ledger.MarkCopiedAsync(task, partition, Interlocked.Add(ref _sizeBytesDone, sizeBytes), wasEmpty: sizeBytes == 0);
+                    var sizeBytesDone = Interlocked.Add(ref _sizeBytesDone, copied.SizeBytes);
+                    await ledger.MarkCopiedAsync(task, partition, sizeBytesDone, wasEmpty: copied.SizeBytes == 0);
                     Interlocked.Increment(ref _partitionsDone);
                 }
                 else

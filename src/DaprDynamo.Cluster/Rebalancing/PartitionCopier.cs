@@ -36,12 +36,9 @@ internal sealed class PartitionCopier(
     /// <summary>Copies a partition's records, Paxos registers and receipts (outcomes of idempotent writes).</summary>
     /// <param name="view">The view that the transfer uses.</param>
     /// <param name="partition">The partition.</param>
-    /// <param name="onMerged">Called with the size in bytes of each record, once it is durable.</param>
     /// <param name="stopping">Cancels the operation.</param>
-    /// <returns>
-    /// Which previous owners were copied from, and whether they suffice for a complete copy; null if the copy must be retried.
-    /// </returns>
-    internal async Task<CopySources?> CopyAsync(ClusterView view, int partition, Action<long> onMerged, CancellationToken stopping)
+    /// <returns>The sources and size of the copy; null if the copy must be retried.</returns>
+    internal async Task<CopiedPartition?> CopyAsync(ClusterView view, int partition, CancellationToken stopping)
     {
         foreach (var obsolete in _resumePoints.Keys.Where(source => source.Epoch != view.Epoch))
         {
@@ -52,40 +49,51 @@ internal sealed class PartitionCopier(
         var otherOwners = owners.Remove(node.SelfId);
         var outgoingOwners = otherOwners.RemoveAll(view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.Contains);
         var pulls = new Dictionary<string, PullResult>(StringComparer.Ordinal);
+        var sizeBytes = 0L;
         if (outgoingOwners.Length > 0 && !ledger.IsRefilling && !outgoingOwners.Any(barrier.IsDown))
         {
-            await CopyFromAsync(outgoingOwners);
+            sizeBytes += await CopyFromAsync(outgoingOwners);
             if (pulls.Values.All(pull => pull == PullResult.Complete))
             {
-                return CopySources.Complete;
+                return new CopiedPartition(CopySources.Complete, sizeBytes);
             }
         }
 
         // Pull from every previous owner that is not down, because any of them may be the only reachable one that has a write.
         var sources = otherOwners.RemoveAll(nodeId => pulls.ContainsKey(nodeId) || barrier.IsDown(nodeId));
         var faulty = sources.RemoveAll(nodeId => !ledger.IsRefilling || statuses.HealthOf(nodeId) is not { IsDiskFaulty: true });
-        await CopyFromAsync(sources.RemoveAll(faulty.Contains));
+        sizeBytes += await CopyFromAsync(sources.RemoveAll(faulty.Contains));
 
         // Pull from replicas with a faulty disk only if no other replica supplied data, because waiting for a faulty disk could block this
         // node's recovery from its own disk loss forever. If those replicas are skipped, IncompleteCopyRepair tries them later.
         if (!pulls.Values.Any(pull => pull is PullResult.Complete or PullResult.Incomplete))
         {
-            await CopyFromAsync(faulty);
+            sizeBytes += await CopyFromAsync(faulty);
         }
 
         var isNothingAvailable = pulls.Values.All(pull => pull == PullResult.NotRefilled);
         _awaitedOwnersByPartition[partition] = isNothingAvailable ? otherOwners.RemoveAll(pulls.ContainsKey) : [];
-        return IsCopied(view, partition, otherOwners, pulls)
-            ? CopySources.Create(view.Members, owners, node.SelfId)
-                .WithCompletedTransfersFrom(pulls.Keys.Where(sourceId => pulls[sourceId] == PullResult.Complete))
-            : null;
-
-        async Task CopyFromAsync(ImmutableArray<string> sourceIds)
+        if (!IsCopied(view, partition, otherOwners, pulls))
         {
+            return null;
+        }
+
+        var completeSourceIds = pulls.Keys.Where(sourceId => pulls[sourceId] == PullResult.Complete);
+        return new CopiedPartition(
+            CopySources.Create(view.Members, owners, node.SelfId).WithCompletedTransfersFrom(completeSourceIds), sizeBytes);
+
+        // Pulls from one member after another until a pull fails, and returns the size of the merged records in bytes.
+        async Task<long> CopyFromAsync(ImmutableArray<string> sourceIds)
+        {
+            var pulledSizeBytes = 0L;
             foreach (var sourceId in sourceIds.TakeWhile(_ => !pulls.ContainsValue(PullResult.Failed)))
             {
-                pulls[sourceId] = await PullAsync(view, sourceId, partition, onMerged, stopping);
+                var pull = await PullAsync(view, sourceId, partition, stopping);
+                pulls[sourceId] = pull.Result;
+                pulledSizeBytes += pull.SizeBytes;
             }
+
+            return pulledSizeBytes;
         }
     }
 
@@ -135,15 +143,15 @@ internal sealed class PartitionCopier(
     /// <param name="view">The view that the transfer uses.</param>
     /// <param name="sourceId">The member to pull from.</param>
     /// <param name="partition">The partition.</param>
-    /// <param name="onMerged">Called with the size in bytes of each record, once it is durable.</param>
     /// <param name="stopping">Cancels the operation.</param>
     /// <param name="stopIfIncomplete">Whether to stop as soon as the member reports that its copy is incomplete.</param>
-    internal async Task<PullResult> PullAsync(
-        ClusterView view, string sourceId, int partition, Action<long> onMerged, CancellationToken stopping, bool stopIfIncomplete = false)
+    internal async Task<PullOutcome> PullAsync(
+        ClusterView view, string sourceId, int partition, CancellationToken stopping, bool stopIfIncomplete = false)
     {
         var source = new PullSource(view.Epoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.DiskGeneration ?? 0);
         var (after, isIncomplete) = _resumePoints.TryGetValue(source, out var resumePoint) ? resumePoint : (null, false);
         var retries = 0;
+        var sizeBytes = 0L;
         if (!_throttles.TryTake(out var throttle))
         {
             throttle = new BackgroundThrottle(node.Time);
@@ -166,15 +174,17 @@ internal sealed class PartitionCopier(
 
                 if (response is not RecordsPulled page)
                 {
-                    return response is PeerFailure { Kind: PeerFailureKind.NotCopied } ? PullResult.NotRefilled : PullResult.Failed;
+                    var isNotRefilled = response is PeerFailure { Kind: PeerFailureKind.NotCopied };
+                    return new(isNotRefilled ? PullResult.NotRefilled : PullResult.Failed, sizeBytes);
                 }
 
-                var isMerged = await applier.ApplyAsync(view, page, started, onMerged, stopping);
+                var isMerged = await applier.ApplyAsync(view, page, started, stopping);
                 if (!isMerged)
                 {
-                    return PullResult.Failed;
+                    return new(PullResult.Failed, sizeBytes);
                 }
 
+                sizeBytes += page.Records.Sum(record => OwnershipTransfer.SizeBytesOf(record.Key, record.Value));
                 if (TransferPageApplier.LastKeyOf(page) is not null)
                 {
                     await throttle.PauseAfterStepAsync(started, stopping, node.ClientLatency.BackgroundSlowdownFactor);
@@ -183,14 +193,14 @@ internal sealed class PartitionCopier(
                 var hasAllReceipts = !page.HasReceipts || await receipts.PullAsync(view, sourceId, partition, throttle, stopping);
                 if (!hasAllReceipts)
                 {
-                    return PullResult.Failed;
+                    return new(PullResult.Failed, sizeBytes);
                 }
 
                 isIncomplete |= page.IsIncomplete;
                 if (page.IsLast || (isIncomplete && stopIfIncomplete))
                 {
                     _resumePoints.TryRemove(source, out _);
-                    return isIncomplete ? PullResult.Incomplete : PullResult.Complete;
+                    return new(isIncomplete ? PullResult.Incomplete : PullResult.Complete, sizeBytes);
                 }
 
                 retries = 0;
@@ -198,7 +208,7 @@ internal sealed class PartitionCopier(
                 _resumePoints[source] = (after!, isIncomplete);
                 if (node.Members.Current.Epoch != view.Epoch)
                 {
-                    return PullResult.Failed;
+                    return new(PullResult.Failed, sizeBytes);
                 }
             }
         }
@@ -214,6 +224,16 @@ internal sealed class PartitionCopier(
     /// </summary>
     private readonly record struct PullSource(ulong Epoch, int Partition, string SourceId, ulong DiskGeneration);
 }
+
+/// <summary>A partition that this node has copied.</summary>
+/// <param name="Sources">Which previous owners were copied from, and whether they suffice for a complete copy.</param>
+/// <param name="SizeBytes">The size of the records that the last attempt merged.</param>
+internal sealed record CopiedPartition(CopySources Sources, long SizeBytes);
+
+/// <summary>How a pull from one member ended, and how much data it transferred.</summary>
+/// <param name="Result">How the pull ended.</param>
+/// <param name="SizeBytes">The size of the records in the pages that were merged completely.</param>
+internal readonly record struct PullOutcome(PullResult Result, long SizeBytes);
 
 /// <summary>The result of pulling a partition from one member.</summary>
 internal enum PullResult

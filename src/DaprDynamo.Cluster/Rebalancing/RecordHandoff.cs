@@ -25,20 +25,24 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
     /// <param name="ownerIds">
     /// The owners that must hold the records. If this is empty, the handoff fails unless there are no records.
     /// </param>
-    /// <param name="onConfirmed">Called for each page with the records that all those owners have confirmed.</param>
+    /// <param name="deleteAsync">
+    /// Deletes the local copies of one page's records that all those owners have confirmed, and returns how many it deleted. Null keeps
+    /// the local copies.
+    /// </param>
     /// <param name="throttle">The calling loop's throttle.</param>
     /// <param name="stopping">Cancels the operation.</param>
-    /// <returns>True if the owners hold every record; false if the handoff must be retried.</returns>
-    internal async Task<bool> PushAsync(
+    internal async Task<HandoffResult> PushAsync(
         ClusterView view,
         int partition,
         ImmutableArray<string> ownerIds,
-        Func<IReadOnlyList<KeyValuePair<Key, StoredRecord>>, Task> onConfirmed,
+        Func<IReadOnlyList<KeyValuePair<Key, StoredRecord>>, Task<int>>? deleteAsync,
         BackgroundThrottle throttle,
         CancellationToken stopping)
     {
         var pageRecords = node.Options.Capacity.PageRecords;
         var areAllConfirmed = true;
+        var confirmedCount = 0;
+        var deletedCount = 0;
         Key? after = null;
         while (true)
         {
@@ -48,18 +52,23 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
             {
                 if (ownerIds.IsEmpty)
                 {
-                    return false;
+                    return new(IsComplete: false, confirmedCount, deletedCount);
                 }
 
                 var confirmed = await PushPageAsync(view, ownerIds, partition, after, page, stopping);
-                await onConfirmed(confirmed);
+                confirmedCount += confirmed.Count;
+                if (deleteAsync is not null)
+                {
+                    deletedCount += await deleteAsync(confirmed);
+                }
+
                 areAllConfirmed &= confirmed.Count == page.Count;
                 await throttle.PauseAfterStepAsync(started, stopping);
             }
 
             if (page.Count < pageRecords || node.Members.Current.Epoch != view.Epoch)
             {
-                return areAllConfirmed && node.Members.Current.Epoch == view.Epoch;
+                return new(IsComplete: areAllConfirmed && node.Members.Current.Epoch == view.Epoch, confirmedCount, deletedCount);
             }
 
             after = page[^1].Key;
@@ -131,3 +140,9 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         return false;
     }
 }
+
+/// <summary>The result of pushing a partition's records to its owners.</summary>
+/// <param name="IsComplete">True if the owners hold every record; false if the handoff must be retried.</param>
+/// <param name="ConfirmedCount">The number of records that all owners have confirmed.</param>
+/// <param name="DeletedCount">The number of confirmed records whose local copies were deleted.</param>
+internal readonly record struct HandoffResult(bool IsComplete, int ConfirmedCount, int DeletedCount);

@@ -19,15 +19,14 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
     /// <param name="view">The view that the transfer uses.</param>
     /// <param name="page">The page that the source sent.</param>
     /// <param name="pulledAt">A timestamp from before the page was requested, which bounds the age of its records.</param>
-    /// <param name="onMerged">Called with the size in bytes of each record, once it is durable.</param>
     /// <param name="stopping">Cancels the operation.</param>
     /// <returns>True if the whole page is durable; false if it must be retried.</returns>
-    internal async Task<bool> ApplyAsync(
-        ClusterView view, RecordsPulled page, long pulledAt, Action<long> onMerged, CancellationToken stopping)
+    internal async Task<bool> ApplyAsync(ClusterView view, RecordsPulled page, long pulledAt, CancellationToken stopping)
     {
         // Merge the page's stored values (records) before its Paxos state (registers). A key's Paxos state must never mark a proposal as
         // committed before the key's stored value contains that proposal's write.
-        var hasMergedRecords = await MergeRecordsAsync(view, page, pulledAt, onMerged, stopping);
+        var hasMergedRecords = await MergeInBatchesAsync(
+            page.Records, (key, versions) => MergeRecordAsync(view, key, versions, pulledAt), stopping);
         if (!hasMergedRecords)
         {
             return false;
@@ -45,14 +44,6 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
         var register = page.Registers.LastOrDefault().Key;
         return record is null || (register is not null && register > record) ? register : record;
     }
-
-    private Task<bool> MergeRecordsAsync(
-        ClusterView view, RecordsPulled page, long pulledAt, Action<long> onMerged, CancellationToken stopping) =>
-        MergeInBatchesAsync(
-            page.Records,
-            (key, versions) => MergeRecordAsync(view, key, versions, pulledAt),
-            (key, versions) => onMerged(OwnershipTransfer.SizeBytesOf(key, versions)),
-            stopping);
 
     private async Task<MergeResult> MergeRecordAsync(ClusterView view, Key key, DottedVersionVectorSet versions, long pulledAt)
     {
@@ -76,7 +67,7 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
     private async Task<bool> MergeRegistersAsync(RecordsPulled page, CancellationToken stopping)
     {
         await registers.RaiseHighestDroppedBallotAsync(page.DroppedUpTo);
-        return await MergeInBatchesAsync(page.Registers, ApplyAsync, static (_, _) => { }, stopping);
+        return await MergeInBatchesAsync(page.Registers, ApplyAsync, stopping);
     }
 
     private async Task<MergeResult> ApplyAsync(Key key, Register register)
@@ -101,12 +92,10 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
     /// <summary>Merges entries in concurrent batches, and halves the batch size whenever the store is busy.</summary>
     /// <param name="entries">The entries to merge.</param>
     /// <param name="mergeAsync">Merges one entry.</param>
-    /// <param name="onMerged">Called for each merged entry, never concurrently.</param>
     /// <param name="stopping">Cancels the operation.</param>
     /// <returns>False if the store stays busy, or a merge fails for another reason.</returns>
     private async Task<bool> MergeInBatchesAsync<T>(
-        IEnumerable<KeyValuePair<Key, T>> entries, Func<Key, T, Task<MergeResult>> mergeAsync, Action<Key, T> onMerged,
-        CancellationToken stopping)
+        IEnumerable<KeyValuePair<Key, T>> entries, Func<Key, T, Task<MergeResult>> mergeAsync, CancellationToken stopping)
     {
         var remaining = new Queue<KeyValuePair<Key, T>>(entries);
         var batchSize = node.Options.Capacity.ConcurrentTransferMerges;
@@ -117,11 +106,7 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
             var results = await Task.WhenAll(batch.Select(pair => mergeAsync(pair.Key, pair.Value)));
             foreach (var (pair, result) in batch.Zip(results))
             {
-                if (result == MergeResult.Merged)
-                {
-                    onMerged(pair.Key, pair.Value);
-                }
-                else
+                if (result != MergeResult.Merged)
                 {
                     remaining.Enqueue(pair);
                 }

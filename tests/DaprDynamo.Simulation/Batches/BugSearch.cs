@@ -77,23 +77,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
 
     /// <summary>Tries consecutive seeds until one reveals the bug.</summary>
     /// <returns>The seed and its violation; null if none of <see cref="MaxSeeds"/> seeds reveals the bug.</returns>
-    internal (long Seed, string Violation)? FindRevealingSeed(long first, int threads, CancellationToken cancellationToken = default)
-    {
-        (long Seed, string Violation)? caught = null;
-        SeedThreads.ForEach(
-            first,
-            MaxSeeds,
-            threads,
-            seed =>
-            {
-                if (RunWithBug(seed) is { } violation)
-                {
-                    caught = (seed, violation);
-                }
-
-                return caught is null;
-            },
-            cancellationToken);
-        return caught;
-    }
+    internal (long Seed, string Violation)? FindRevealingSeed(long first, int threads, CancellationToken cancellationToken = default) =>
+        SeedThreads.FindAny<(long, string)>(
+            first, MaxSeeds, threads, seed => RunWithBug(seed) is { } violation ? (seed, violation) : null, cancellationToken);
 }

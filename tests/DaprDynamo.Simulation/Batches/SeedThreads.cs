@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace DaprDynamo.Simulation.Batches;
 
 /// <summary>
@@ -6,13 +8,19 @@ namespace DaprDynamo.Simulation.Batches;
 internal static class SeedThreads
 {
     /// <summary>Calls <paramref name="run"/> for every seed, until one call returns false or all are done.</summary>
-    internal static void ForEach(long first, int count, int threads, Func<long, bool> run, CancellationToken cancellationToken = default)
+    internal static void ForEach(long first, int count, int threads, Func<long, bool> run, CancellationToken cancellationToken = default) =>
+        FindAny<long>(first, count, threads, seed => run(seed) ? null : seed, cancellationToken);
+
+    /// <summary>Calls <paramref name="run"/> for every seed, until one call returns a result or all are done.</summary>
+    /// <returns>The result that was found first; null if no seed has one.</returns>
+    internal static T? FindAny<T>(long first, int count, int threads, Func<long, T?> run, CancellationToken cancellationToken = default)
+        where T : struct
     {
         var next = -1;
-        var isStopped = 0;
+        var results = new ConcurrentQueue<T>();
         var workers = Enumerable.Range(0, threads).Select(_ => new Thread(() =>
         {
-            while (Volatile.Read(ref isStopped) == 0 && !cancellationToken.IsCancellationRequested)
+            while (results.IsEmpty && !cancellationToken.IsCancellationRequested)
             {
                 var number = Interlocked.Increment(ref next);
                 if (number >= count)
@@ -20,14 +28,15 @@ internal static class SeedThreads
                     return;
                 }
 
-                var shouldContinue = run(first + number);
-                if (!shouldContinue)
+                var result = run(first + number);
+                if (result is not null)
                 {
-                    Volatile.Write(ref isStopped, 1);
+                    results.Enqueue(result.Value);
                 }
             }
         })).ToList();
         workers.ForEach(worker => worker.Start());
         workers.ForEach(worker => worker.Join());
+        return results.IsEmpty ? null : results.First();
     }
 }
