@@ -15,18 +15,19 @@ public sealed class AdminService
 {
     private readonly NodeContext _node;
     private readonly TransferLedger _ledger;
-    private readonly LocalRecords _records;
+    private readonly HashTrees _trees;
     private readonly HintStore _hints;
     private readonly FailureDetector _detector;
     private readonly PeerStatusTable _statuses;
     private readonly RingMaintenance _ring;
+    private readonly RingChangeCoordinator _ringChanges;
     private readonly ReplicaMaintenance _maintenance;
     private readonly HealthMonitoring _health;
 
     internal AdminService(
         NodeContext node,
         TransferLedger ledger,
-        LocalRecords records,
+        HashTrees trees,
         HintStore hints,
         FailureDetector detector,
         PeerStatusTable statuses,
@@ -36,11 +37,12 @@ public sealed class AdminService
     {
         _node = node;
         _ledger = ledger;
-        _records = records;
+        _trees = trees;
         _hints = hints;
         _detector = detector;
         _statuses = statuses;
         _ring = ring;
+        _ringChanges = ring.Coordinator;
         _maintenance = maintenance;
         _health = health;
     }
@@ -56,10 +58,10 @@ public sealed class AdminService
 
     /// <summary>The root of each partition's hash tree; null if the tree is not built yet, or the node is not a replica.</summary>
     public IReadOnlyList<ulong?> HashTreeRoots =>
-        [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _records.Trees.TreeOf(partition)?.Root)];
+        [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _trees.TreeOf(partition)?.Root)];
 
     /// <summary>The number of keys that have expired but are still stored. The store's own key count includes them.</summary>
-    public long ExpiredKeyCount => _records.Trees.CountExpired(_node.ClusterTime.NowMs);
+    public long ExpiredKeyCount => _trees.CountExpired(_node.ClusterTime.NowMs);
 
     /// <summary>A description of the disk's fault; null unless the disk is stalled or failing.</summary>
     public string? DiskProblem => _node.Disk.Problem;
@@ -67,26 +69,26 @@ public sealed class AdminService
     /// <summary>
     /// A message that says what this node's own ring change (a join, leave or removal) is waiting for; null if it is not waiting.
     /// </summary>
-    public string? ChangeWaitReason => _ring.Coordinator.WaitReason;
+    public string? ChangeWaitReason => _ringChanges.WaitReason;
 
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>
-    public bool HasLeft => _ring.Coordinator.HasLeft;
+    public bool HasLeft => _ringChanges.HasLeft;
 
     /// <summary>
     /// Requests that this node transfer all its partitions to the other members and leave the cluster. If the node restarts before the
     /// leave has begun, the request is forgotten.
     /// </summary>
-    public void Leave() => _ring.Coordinator.RequestLeave();
+    public void Leave() => _ringChanges.RequestLeave();
 
     /// <summary>Removes a dead member from the cluster. The other members acquire its partitions.</summary>
     /// <param name="nodeId">The member.</param>
     /// <param name="isForced">Whether to proceed even if the member responds, or most members do not.</param>
     /// <returns><see cref="RingChangeStarted"/> or <see cref="RingChangeRejected"/>.</returns>
-    public Task<RingChangeResult> RemoveAsync(string nodeId, bool isForced) => _ring.Coordinator.RemoveAsync(nodeId, isForced);
+    public Task<RingChangeResult> RemoveAsync(string nodeId, bool isForced) => _ringChanges.RemoveAsync(nodeId, isForced);
 
     /// <summary>Starts one step of rebalancing. Call it again until the ring is balanced.</summary>
     /// <returns><see cref="RingChangeStarted"/>, <see cref="RingChangeRejected"/> or <see cref="RingAlreadyBalanced"/>.</returns>
-    public Task<RingChangeResult> RebalanceAsync() => _ring.Coordinator.RebalanceAsync();
+    public Task<RingChangeResult> RebalanceAsync() => _ringChanges.RebalanceAsync();
 
     /// <summary>
     /// Returns a member's last reported progress in copying partitions; <see cref="TransferProgress.None"/> if the member does not respond.

@@ -10,12 +10,12 @@ internal sealed class HealthMonitoring
 {
     internal HealthMonitoring(
         NodeContext node, IRecordStore store, LocalState local, PeerServices peers, MemberGossip gossip, RingMaintenance ring,
-        ReplicaMaintenance maintenance)
+        ReplicaMaintenance maintenance, RestoredBackupCheck backupCheck)
     {
         var catchUp = new CatchUpTracker(node, local.Ledger, peers.Statuses, maintenance.ExchangeScheduler);
         Readiness = new ReadinessMonitor(node, gossip, local.Ledger, local.Hints, peers.Detector, ring.Transfer, catchUp);
         StopCheck = new StopCheck(node, gossip, ring.Coordinator, local.Hints, peers.Client, maintenance.ExchangeScheduler);
-        Loops = [gossip.BackupCheck.RunAfterCheck(Readiness.RunAsync), new DiskMonitor(node, store, peers.Statuses).RunAsync];
+        Loops = [backupCheck.RunAfterCheck(Readiness.RunAsync), new DiskMonitor(node, store, peers.Statuses).RunAsync];
     }
 
     internal ReadinessMonitor Readiness { get; }

@@ -23,6 +23,8 @@ internal sealed class PeerRequestHandler(
     KeyLister lister,
     ChangeLogServer changes,
     MemberGossip gossip,
+    MemberSync memberSync,
+    DiskWatermarkUpdater watermarks,
     RingMaintenance ring,
     ReplicaMaintenance maintenance,
     ReadinessMonitor readiness) : IPeerRequestHandler
@@ -76,10 +78,10 @@ internal sealed class PeerRequestHandler(
                 ReapTombstones reap => await maintenance.TombstoneResponder.ReapAsync(reap),
 
                 // Heartbeats, membership and ring changes.
-                Ping => gossip.BackupCheck.WatermarkUpdater.AddWatermarks(
+                Ping => watermarks.AddWatermarks(
                     ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(request.SenderId) }, request.SenderId),
                 FindCluster find => gossip.Respond(find),
-                SyncMembers sync => await gossip.Sync.RespondAsync(sync),
+                SyncMembers sync => await memberSync.RespondAsync(sync),
                 PrepareChange prepare => ring.Leases.Respond(prepare),
                 WithdrawChange => ring.Leases.Release(request.SenderId),
                 BeginRebalance => await ring.Coordinator.BeginRebalanceAsync(),

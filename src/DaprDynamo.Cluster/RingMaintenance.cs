@@ -18,7 +18,7 @@ internal sealed class RingMaintenance
 
     internal RingMaintenance(
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier, MemberGossip gossip,
-        Random random)
+        RestoredBackupCheck backupCheck, Random random)
     {
         _node = node;
         _epochs = epochs;
@@ -36,9 +36,9 @@ internal sealed class RingMaintenance
         var leader = new RingChangeLeader(node, peers.Client, peers.Detector, barrier, Transfer, local.Hints);
         Coordinator = new RingChangeCoordinator(node, peers.Client, peers.Detector, Leases, proposals, leader, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
-        var orphans = new OrphanedRecordCleaner(node, local.Ledger, local.Records, peers.Detector, barrier, handoff, registerCleaner);
-        Loops =
-            [Coordinator.RunAsync, gossip.BackupCheck.RunAfterCheck(Transfer.RunAsync), gossip.BackupCheck.RunAfterCheck(orphans.RunAsync)];
+        var orphans = new OrphanedRecordCleaner(
+            node, local.Ledger, local.Records, local.Records.Trees, peers.Detector, barrier, handoff, registerCleaner);
+        Loops = [Coordinator.RunAsync, backupCheck.RunAfterCheck(Transfer.RunAsync), backupCheck.RunAfterCheck(orphans.RunAsync)];
     }
 
     /// <summary>Drives joins, leaves, removals and rebalancing.</summary>

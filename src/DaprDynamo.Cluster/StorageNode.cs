@@ -55,9 +55,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var bootstrapper = new ClusterBootstrapper(node, local.Ledger, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, local.Ledger, replicas, backupCheck);
         _gossip = new MemberGossip(node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, backupCheck, forGossip);
-        var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, forChanges);
+        var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, backupCheck, forChanges);
         var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, backupCheck, forExchanges);
-        _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance);
+        _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance, backupCheck);
 
         // Create the components that execute client operations.
         _background = new BackgroundWork(node.Options.MaxBackgroundTasks, node.Logger);
@@ -76,14 +76,14 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var scan =
             new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinBudgetAsync);
         Keys = new KeyService(router, batches, scan);
-        Admin =
-            new AdminService(node, local.Ledger, local.Records, local.Hints, peers.Detector, peers.Statuses, ring, maintenance, _health);
+        Admin = new AdminService(
+            node, local.Ledger, local.Records.Trees, local.Hints, peers.Detector, peers.Statuses, ring, maintenance, _health);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
         _peerRequests = new PeerRequestHandler(
             new RingEpochGate(node.Members, backupCheck), router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
-            lister, Watches.ChangeLogServer, _gossip, ring, maintenance, _health.Readiness);
+            lister, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance, _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [

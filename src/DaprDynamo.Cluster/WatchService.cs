@@ -33,11 +33,13 @@ public sealed class WatchService
         _node = node;
         _background = new(node.Options.MaxBackgroundTasks, node.Logger);
         _hub = new WatchHub(node);
-        ChangeLogServer = new ChangeLogServer(node, records.Recorder.Log, savedLog.EarlierRunEndPositions);
+        var recorder = records.Recorder;
+        ChangeLogServer = new ChangeLogServer(node, recorder.Log, savedLog.EarlierRunEndPositions);
         _logs = new ChangeLogClient(node, peers.Client, peers.Detector, ChangeLogServer);
         _states = new(new KeyStateReader(node, epochs, peers.Client, peers.Detector).ReadAsync, _background, node.Time, node.Logger);
         _reads = new(ReadAsync, _background, node.Time, node.Logger);
-        var expiries = new ExpiryNotifier(node, records, ChangeLogServer, savedLog.ExpiriesLoggedUpToMs);
+        var expiries = new ExpiryNotifier(
+            node, records, records.Trees, recorder.Expiries, recorder.Log, ChangeLogServer, savedLog.ExpiriesLoggedUpToMs);
         Loops =
             [new ChangeFeedFollower(node, _logs, _hub, isServing).RunAsync, expiries.AdvanceAsync, expiries.LoadAsync, savedLog.RunAsync];
 

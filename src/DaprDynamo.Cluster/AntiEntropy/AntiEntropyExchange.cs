@@ -20,6 +20,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 internal sealed class AntiEntropyExchange(
     NodeContext node,
     LocalRecords records,
+    HashTrees trees,
     TransferLedger ledger,
     ReplicaClient replicas,
     ClusterView view,
@@ -104,7 +105,7 @@ internal sealed class AntiEntropyExchange(
         var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
         foreach (var partition in shared.TakeWhile(_ => roots.Count < node.Options.Capacity.ComparedPartitions))
         {
-            if (!ledger.NeedsRefill(partition) && records.Trees.TreeOf(partition) is { } tree)
+            if (!ledger.NeedsRefill(partition) && trees.TreeOf(partition) is { } tree)
             {
                 roots.Add(new PartitionRoot(partition, tree.Root));
             }
@@ -123,7 +124,7 @@ internal sealed class AntiEntropyExchange(
     /// <returns>Whether the whole partition was processed; false if the exchange was aborted, or the local tree is missing.</returns>
     private async Task<bool> RepairPartitionAsync(PartitionLeaves theirs, CancellationToken stopping)
     {
-        if (records.Trees.TreeOf(theirs.Partition) is not { } tree)
+        if (trees.TreeOf(theirs.Partition) is not { } tree)
         {
             return false;
         }
@@ -178,7 +179,7 @@ internal sealed class AntiEntropyExchange(
         var isRepeated = phantoms.RecordDifferenceAndCheckRepeated(peerId, theirs, tree);
         if (isRepeated)
         {
-            records.Trees.Invalidate(theirs.Partition);
+            trees.Invalidate(theirs.Partition);
         }
     }
 

@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <summary>
 /// Responds to a peer's <see cref="AntiEntropyExchange"/> by reporting the Merkle trees and keys that differ from the peer's.
 /// </summary>
-internal sealed class ExchangeResponder(NodeContext node, LocalRecords records)
+internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, HashTrees trees)
 {
     // The limits on how many differing partitions and keys one anti-entropy response lists. They keep the response far below the maximum
     // message size.
@@ -24,7 +24,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records)
         var notReady = ImmutableArray.CreateBuilder<int>();
         foreach (var (partition, root) in request.Roots.Where(root => IsValidPartition(root.Partition)))
         {
-            var tree = records.Trees.TreeOf(partition);
+            var tree = trees.TreeOf(partition);
             if (tree is null)
             {
                 notReady.Add(partition);

@@ -12,7 +12,8 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// the next one with that peer runs sooner.
 /// </summary>
 internal sealed class ExchangeScheduler(
-    NodeContext node, TransferLedger ledger, LocalRecords records, ReplicaClient replicas, FailureDetector detector, Random random)
+    NodeContext node, TransferLedger ledger, LocalRecords records, HashTrees trees, ReplicaClient replicas, FailureDetector detector,
+    Random random)
 {
     private static readonly TimeSpan MinPauseBetweenExchanges = TimeSpan.FromMilliseconds(250);
 
@@ -81,7 +82,7 @@ internal sealed class ExchangeScheduler(
         try
         {
             var exchange = new AntiEntropyExchange(
-                node, records, ledger, replicas, view, peerId, _throttle, _unexplainedTreeDifferences, CompletedComparisons)
+                node, records, trees, ledger, replicas, view, peerId, _throttle, _unexplainedTreeDifferences, CompletedComparisons)
             {
                 ContinuesAfterRejectedRepairs = IsExpedited(peerId),
             };

@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// Builds missing Merkle trees from the store, one partition at a time. It also rebuilds the existing trees periodically, as a scrub:
 /// reading every record reveals corruption in rarely read keys while the other replicas can still repair it.
 /// </summary>
-internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
+internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records, HashTrees trees, ExpiryQueue expiryQueue)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -32,7 +32,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
             var hasFailed = false;
             for (var partition = 0; partition < view.Settings.Space.Count; partition++)
             {
-                var needsBuild = records.Trees.TreeOf(partition) is null || (isScrubDue && partition == next);
+                var needsBuild = trees.TreeOf(partition) is null || (isScrubDue && partition == next);
                 if (needsBuild && view.IsReplica(node.SelfId, partition))
                 {
                     var isBuilt = await BuildAsync(partition, throttle, stopping);
@@ -51,12 +51,12 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
 
     private async Task<bool> BuildAsync(int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        records.Trees.BeginBuilding(partition);
+        trees.BeginBuilding(partition);
         Dictionary<Key, RecordSummary>? found = null;
         try
         {
             var summaries = await ReadPartitionSummariesAsync(partition, throttle, stopping);
-            foreach (var key in await records.Trees.BlockUpdatesAsync(partition))
+            foreach (var key in await trees.BlockUpdatesAsync(partition))
             {
                 summaries[key] = await ReadRecordSummaryAsync(key, stopping);
             }
@@ -69,7 +69,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
         }
         finally
         {
-            records.Trees.EndBuilding(partition, found);
+            trees.EndBuilding(partition, found);
         }
 
         return found is not null;
@@ -91,7 +91,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records)
         int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
         var summaries = new Dictionary<Key, RecordSummary>();
-        using var expiries = records.Recorder.Expiries.BeginScan(partition);
+        using var expiries = expiryQueue.BeginScan(partition);
         await foreach (var page in records.ScanAsync(partition, throttle, stopping))
         {
             foreach (var (key, record) in page)

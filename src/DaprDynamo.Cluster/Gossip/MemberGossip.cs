@@ -28,14 +28,8 @@ internal sealed class MemberGossip(
 
     private long _initialSyncStartedAt = node.Time.GetTimestamp();
 
-    /// <summary>The component that exchanges member records with one peer at a time.</summary>
-    internal MemberSync Sync => sync;
-
     /// <summary>Asks the seed nodes for the new addresses of members whose addresses have changed.</summary>
     internal SeedSync Seeds { get; } = new(node, statuses, bootstrapper, sync);
-
-    /// <summary>The startup check for a data directory that was restored from a backup.</summary>
-    internal RestoredBackupCheck BackupCheck => backupCheck;
 
     /// <summary>
     /// Whether the node has completed its initial membership sync, and so may serve clients. See <see cref="UpdateServingStateAsync"/>.

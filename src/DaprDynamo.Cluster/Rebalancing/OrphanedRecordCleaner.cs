@@ -17,6 +17,7 @@ internal sealed class OrphanedRecordCleaner(
     NodeContext node,
     TransferLedger ledger,
     LocalRecords records,
+    HashTrees trees,
     FailureDetector detector,
     RingChangeBarrier barrier,
     RecordHandoff handoff,
@@ -75,7 +76,7 @@ internal sealed class OrphanedRecordCleaner(
                 return false;
             }
 
-            records.Trees.Invalidate(partition);
+            trees.Invalidate(partition);
             await registers.DeleteOrphansAsync(view, partition, _throttle, stopping);
         }
 

@@ -13,7 +13,9 @@ namespace DaprDynamo.Cluster.Watches;
 /// <param name="source">The server of the change log, which knows whether any watch may need the expiries.</param>
 /// <param name="earlierUpToMs">The time up to which expiries were logged before the node restarted; see
 /// <see cref="ChangeLogStore.ExpiriesLoggedUpToMs"/>.</param>
-internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, ChangeLogServer source, long earlierUpToMs)
+internal sealed class ExpiryNotifier(
+    NodeContext node, LocalRecords records, HashTrees trees, ExpiryQueue queue, ChangeLog log, ChangeLogServer source,
+    long earlierUpToMs)
 {
     /// <summary>
     /// The delay between a value's expiry and its entry in the change log. Without it, a client could receive the expiry event and then
@@ -27,8 +29,6 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
 
     private bool _hasStarted;
 
-    private ExpiryQueue Queue => records.Recorder.Expiries;
-
     internal async Task AdvanceAsync(CancellationToken stopping)
     {
         while (true)
@@ -40,11 +40,11 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
             }
 
             InitializeOnFirstCall(nowMs);
-            Queue.RewindTo(nowMs);
+            queue.RewindTo(nowMs);
             var isDone = false;
             while (!isDone)
             {
-                isDone = Queue.AdvanceTo(nowMs - ExpiryLoggingDelayMs, MaxExpiriesPerLockHold);
+                isDone = queue.AdvanceTo(nowMs - ExpiryLoggingDelayMs, MaxExpiriesPerLockHold);
             }
         }
     }
@@ -61,17 +61,17 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
                 continue;
             }
 
-            if (source.IsIdle && Queue.HasOverflowed && node.ClusterTime.Read() is { IsKnown: true } now)
+            if (source.IsIdle && queue.HasOverflowed && node.ClusterTime.Read() is { IsKnown: true } now)
             {
                 // The expiry queue has overflowed, but no watch has read this node's change log for a long time. Skip the overdue expiries
                 // instead of scanning the store for them. Mark the log as having lost entries, so that a watch that resumes from an older
                 // position learns that it has missed events.
-                Queue.SkipTo(now.Ms - ExpiryLoggingDelayMs);
-                records.Recorder.Log.MarkEntriesLost();
+                queue.SkipTo(now.Ms - ExpiryLoggingDelayMs);
+                log.MarkEntriesLost();
                 continue;
             }
 
-            if (Queue.HasOverflowed)
+            if (queue.HasOverflowed)
             {
                 node.Alerts.Warn(OverflowAlert, "This node stores more values with a TTL than its expiry queue holds. "
                     + "It finds the others by scanning its store, so watches may receive 'expired' events late.");
@@ -82,7 +82,7 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
                 await ScanAsync(partition, throttle, stopping);
             }
 
-            if (!Queue.HasOverflowed)
+            if (!queue.HasOverflowed)
             {
                 node.Alerts.Resolve(OverflowAlert);
             }
@@ -104,10 +104,10 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
         _hasStarted = true;
         var startedAtMs = nowMs - node.Clock.Now.ClockMs - ExpiryLoggingDelayMs;
         var isRecent = startedAtMs - earlierUpToMs <= node.Options.Watches.LogRetentionMs;
-        Queue.SkipTo(isRecent ? earlierUpToMs : startedAtMs);
+        queue.SkipTo(isRecent ? earlierUpToMs : startedAtMs);
         if (earlierUpToMs != 0 && !isRecent)
         {
-            records.Recorder.Log.MarkEntriesLost();
+            log.MarkEntriesLost();
         }
     }
 
@@ -116,12 +116,12 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, Cha
     /// built is left out, because the build loads its expiries.
     /// </summary>
     private bool NeedsScan(int partition) =>
-        _hasStarted && Queue.NeedsScan(partition)
-        && (records.Trees.TreeOf(partition) is not null || !node.Members.Current.IsReplica(node.SelfId, partition));
+        _hasStarted && queue.NeedsScan(partition)
+        && (trees.TreeOf(partition) is not null || !node.Members.Current.IsReplica(node.SelfId, partition));
 
     private async Task ScanAsync(int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        using var scan = Queue.BeginScan(partition);
+        using var scan = queue.BeginScan(partition);
         try
         {
             await foreach (var page in records.ScanAsync(partition, throttle, stopping))
