@@ -27,8 +27,6 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 await node.HandleAsync(merge with { Echo = await NowAsync(deadline) }, deadline, cancellationToken),
             (InjectedBug.TakesOldRecords, StoreHint hint) =>
                 await node.HandleAsync(hint with { Echo = await NowAsync(deadline) }, deadline, cancellationToken),
-            (InjectedBug.ClaimsToHaveCopied, Ping) when await node.HandleAsync(request, deadline, cancellationToken) is Pong pong =>
-                pong with { Status = pong.Status with { CopiedEpoch = node.Membership.Current.Epoch } },
             (InjectedBug.HandsHintsToOldOwnersOnly, MergeReplica { Cause: MergeCause.Handoff } merge) when !IsServing(merge.Key) =>
                 ReplicaMerged.Instance,
             (InjectedBug.AgreesToEveryChange, PrepareChange) => new ChangePrepared(null),
@@ -42,22 +40,11 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 },
                 deadline,
                 cancellationToken),
-            (InjectedBug.CutsComparisonsShort, CompareKeys)
-                when await node.HandleAsync(request, deadline, cancellationToken) is KeysCompared compared =>
-                new KeysCompared([.. compared.Different.Take(1)]),
             (InjectedBug.TakesReturnsForNewer, SyncMembers sync) =>
                 await node.HandleAsync(
                     sync with { Records = FaultyGossip.WithoutRemovals(sync.Records, node.Membership.Current) }, deadline,
                     cancellationToken),
-            (InjectedBug.ForgetsDiskMarks or InjectedBug.OverlooksThatItsDiskIsOlder, Ping)
-                when await node.HandleAsync(request, deadline, cancellationToken) is Pong pong =>
-                FaultyGossip.WithoutWatermarks(pong),
             (InjectedBug.RaisesNoFences, ConfirmTombstones confirm) => new TombstonesConfirmed(TombstoneVerdictsFromDisk(confirm)),
-            (InjectedBug.IgnoresHintsForOthers, ConfirmTombstones)
-                when await node.HandleAsync(request, deadline, cancellationToken) is TombstonesConfirmed confirmed =>
-                new TombstonesConfirmed(
-                    [.. confirmed.Verdicts.Select(
-                        verdict => verdict == TombstoneVerdict.HintPending ? TombstoneVerdict.Confirmed : verdict)]),
             (InjectedBug.RevivesRemovedMembers, SyncMembers sync) => FaultyGossip.RequestRemovedMembers(
                 await node.HandleAsync(
                     sync with { Records = FaultyGossip.WithRemovedRevived(sync.Records, node.Membership.Current) },
@@ -66,24 +53,42 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 sync,
                 node.Membership.Current),
             (InjectedBug.AcceptsEveryProposal, AcceptRequest accept) => await AcceptAsync(accept, deadline, cancellationToken),
-            (InjectedBug.ShowsUndecidedWrites, AcceptRequest accept) when await node.HandleAsync(
-                request, deadline, cancellationToken) is AcceptorResponse { IsGranted: true } answer =>
-                await ExposeProposalAsync(accept, deadline, answer),
-            (InjectedBug.SkipsKeysWhileTheRingChanges, ListKeys) when node.Membership.Current.Ring.IsChanging
-                && await node.HandleAsync(request, deadline, cancellationToken) is KeysListed listed =>
-                new KeysListed(
-                    listed.Keys.RemoveAll(IsOmittedFromListings), listed.ScannedUpTo ?? (listed.Keys.IsEmpty ? null : listed.Keys[^1].Key)),
-            (InjectedBug.TellsNoEnds, ReadReplica) when await node.HandleAsync(request, deadline, cancellationToken) is ReplicaRead read =>
-                new ReplicaRead(
-                    DottedVersionVectorSet.FromParts(
-                        read.Versions.Context, [.. read.Versions.Siblings.Select(sibling => new Sibling(sibling.Dot, sibling.Value))])),
+            (InjectedBug.ShowsUndecidedWrites, AcceptRequest accept) => await AcceptAndExposeAsync(accept, deadline, cancellationToken),
+            (InjectedBug.SkipsKeysWhileTheRingChanges, ListKeys) when node.Membership.Current.Ring.IsChanging =>
+                OmitKeys(await node.HandleAsync(request, deadline, cancellationToken)),
             (InjectedBug.IgnoresUnconditionalDeletes, PrepareRequest { Basis: { } basis } read) =>
                 await node.HandleAsync(read with { Basis = basis with { Values = null } }, deadline, cancellationToken),
             (InjectedBug.IgnoresUnconditionalDeletes, AcceptRequest { Basis: { } basis } accept) =>
                 await node.HandleAsync(accept with { Basis = basis with { Values = null } }, deadline, cancellationToken),
             (InjectedBug.LetsGoAtSwitch, _) => await DropPartitionsAndHandleAsync(request, deadline, cancellationToken),
-            _ => await node.HandleAsync(request, deadline, cancellationToken),
+            _ => AlterResponse(request, await node.HandleAsync(request, deadline, cancellationToken)),
         };
+
+    /// <summary>Injects the bugs that let the engine handle a request correctly, and then falsify its response.</summary>
+    private PeerResponse AlterResponse(PeerRequest request, PeerResponse response) => (bug, request, response) switch
+    {
+        (InjectedBug.ClaimsToHaveCopied, Ping, Pong pong) =>
+            pong with { Status = pong.Status with { CopiedEpoch = node.Membership.Current.Epoch } },
+        (InjectedBug.CutsComparisonsShort, CompareKeys, KeysCompared compared) => new KeysCompared([.. compared.Different.Take(1)]),
+        (InjectedBug.ForgetsDiskMarks or InjectedBug.OverlooksThatItsDiskIsOlder, Ping, Pong pong) => FaultyGossip.WithoutWatermarks(pong),
+        (InjectedBug.IgnoresHintsForOthers, ConfirmTombstones, TombstonesConfirmed confirmed) => new TombstonesConfirmed(
+            [.. confirmed.Verdicts.Select(verdict => verdict == TombstoneVerdict.HintPending ? TombstoneVerdict.Confirmed : verdict)]),
+        (InjectedBug.TellsNoEnds, ReadReplica, ReplicaRead read) => new ReplicaRead(
+            DottedVersionVectorSet.FromParts(
+                read.Versions.Context, [.. read.Versions.Siblings.Select(sibling => new Sibling(sibling.Dot, sibling.Value))])),
+        _ => response,
+    };
+
+    private static PeerResponse OmitKeys(PeerResponse response)
+    {
+        if (response is not KeysListed listed)
+        {
+            return response;
+        }
+
+        var lastKey = listed.Keys.IsEmpty ? null : listed.Keys[^1].Key;
+        return new KeysListed(listed.Keys.RemoveAll(IsOmittedFromListings), listed.ScannedUpTo ?? lastKey);
+    }
 
     /// <summary>
     /// Returns whether the injected bug omits a key from listings. Every node omits the same keys, as with a real deterministic bug.
@@ -148,13 +153,18 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
         return node.HandleAsync(accept with { Basis = null }, deadline, cancellationToken);
     }
 
-    private async Task<PeerResponse> ExposeProposalAsync(AcceptRequest accept, Deadline deadline, AcceptorResponse answer)
+    private async Task<PeerResponse> AcceptAndExposeAsync(AcceptRequest accept, Deadline deadline, CancellationToken cancellationToken)
     {
-        await node.HandleAsync(
-            new MergeReplica(accept.Key, accept.Proposal.NewRecord, MergeCause.Write, await NowAsync(deadline)),
-            deadline,
-            CancellationToken.None);
-        return answer;
+        var response = await node.HandleAsync(accept, deadline, cancellationToken);
+        if (response is AcceptorResponse { IsGranted: true })
+        {
+            await node.HandleAsync(
+                new MergeReplica(accept.Key, accept.Proposal.NewRecord, MergeCause.Write, await NowAsync(deadline)),
+                deadline,
+                CancellationToken.None);
+        }
+
+        return response;
     }
 
     private async Task<ClockEcho> NowAsync(Deadline deadline) =>
