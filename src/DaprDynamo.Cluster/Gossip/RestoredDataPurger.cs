@@ -112,8 +112,7 @@ internal sealed class RestoredDataPurger(
         while (true)
         {
             // Corrupt hints are dropped as they are read, because they cannot be delivered.
-            var page = await hints.ReadPageDroppingCorruptAsync(
-                ownerId, after, node.Options.Capacity.PageRecords, onDropped: _ => { }, stopping);
+            var (page, _) = await hints.ReadPageDroppingCorruptAsync(ownerId, after, node.Options.Capacity.PageRecords, stopping);
             if (page.Count == 0)
             {
                 return;

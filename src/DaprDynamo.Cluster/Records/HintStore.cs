@@ -87,21 +87,20 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     /// Reads a page like <see cref="ReadPageAsync"/>, but deletes corrupt hints instead of failing. Their owner gets those writes from
     /// the other replicas through anti-entropy.
     /// </summary>
-    internal async ValueTask<IReadOnlyList<Hint>> ReadPageDroppingCorruptAsync(
-        string ownerId, long afterSequence, int limit, Action<Key> onDropped, CancellationToken cancellationToken)
+    internal async ValueTask<(IReadOnlyList<Hint> Hints, int DroppedCount)> ReadPageDroppingCorruptAsync(
+        string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
     {
         for (var dropped = 0; ; dropped++)
         {
             try
             {
-                return await ReadPageAsync(ownerId, afterSequence, limit, cancellationToken);
+                return (await ReadPageAsync(ownerId, afterSequence, limit, cancellationToken), dropped);
             }
             catch (StoreCorruptException corruption) when (corruption.Key is { } key && dropped < maxDropped)
             {
                 // Delete the corrupt hint with an update that returns its input: the store passes a corrupt hint as null, and returning
                 // null removes it.
                 await ChangeAsync(ownerId, key, current => current);
-                onDropped(key);
             }
         }
     }
@@ -117,7 +116,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
             var afterSequence = 0L;
             while (true)
             {
-                var page = await ReadPageDroppingCorruptAsync(ownerId, afterSequence, pageHints, onDropped: _ => { }, cancellationToken);
+                var (page, _) = await ReadPageDroppingCorruptAsync(ownerId, afterSequence, pageHints, cancellationToken);
                 if (page.Count == 0)
                 {
                     break;

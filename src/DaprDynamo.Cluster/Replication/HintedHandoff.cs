@@ -101,8 +101,7 @@ internal sealed class HintedHandoff(
     /// </summary>
     private async Task<IReadOnlyList<Hint>> ReadPageAsync(string ownerId, long last, int limit, CancellationToken stopping)
     {
-        var dropped = 0;
-        var page = await hints.ReadPageDroppingCorruptAsync(ownerId, last, limit, _ => dropped++, stopping);
+        var (page, dropped) = await hints.ReadPageDroppingCorruptAsync(ownerId, last, limit, stopping);
         if (dropped > 0)
         {
             node.Logger.LogWarning(
