@@ -69,8 +69,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, _background, new Random(random.Next()));
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer);
         var bulkOperations = new BulkOperationExecutor(node, memory, local.Records, operations);
-        var router = new OperationRouter(
-            node, ringEpochs, _gossip, operations, bulkOperations, replicas, peers.Detector, peers.Statuses, ports.Observer);
+        var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
+        var localCoordinator = new LocalCoordinator(node, operations, bulkOperations);
+        var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas);
+        var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
         var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan =

@@ -19,7 +19,8 @@ namespace DaprDynamo.Cluster.Operations;
 /// A quorum (non-linearizable) write takes this path:
 /// </para>
 /// <list type="number">
-/// <item>If necessary, <see cref="ForwardAsync"/> sends it to a replica, where it arrives in <see cref="ExecuteForwardedAsync"/>.</item>
+/// <item>If necessary, <see cref="OperationForwarder"/> sends it to a replica, where it arrives in
+/// <see cref="ExecuteForwardedAsync"/>.</item>
 /// <item><see cref="KeyOperationCoordinator"/> computes the new record. A plain PUT has no condition. A create (the key must have no
 /// value), a delete and a PUT that keeps the expiry (the key must have one) are first checked against a quorum read. That check is
 /// best-effort, not atomic: concurrent writes on different coordinators may all pass it.</item>
@@ -36,21 +37,12 @@ internal sealed class OperationRouter(
     NodeContext node,
     RingEpochTracker epochs,
     MemberGossip gossip,
-    KeyOperationCoordinator operations,
-    BulkOperationExecutor bulkOperations,
-    ReplicaClient replicas,
-    FailureDetector detector,
-    PeerStatusTable statuses,
+    CoordinatorSelector selector,
+    LocalCoordinator local,
+    OperationForwarder forwarder,
     IOperationObserver? observer)
 {
-    /// <summary>
-    /// The minimum time that must remain until the deadline to try another coordinator. With less, the attempt would probably time out, and
-    /// turn a definite failure into an unknown outcome.
-    /// </summary>
-    private static readonly TimeSpan MinTimeForAttempt = TimeSpan.FromMilliseconds(200);
-
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
-    private readonly CoordinatorSelector _selector = new(node, detector, statuses);
 
     /// <summary>Executes a client's request for a single key.</summary>
     internal Task<OperationResult> ExecuteAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
@@ -108,19 +100,13 @@ internal sealed class OperationRouter(
     /// node can safely try another replica.
     /// </summary>
     private Task<OperationResult> CoordinateForPeerAsync(RunningOperation operation, CancellationToken cancellationToken) =>
-        CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, _selector.IsReachable)
-            ? CoordinateAsync(operation, cancellationToken)
-            : Task.FromResult(CreateFailureResult(operation, OperationStatus.QuorumNotReached) with
+        CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, selector.IsReachable)
+            ? local.CoordinateAsync(operation, cancellationToken)
+            : Task.FromResult(local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with
             {
                 Responders = operation.Operation.IsLinearizable ? [] : [node.SelfId],
                 HadNoEffect = true,
             });
-
-    private Task<OperationResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken) => operation.IsBulk
-        ? bulkOperations.ExecuteAsync(operation, cancellationToken)
-        : operations.ExecuteAsync(operation, cancellationToken);
-
-    private bool HasTimeForAttempt(RunningOperation operation) => operation.Deadline.Remaining(node.Time) >= MinTimeForAttempt;
 
     /// <summary>
     /// Executes and traces an operation, using the same leased snapshot of the ring throughout. Releases the lease afterwards.
@@ -168,177 +154,20 @@ internal sealed class OperationRouter(
 
         if (operation.Operation.IsLinearizable)
         {
-            return RouteLinearizableAsync(operation, cancellationToken);
+            return forwarder.RouteLinearizableAsync(operation, cancellationToken);
         }
 
         if (operation.Operation.IsRead)
         {
-            return CoordinateAsync(operation, cancellationToken);
+            return local.CoordinateAsync(operation, cancellationToken);
         }
 
-        return _selector.ShouldCoordinateWrite(operation)
-            ? WriteAsync(operation, cancellationToken)
-            : ForwardAsync(operation, isLocalDiskFull: false, cancellationToken);
-    }
-
-    /// <summary>
-    /// Sends a linearizable operation to the key's first healthy replica. As long as all nodes choose the same proposer, no ballots
-    /// compete. A write fails over to the next replica only if it certainly had no effect. Fallback nodes never propose.
-    /// </summary>
-    private async Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken)
-    {
-        if (!operation.View.AllMembersSupport(Feature.DecidedOperations))
-        {
-            return new OperationResult(OperationStatus.NotSupportedYet, node.SelfId);
-        }
-
-        var last = CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
-        foreach (var nodeId in _selector.RankProposers(operation))
-        {
-            var response = nodeId == node.SelfId
-                ? new OperationCoordinated(await CoordinateAsync(operation, cancellationToken))
-                : await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
-            if (response is OperationCoordinated { Result: var result })
-            {
-                last = result;
-                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
-                {
-                    continue;
-                }
-
-                return result;
-            }
-
-            if (response is not PeerFailure { CertainlyNotApplied: true } && !operation.Operation.IsRead)
-            {
-                return CreateFailureResult(operation, OperationStatus.QuorumNotReached);
-            }
-        }
-
-        return last;
-    }
-
-    private async Task<OperationResult> WriteAsync(RunningOperation operation, CancellationToken cancellationToken)
-    {
-        var result = await CoordinateAsync(operation, cancellationToken);
-
-        // If the write failed because the local disk is full, forward it to another replica. That is safe, because nothing has been
-        // replicated yet.
-        return result.Status == OperationStatus.StoreFull
-            ? await ForwardAsync(operation, isLocalDiskFull: true, cancellationToken)
-            : result;
-    }
-
-    /// <summary>
-    /// Forwards a write to a replica that will coordinate it. If no other replica accepts it and this node is a replica, this node may
-    /// coordinate it itself.
-    /// </summary>
-    /// <param name="operation">The write.</param>
-    /// <param name="isLocalDiskFull">Whether this node is a replica that has already failed the write because its disk is full.</param>
-    /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
-    private async Task<OperationResult> ForwardAsync(RunningOperation operation, bool isLocalDiskFull, CancellationToken cancellationToken)
-    {
-        var isAnyDiskFull = isLocalDiskFull;
-        var isAnyOverloaded = false;
-        OperationResult? withoutQuorum = null;
-        OperationResult? withoutTime = null;
-
-        // 1. Forward the write to one replica after another, until one has executed it or may have executed it.
-        foreach (var nodeId in _selector.RankCoordinators(operation))
-        {
-            node.Statistics.CountForward();
-            var response = await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
-            if (response is OperationCoordinated { Result: var result })
-            {
-                if (result.Status == OperationStatus.StoreFull)
-                {
-                    _selector.OnStoreFull(nodeId);
-                    isAnyDiskFull = true;
-                }
-
-                isAnyOverloaded |= result.Status == OperationStatus.Overloaded;
-                withoutQuorum = result.Status == OperationStatus.QuorumNotReached ? result : withoutQuorum;
-                withoutTime = result.IsTimeUnknown ? result : withoutTime;
-                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
-                {
-                    continue;
-                }
-
-                return result;
-            }
-
-            isAnyOverloaded |= response is PeerFailure { Kind: PeerFailureKind.Overloaded };
-            if (response is not PeerFailure { CertainlyNotApplied: true })
-            {
-                // Stop and report an unknown outcome, because the replica may have applied the write. Sending it to another replica could
-                // store it twice, as siblings.
-                return CreateFailureResult(operation, OperationStatus.QuorumNotReached);
-            }
-        }
-
-        // 2. No replica has executed the write. If this node is a replica that forwarded the write because its own disk is slow or faulty,
-        // it now coordinates the write itself.
-        if (!isLocalDiskFull && operation.PreferenceList.ReplicaIds.Contains(node.SelfId))
-        {
-            return await CoordinateAsync(operation, cancellationToken);
-        }
-
-        // If a replica rejected the write only because it does not know the cluster time, return that rejection to the client. This node
-        // may coordinate the write as a fallback only if the replicas are unreachable, and this replica did respond.
-        if (withoutTime is not null)
-        {
-            return withoutTime;
-        }
-
-        // 3. Coordinate the write on this node, as a fallback. Fail instead if quorums are strict, a replica is overloaded, the local disk
-        // is full, or this node is leaving. A leaving node is delivering its last hints, and must not create new ones.
-        if (isAnyOverloaded || isLocalDiskFull || !node.Options.SloppyQuorum || GetOwnMemberState(operation.View) == MemberState.Leaving)
-        {
-            var failure = (isAnyOverloaded, isAnyDiskFull) switch
-            {
-                (true, _) => CreateFailureResult(operation, OperationStatus.Overloaded),
-                (_, true) => CreateFailureResult(operation, OperationStatus.StoreFull),
-                _ => withoutQuorum ?? CreateFailureResult(operation, OperationStatus.QuorumNotReached),
-            };
-            return failure with { HadNoEffect = true };
-        }
-
-        node.Statistics.CountFallbackCoordination();
-        return await CoordinateAsync(operation, cancellationToken);
-    }
-
-    /// <summary>
-    /// Forwards an operation, and waits until the replica responds or becomes suspect. A forwarded write cannot be hedged, because two
-    /// coordinators would create siblings.
-    /// </summary>
-    private async Task<PeerResponse> ForwardUntilSuspectAsync(
-        RunningOperation operation, string nodeId, CancellationToken cancellationToken)
-    {
-        var failure = await replicas.EnsurePeerClockKnownAsync(operation.View, nodeId, operation.Deadline, cancellationToken);
-        if (failure is not null)
-        {
-            return failure;
-        }
-
-        return await replicas.WaitUntilSuspectAsync(
-            nodeId, SendToCoordinatorAsync(operation, nodeId, cancellationToken), minWait: TimeSpan.Zero);
-    }
-
-    private Task<PeerResponse> SendToCoordinatorAsync(RunningOperation operation, string nodeId, CancellationToken cancellationToken)
-    {
-        var call = operation.Trace?.BeginCall(nodeId, CallKind.Coordinate);
-        var response = replicas.CoordinateAsync(
-            operation.View, nodeId, operation.Operation, operation.Deadline, cancellationToken, operation.Bundler);
-        return call?.AwaitAndRecordAsync(response) ?? response;
+        return selector.ShouldCoordinateWrite(operation)
+            ? forwarder.WriteAsync(operation, cancellationToken)
+            : forwarder.ForwardAsync(operation, isLocalDiskFull: false, cancellationToken);
     }
 
     private MemberState? GetOwnMemberState(ClusterView view) => view.Members.GetValueOrDefault(node.SelfId)?.State;
-
-    private OperationResult CreateFailureResult(RunningOperation operation, OperationStatus status) => new(status, node.SelfId)
-    {
-        RequiredResponses = operation.WriteQuorum,
-        Replicas = operation.PreferenceList.ReplicaIds.Length,
-    };
 
     /// <summary>
     /// How an operation reached this node: whether a peer forwarded it, and whether it is part of a bulk request. The default value

@@ -19,7 +19,8 @@ internal sealed class ReceiptTransfer(NodeContext node, RegisterStore registers,
 
     // For each interrupted transfer of receipts, the request with which it resumes. A busy partition has hundreds of pages, and might never
     // finish if it had to start over.
-    private readonly ConcurrentDictionary<(ulong Epoch, int Partition, string SourceId, ulong DiskGeneration), PullReceipts> _resumeRequests = [];
+    private readonly ConcurrentDictionary<(ulong Epoch, int Partition, string SourceId, ulong DiskGeneration), PullReceipts>
+        _resumeRequests = [];
 
     /// <summary>
     /// Reads one page of a partition's receipts (outcomes of idempotent writes) for a peer that is copying the partition.

@@ -10,6 +10,9 @@ namespace DaprDynamo.Cluster.Watches;
 /// </summary>
 /// <param name="node">This node.</param>
 /// <param name="records">This node's stored records.</param>
+/// <param name="trees">The hash trees of the node's partitions.</param>
+/// <param name="queue">The upcoming expiries.</param>
+/// <param name="log">The node's change log.</param>
 /// <param name="source">The server of the change log, which knows whether any watch may need the expiries.</param>
 /// <param name="earlierUpToMs">The time up to which expiries were logged before the node restarted; see
 /// <see cref="ChangeLogStore.ExpiriesLoggedUpToMs"/>.</param>

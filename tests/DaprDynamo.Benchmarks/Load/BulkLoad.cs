@@ -27,7 +27,8 @@ internal static class BulkLoad
         var writing = writer.WriteAllAsync();
         await KillAndStartAgainAsync(cluster, writer, entries.Count, writing);
         await writing;
-        Print($"writes: {writer.Statistics}; failed: {writer.FailedCount}, drafts with an unknown outcome: {writer.EntriesWithUnknownDraftOutcome.Count}");
+        Print($"writes: {writer.Statistics}; failed: {writer.FailedCount}, "
+            + $"drafts with an unknown outcome: {writer.EntriesWithUnknownDraftOutcome.Count}");
 
         var wrong = writer.FailedCount;
         foreach (var node in cluster.Nodes)

@@ -58,7 +58,8 @@ internal sealed class RequestStatistics
             .Select(pair => $"{(pair.Key == NoResponseStatus ? "no response" : pair.Key)}: {pair.Value}");
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{sorted.Length:N0} requests, {RequestsPerSecond:N0}/s, p50 {PercentileMs(sorted, 0.50):0.00} ms, p99 {PercentileMs(sorted, 0.99):0.00} ms, "
+            $"{sorted.Length:N0} requests, {RequestsPerSecond:N0}/s, "
+            + $"p50 {PercentileMs(sorted, 0.50):0.00} ms, p99 {PercentileMs(sorted, 0.99):0.00} ms, "
             + $"by status {{{string.Join(", ", statuses)}}}");
     }
 

@@ -28,7 +28,8 @@ internal sealed class OverloadRun(OverloadOptions options)
     public async Task<int> RunAsync()
     {
         Console.WriteLine(
-            $"{options.Nodes} nodes on {options.Storage}, {options.Connections} connections at the peak and {options.OverloadConnections} above it, "
+            $"{options.Nodes} nodes on {options.Storage}, {options.Connections} connections at the peak "
+            + $"and {options.OverloadConnections} above it, "
             + $"{options.Seconds} s each");
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = options.Nodes, Storage = options.Storage });
         await SendAsync(cluster, options.Connections, rate: null, WarmUp);

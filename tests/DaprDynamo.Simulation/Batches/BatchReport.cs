@@ -48,8 +48,8 @@ internal sealed class BatchReport(IAnsiConsole console)
         WriteLine($"listings: {coverage.Lists:N0} checked");
         WriteLine($"copy counts: {coverage.WritesChecked:N0} writes checked in {coverage.RunsWithCopyChecks:N0} runs");
         WriteLine($"disk polls during ring changes: {coverage.PollsDuringChanges:N0}");
-        WriteLine(
-            $"runs with ring changes: {coverage.RunsWithChanges:N0} checked for reads, {coverage.RunsWithChangeChecks:N0} for concurrent changes");
+        var concurrentChecks = coverage.RunsWithChangeChecks;
+        WriteLine($"runs with ring changes: {coverage.RunsWithChanges:N0} checked for reads, {concurrentChecks:N0} for concurrent changes");
         WriteLine($"mirrors: {coverage.MirrorEvents:N0} events checked, {coverage.MirrorGaps:N0} gaps");
         WriteLine($"{tally.SeedCount / elapsed.TotalSeconds:N1} seeds per second, {elapsed.TotalSeconds:N1} s");
         WriteLine($"digest {tally.Digest:x16}");

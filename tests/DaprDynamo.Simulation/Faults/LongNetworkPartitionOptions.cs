@@ -19,5 +19,6 @@ internal sealed record LongNetworkPartitionOptions(int Members, TimeSpan Duratio
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"LongNetworkPartitionOptions {{ {Members} members for {Duration}; one taken out meanwhile: {RemovesOneMember}; {Leavers} leave at its end }}";
+        $"LongNetworkPartitionOptions {{ {Members} members for {Duration}; one taken out meanwhile: {RemovesOneMember}; "
+        + $"{Leavers} leave at its end }}";
 }

@@ -45,7 +45,8 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
                 var all = string.Join(", ", changing.Select(record => $"{record.NodeId} {record.State}/{record.Phase}"));
                 _violations.Add(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{nameof(ConcurrentRingChangeMonitor)}: at {simulator.Now.TotalSeconds:F3} s {node.NodeId} sees concurrent ring changes: {all}."));
+                    $"{nameof(ConcurrentRingChangeMonitor)}: at {simulator.Now.TotalSeconds:F3} s {node.NodeId} "
+                        + $"sees concurrent ring changes: {all}."));
                 return;
             }
         }

@@ -44,8 +44,8 @@ internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster 
         {
             _violations.Add(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{nameof(HintDeletionMonitor)}: key '{key}': at {simulator.Now.TotalSeconds:F3} s {nodeId} has deleted the hint {hint.Versions} "
-                    + $"for {ownerId}, which holds only {held}."));
+                $"{nameof(HintDeletionMonitor)}: key '{key}': at {simulator.Now.TotalSeconds:F3} s {nodeId} has deleted the hint "
+                    + $"{hint.Versions} for {ownerId}, which holds only {held}."));
         }
     }
 }

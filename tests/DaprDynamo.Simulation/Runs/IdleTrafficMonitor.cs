@@ -69,7 +69,8 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
             {
                 _violations.Add(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{nameof(IdleTrafficMonitor)}: {from} sent {count} {what} requests to {to} in {seconds:F1} s without client traffic."));
+                    $"{nameof(IdleTrafficMonitor)}: {from} sent {count} {what} requests to {to} in {seconds:F1} s "
+                        + $"without client traffic."));
             }
         }
     }

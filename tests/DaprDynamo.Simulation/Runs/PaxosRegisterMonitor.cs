@@ -145,8 +145,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
                 {
                     _violations.Add(string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{nameof(PaxosRegisterMonitor)}: key '{key}': at {simulator.Now.TotalSeconds:F3} s {node.NodeId} has had the proposal "
-                            + $"{id} open since {known.Since.TotalSeconds:F3} s, though a majority can recover it."));
+                        $"{nameof(PaxosRegisterMonitor)}: key '{key}': at {simulator.Now.TotalSeconds:F3} s {node.NodeId} "
+                            + $"has had the proposal {id} open since {known.Since.TotalSeconds:F3} s, though a majority can recover it."));
                 }
             }
         }

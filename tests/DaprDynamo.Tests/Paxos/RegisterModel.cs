@@ -156,7 +156,8 @@ internal sealed class RegisterModel(int seed)
         var conflicting = _chosen.Find(other => other.Id > proposal.Id ? !Includes(other, proposal) : !Includes(proposal, other));
         Violation ??= conflicting is null
             ? null
-            : $"{proposal.Id} {proposal.NewRecord} and {conflicting.Id} {conflicting.NewRecord} were both chosen, but the later omits the earlier";
+            : $"{proposal.Id} {proposal.NewRecord} and {conflicting.Id} {conflicting.NewRecord} were both chosen, "
+                + $"but the later omits the earlier";
         _chosen.Add(proposal);
 
         // Returns whether the later proposal includes the effects of the earlier one. It may omit reaped tombstones, but must not resurrect

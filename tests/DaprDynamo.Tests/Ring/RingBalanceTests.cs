@@ -26,7 +26,8 @@ public class RingBalanceTests(ITestOutputHelper output)
             var after = Placement.Of(space, 3, ring);
             var moved = PlacementChange.Between(before, after).MovedReplicaCount / PlacementChange.MinMovesForJoin(after);
             output.WriteLine(
-                $"{number,7}  {ring[^1].Tokens.Length,6}  {after.Balance.PrimariesMaxToMean,18:F3}  {after.Balance.ReplicasMaxToMean,17:F3}  {moved,17:F3}");
+                $"{number,7}  {ring[^1].Tokens.Length,6}  {after.Balance.PrimariesMaxToMean,18:F3}  "
+                + $"{after.Balance.ReplicasMaxToMean,17:F3}  {moved,17:F3}");
 
             Assert.InRange(after.Balance.PrimariesMaxToMean, 1, MaxBalance);
             Assert.InRange(after.Balance.ReplicasMaxToMean, 1, MaxBalance);

@@ -157,7 +157,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
         OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
         _ => new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,
-                $"For one of the keys, {result.Responders.Length} of {result.Replicas} replicas responded, but {result.RequiredResponses} were "
-                + $"needed.")),
+            $"For one of the keys, {result.Responders.Length} of {result.Replicas} replicas responded, "
+                + $"but {result.RequiredResponses} were needed.")),
     };
 }

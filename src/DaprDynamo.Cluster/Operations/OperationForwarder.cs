@@ -1,0 +1,176 @@
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Operations;
+
+/// <summary>
+/// Tries the possible coordinators of an operation one after another, which may include this node. A write fails over to the next
+/// coordinator only if it certainly had no effect.
+/// </summary>
+internal sealed class OperationForwarder(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, ReplicaClient replicas)
+{
+    /// <summary>
+    /// The minimum time that must remain until the deadline to try another coordinator. With less, the attempt would probably time out, and
+    /// turn a definite failure into an unknown outcome.
+    /// </summary>
+    private static readonly TimeSpan MinTimeForAttempt = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// Sends a linearizable operation to the key's first healthy replica. As long as all nodes choose the same proposer, no ballots
+    /// compete. A write fails over to the next replica only if it certainly had no effect. Fallback nodes never propose.
+    /// </summary>
+    internal async Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        if (!operation.View.AllMembersSupport(Feature.DecidedOperations))
+        {
+            return new OperationResult(OperationStatus.NotSupportedYet, node.SelfId);
+        }
+
+        var last = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
+        foreach (var nodeId in selector.RankProposers(operation))
+        {
+            var response = nodeId == node.SelfId
+                ? new OperationCoordinated(await local.CoordinateAsync(operation, cancellationToken))
+                : await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
+            if (response is OperationCoordinated { Result: var result })
+            {
+                last = result;
+                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
+                {
+                    continue;
+                }
+
+                return result;
+            }
+
+            if (response is not PeerFailure { CertainlyNotApplied: true } && !operation.Operation.IsRead)
+            {
+                return local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
+            }
+        }
+
+        return last;
+    }
+
+    /// <summary>Coordinates a write on this node, and forwards it if the local disk is full.</summary>
+    internal async Task<OperationResult> WriteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        var result = await local.CoordinateAsync(operation, cancellationToken);
+
+        // If the write failed because the local disk is full, forward it to another replica. That is safe, because nothing has been
+        // replicated yet.
+        return result.Status == OperationStatus.StoreFull
+            ? await ForwardAsync(operation, isLocalDiskFull: true, cancellationToken)
+            : result;
+    }
+
+    /// <summary>
+    /// Forwards a write to a replica that will coordinate it. If no other replica accepts it and this node is a replica, this node may
+    /// coordinate it itself.
+    /// </summary>
+    /// <param name="operation">The write.</param>
+    /// <param name="isLocalDiskFull">Whether this node is a replica that has already failed the write because its disk is full.</param>
+    /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
+    internal async Task<OperationResult> ForwardAsync(RunningOperation operation, bool isLocalDiskFull, CancellationToken cancellationToken)
+    {
+        var isAnyDiskFull = isLocalDiskFull;
+        var isAnyOverloaded = false;
+        OperationResult? withoutQuorum = null;
+        OperationResult? withoutTime = null;
+
+        // 1. Forward the write to one replica after another, until one has executed it or may have executed it.
+        foreach (var nodeId in selector.RankCoordinators(operation))
+        {
+            node.Statistics.CountForward();
+            var response = await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
+            if (response is OperationCoordinated { Result: var result })
+            {
+                if (result.Status == OperationStatus.StoreFull)
+                {
+                    selector.OnStoreFull(nodeId);
+                    isAnyDiskFull = true;
+                }
+
+                isAnyOverloaded |= result.Status == OperationStatus.Overloaded;
+                withoutQuorum = result.Status == OperationStatus.QuorumNotReached ? result : withoutQuorum;
+                withoutTime = result.IsTimeUnknown ? result : withoutTime;
+                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
+                {
+                    continue;
+                }
+
+                return result;
+            }
+
+            isAnyOverloaded |= response is PeerFailure { Kind: PeerFailureKind.Overloaded };
+            if (response is not PeerFailure { CertainlyNotApplied: true })
+            {
+                // Stop and report an unknown outcome, because the replica may have applied the write. Sending it to another replica could
+                // store it twice, as siblings.
+                return local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
+            }
+        }
+
+        // 2. No replica has executed the write. If this node is a replica that forwarded the write because its own disk is slow or faulty,
+        // it now coordinates the write itself.
+        if (!isLocalDiskFull && operation.PreferenceList.ReplicaIds.Contains(node.SelfId))
+        {
+            return await local.CoordinateAsync(operation, cancellationToken);
+        }
+
+        // If a replica rejected the write only because it does not know the cluster time, return that rejection to the client. This node
+        // may coordinate the write as a fallback only if the replicas are unreachable, and this replica did respond.
+        if (withoutTime is not null)
+        {
+            return withoutTime;
+        }
+
+        // 3. Coordinate the write on this node, as a fallback. Fail instead if quorums are strict, a replica is overloaded, the local disk
+        // is full, or this node is leaving. A leaving node is delivering its last hints, and must not create new ones.
+        var isLeaving = operation.View.Members.GetValueOrDefault(node.SelfId)?.State == MemberState.Leaving;
+        if (isAnyOverloaded || isLocalDiskFull || !node.Options.SloppyQuorum || isLeaving)
+        {
+            var failure = (isAnyOverloaded, isAnyDiskFull) switch
+            {
+                (true, _) => local.CreateFailureResult(operation, OperationStatus.Overloaded),
+                (_, true) => local.CreateFailureResult(operation, OperationStatus.StoreFull),
+                _ => withoutQuorum ?? local.CreateFailureResult(operation, OperationStatus.QuorumNotReached),
+            };
+            return failure with { HadNoEffect = true };
+        }
+
+        node.Statistics.CountFallbackCoordination();
+        return await local.CoordinateAsync(operation, cancellationToken);
+    }
+
+    /// <summary>
+    /// Forwards an operation, and waits until the replica responds or becomes suspect. A forwarded write cannot be hedged, because two
+    /// coordinators would create siblings.
+    /// </summary>
+    private async Task<PeerResponse> ForwardUntilSuspectAsync(
+        RunningOperation operation, string nodeId, CancellationToken cancellationToken)
+    {
+        var failure = await replicas.EnsurePeerClockKnownAsync(operation.View, nodeId, operation.Deadline, cancellationToken);
+        if (failure is not null)
+        {
+            return failure;
+        }
+
+        return await replicas.WaitUntilSuspectAsync(
+            nodeId, SendToCoordinatorAsync(operation, nodeId, cancellationToken), minWait: TimeSpan.Zero);
+    }
+
+    private Task<PeerResponse> SendToCoordinatorAsync(RunningOperation operation, string nodeId, CancellationToken cancellationToken)
+    {
+        var call = operation.Trace?.BeginCall(nodeId, CallKind.Coordinate);
+        var response = replicas.CoordinateAsync(
+            operation.View, nodeId, operation.Operation, operation.Deadline, cancellationToken, operation.Bundler);
+        return call?.AwaitAndRecordAsync(response) ?? response;
+    }
+
+    private bool HasTimeForAttempt(RunningOperation operation) => operation.Deadline.Remaining(node.Time) >= MinTimeForAttempt;
+}
