@@ -11,14 +11,15 @@ namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
 /// Checks that a hint is deleted only after its owner has stored all of the hint's writes. It checks at each deletion, because by the end
-/// of the run other replicas have usually repaired the owner. It applies to runs in which hints never exceed their maximum age and nothing
-/// else removes records from disks.
+/// of the run other replicas have usually repaired the owner. In runs in which hints can exceed their maximum age, enough other
+/// replicas may store the writes instead. It applies to runs in which nothing removes records from disks.
 /// </summary>
 internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
 {
     private const long MinHintAgeMs = 60 * 60 * 1000;
 
-    private static readonly FaultKind[] ExemptingFaults = [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy];
+    private static readonly FaultKind[] ExemptingFaults =
+        [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy, FaultKind.RunningCopy];
 
     private readonly List<string> _violations = [];
 
@@ -26,8 +27,7 @@ internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster 
 
     internal void Start()
     {
-        if (options.Engine.MaxHintAgeMs >= MinHintAgeMs && !options.Clients.MayRemoveRecords && options.Changes.Kinds.Count == 0
-            && !options.Faults.Kinds.Intersect(ExemptingFaults).Any())
+        if (!options.Clients.MayRemoveRecords && options.Changes.Kinds.Count == 0 && !options.Faults.Kinds.Intersect(ExemptingFaults).Any())
         {
             foreach (var node in cluster.Nodes)
             {
@@ -39,8 +39,8 @@ internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster 
     private void Check(string nodeId, string ownerId, Key key, StoredRecord hint)
     {
         var owner = cluster.Nodes.First(node => node.NodeId == ownerId);
-        var held = StoredPages.RecordOf(owner.Disk.DurableStore, key)?.Versions ?? DottedVersionVectorSet.Empty;
-        if (_violations.Count == 0 && !held.Merge(hint.Versions).Equals(held))
+        var held = VersionsOn(owner, key);
+        if (_violations.Count == 0 && !Includes(held, hint) && !IsRedirected(key, hint))
         {
             _violations.Add(string.Create(
                 CultureInfo.InvariantCulture,
@@ -48,4 +48,17 @@ internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster 
                     + $"{hint.Versions} for {ownerId}, which holds only {held}."));
         }
     }
+
+    /// <summary>Returns whether hints may be redirected in this run, and as many nodes store this one as a redirection requires.</summary>
+    private bool IsRedirected(Key key, StoredRecord hint)
+    {
+        var minCopies = Math.Max(1, Math.Min(options.Quorum.WriteQuorum, options.Quorum.Replicas - 1));
+        return options.Engine.MaxHintAgeMs < MinHintAgeMs
+            && cluster.Nodes.Count(node => Includes(VersionsOn(node, key), hint)) >= minCopies;
+    }
+
+    private static DottedVersionVectorSet VersionsOn(SimulatedNode node, Key key) =>
+        StoredPages.RecordOf(node.Disk.DurableStore, key)?.Versions ?? DottedVersionVectorSet.Empty;
+
+    private static bool Includes(DottedVersionVectorSet held, StoredRecord hint) => held.Merge(hint.Versions).Equals(held);
 }
