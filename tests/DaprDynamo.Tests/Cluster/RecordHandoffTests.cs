@@ -37,10 +37,10 @@ public class RecordHandoffTests
 
         // Pass no local replica: the partition's owner is another node, so the local one is never used.
         var peers = PeerServices.Create(node, local: null!, new EmptyOwner(mergeResponse), new BulkMemory(node));
-        var isConfirmed = await new RecordHandoff(node, records, peers.Client).PushAsync(
-            node.Members.Current, node.Space.PartitionOf(key), ["node-2"], _ => Task.CompletedTask, new BackgroundThrottle(node.Time),
+        var pushed = await new RecordHandoff(node, records, peers.Client).PushAsync(
+            node.Members.Current, node.Space.PartitionOf(key), ["node-2"], deleteAsync: null, new BackgroundThrottle(node.Time),
             CancellationToken.None);
-        return (isConfirmed, node.Statistics.OrphansTransferred);
+        return (pushed.IsComplete, node.Statistics.OrphansTransferred);
     }
 
     /// <summary>A fake owner that holds no record, and responds to every merge in the same way.</summary>
