@@ -151,6 +151,8 @@ public static class PortalHost
         services.AddSingleton<Demo>();
         services.AddSingleton<KnownNodesFile>();
         services.AddSingleton<LiveStores>();
+        services.AddSingleton<SnapshotPublisher>();
+        services.AddHostedService(provider => provider.GetRequiredService<SnapshotPublisher>());
         services.AddHostedService<ClusterPoller>();
         services.AddSingleton<RingChangeStarter>();
         services.AddSingleton<RingChangeTracker>();

@@ -7,7 +7,7 @@ namespace DaprDynamo.Portal.Live;
 /// samples cannot be assigned to a step, so it appears only in the totals since the node started. Thread-safe.
 /// </summary>
 /// <param name="time">The clock of the sample times. If it jumps, the stored samples shift with it. Null disables jump detection.</param>
-public sealed class ActivityLog(TimeProvider? time = null)
+public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
 {
     /// <summary>The number of time steps (five-second intervals of activity) that are retained per node.</summary>
     public const int MaxSteps = 180;
@@ -23,6 +23,7 @@ public sealed class ActivityLog(TimeProvider? time = null)
     private static readonly TimeSpan Window = Step * MaxSteps;
 
     private readonly Lock _lock = new();
+    private readonly ChangeNotifier _subscribers = new();
     private readonly SortedDictionary<string, NodeHistory> _nodes = new(StringComparer.Ordinal);
     private readonly DownsampledActivityHistory _downsampledHistory = new();
     private readonly ClockJumpDetector? _clockJumpDetector = time is null ? null : new(time);
@@ -30,6 +31,9 @@ public sealed class ActivityLog(TimeProvider? time = null)
 
     /// <summary>A counter that increases when there is new activity, a gauge changes, or a new step of the time series begins.</summary>
     public long Version => Interlocked.Read(ref _version);
+
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Records a sample of a node's statistics.</summary>
     /// <param name="nodeId">The node's ID.</param>
@@ -59,6 +63,8 @@ public sealed class ActivityLog(TimeProvider? time = null)
                 _nodes.Remove(expiredNodeId);
             }
         }
+
+        _subscribers.Notify();
     }
 
     /// <summary>Returns the time series of the last 15 minutes.</summary>

@@ -4,7 +4,7 @@ using DaprDynamo.Contracts.Telemetry;
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>A bounded log of recent cluster events other than requests, oldest first. Thread-safe.</summary>
-public sealed class EventLog
+public sealed class EventLog : IChangeSource
 {
     private const int Capacity = 500;
 
@@ -12,6 +12,7 @@ public sealed class EventLog
     private static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
+    private readonly ChangeNotifier _subscribers = new();
     private volatile State _state = new([], 0);
 
     /// <summary>The retained events, oldest first.</summary>
@@ -19,6 +20,9 @@ public sealed class EventLog
 
     /// <summary>A counter that increases with every added event.</summary>
     public long Version => _state.Version;
+
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Adds an event that a node reported. Every node reports each membership change, so duplicates are dropped.</summary>
     public void Add(string nodeId, TelemetryEvent telemetryEvent)
@@ -35,6 +39,8 @@ public sealed class EventLog
             var next = events.Add(new ClusterEvent(version + 1, nodeId, telemetryEvent));
             _state = new(next.Count > Capacity ? next.RemoveAt(0) : next, version + 1);
         }
+
+        _subscribers.Notify();
     }
 
     private static bool IsDuplicate(ClusterEvent existing, MemberEvent changed) =>

@@ -3,9 +3,10 @@ using DaprDynamo.Client;
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>Holds the latest cluster snapshot. Readers take no lock, and poll a version counter to detect changes.</summary>
-public sealed class LiveCluster
+public sealed class LiveCluster : IChangeSource
 {
     private readonly Lock _lock = new();
+    private readonly ChangeNotifier _subscribers = new();
     private volatile State _state = new(ClusterSnapshot.Empty, 0, 0);
 
     /// <summary>The latest snapshot.</summary>
@@ -16,6 +17,9 @@ public sealed class LiveCluster
 
     /// <summary>A counter that increases when the ring, the members or a node's reachability changes. It ignores statistics.</summary>
     public long TopologyVersion => _state.TopologyVersion;
+
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Atomically replaces the snapshot.</summary>
     /// <param name="change">Derives the next snapshot from the current one. Returning the same instance changes nothing.</param>
@@ -36,6 +40,8 @@ public sealed class LiveCluster
                     new(next, isVisible ? version + 1 : version, DifferOnlyInStats(snapshot, next) ? topologyVersion : topologyVersion + 1);
             }
         }
+
+        _subscribers.Notify();
     }
 
     private static bool DifferOnlyInStats(ClusterSnapshot one, ClusterSnapshot other) =>

@@ -7,12 +7,13 @@ namespace DaprDynamo.Portal.Live;
 /// retention. The two reports of a forwarded request are merged into one trace. Thread-safe.
 /// </summary>
 /// <param name="capacity">The maximum number of retained traces.</param>
-public sealed class TraceLog(int capacity = TraceLog.CapacityDefault)
+public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeSource
 {
     /// <summary>The default number of retained traces.</summary>
     public const int CapacityDefault = 6000;
 
     private readonly Lock _lock = new();
+    private readonly ChangeNotifier _subscribers = new();
 
     // The retained traces, in ascending order of their Id.
     private readonly List<RequestTrace> _traces = new(capacity + 1);
@@ -47,6 +48,9 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault)
         }
     }
 
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
+
     /// <summary>Adds the requests that a node reported.</summary>
     public void Add(string nodeId, IEnumerable<RequestEvent> requests)
     {
@@ -58,6 +62,8 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault)
                 Add(new TracePart(nodeId, request));
             }
         }
+
+        _subscribers.Notify();
     }
 
     /// <summary>Returns the traces that match a filter, ordered by start time, newest first.</summary>
@@ -94,7 +100,8 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault)
         }
     }
 
-    private RequestTrace[] Snapshot()
+    /// <summary>Returns a copy of the retained traces, in arrival order.</summary>
+    internal RequestTrace[] Snapshot()
     {
         lock (_lock)
         {

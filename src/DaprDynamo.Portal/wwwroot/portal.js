@@ -212,6 +212,31 @@ window.daprDynamo = {
         document.addEventListener("visibilitychange", report);
     },
 
+    // Returns the UTC offsets of the browser's time zone, from a year ago until the latest possible expiry of a value.
+    timeZonePeriods() {
+        const minute = 60_000;
+        const week = 7 * 24 * 60 * minute;
+        const offsetAt = unixMs => -Math.round(new Date(unixMs).getTimezoneOffset());
+        const start = Math.floor(Date.now() / minute) * minute - 53 * week;
+        const periods = [{ fromUnixMs: start, offsetMinutes: offsetAt(start) }];
+        for (let from = start; from < start + 12 * 53 * week; from += week) {
+            if (offsetAt(from) === offsetAt(from + week)) continue;
+
+            // The offset changes during this week. Find the minute by binary search.
+            let before = from;
+            let after = from + week;
+            while (after - before > minute) {
+                const middle = before + Math.floor((after - before) / minute / 2) * minute;
+                if (offsetAt(middle) === offsetAt(from)) before = middle;
+                else after = middle;
+            }
+
+            periods.push({ fromUnixMs: after, offsetMinutes: offsetAt(after) });
+        }
+
+        return periods;
+    },
+
     // Downloads a text as a file.
     save(name, text) {
         const link = Object.assign(document.createElement("a"), { download: name, href: URL.createObjectURL(new Blob([text])) });

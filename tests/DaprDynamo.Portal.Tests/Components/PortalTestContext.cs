@@ -26,6 +26,7 @@ namespace DaprDynamo.Portal.Tests.Components;
 public abstract class PortalTestContext : BunitContext, IAsyncLifetime
 {
     private readonly TempFolder _folder = new();
+    private readonly IDisposable _storeSubscription;
 
     /// <param name="addServices">Registers additional services that only some tests need.</param>
     protected PortalTestContext(Action<IServiceCollection>? addServices = null)
@@ -43,7 +44,15 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton(Events);
         Services.AddSingleton(Activity);
         Services.AddSingleton(Audit);
-        Services.AddSingleton(new ClusterHealthCache(Cluster, Activity, TimeProvider.System));
+        var stores = new LiveStores(Cluster, Traces, Events, Activity);
+        var health = new ClusterHealthCache(Cluster, Activity, TimeProvider.System);
+        Publisher = new SnapshotPublisher(stores, health, new KeyMetricsCache(Cluster, Activity, TimeProvider.System), TimeProvider.System);
+
+        // Publish every change synchronously, so that a test can change a store and then render.
+        _storeSubscription = stores.Subscribe(Publisher.Publish);
+        Publisher.Publish();
+        Services.AddSingleton(Publisher);
+        Services.AddSingleton(health);
         Services.AddSingleton<PageVisibility>();
         Services.AddSingleton<PortalSearch>();
         Services.AddSingleton(new DaprDynamoAdminClient(Nodes));
@@ -61,6 +70,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         // This call must come last: bUnit accepts no more service registrations after it.
         SetRendererInfo(new RendererInfo("Server", isInteractive: true));
     }
+
+    private protected SnapshotPublisher Publisher { get; }
 
     private protected FakeNodes Nodes { get; } = new();
 
@@ -94,6 +105,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         base.Dispose(disposing);
         if (disposing)
         {
+            _storeSubscription.Dispose();
+            Publisher.Dispose();
             _folder.Dispose();
         }
     }

@@ -1,10 +1,12 @@
+using DaprDynamo.Portal.Live;
 using Microsoft.JSInterop;
 
 namespace DaprDynamo.Portal.Components.Shared;
 
 /// <summary>Tracks whether a circuit's browser tab is visible and connected. Live components do not render otherwise.</summary>
-public sealed class PageVisibility : IDisposable
+public sealed class PageVisibility : IChangeSource, IDisposable
 {
+    private readonly ChangeNotifier _subscribers = new();
     private readonly DotNetObjectReference<PageVisibility> _self;
     private volatile bool _isVisible = true;
     private volatile bool _isConnected = true;
@@ -19,7 +21,11 @@ public sealed class PageVisibility : IDisposable
     internal bool IsConnected
     {
         get => _isConnected;
-        set => _isConnected = value;
+        set
+        {
+            _isConnected = value;
+            _subscribers.Notify();
+        }
     }
 
     /// <summary>Called by portal.js when the tab is shown or hidden.</summary>
@@ -27,8 +33,12 @@ public sealed class PageVisibility : IDisposable
     public Task ChangeAsync(bool isVisible)
     {
         _isVisible = isVisible;
+        _subscribers.Notify();
         return Task.CompletedTask;
     }
+
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <inheritdoc/>
     public void Dispose() => _self.Dispose();

@@ -1,0 +1,149 @@
+using DaprDynamo.Portal.Live;
+using Microsoft.AspNetCore.Components;
+
+namespace DaprDynamo.Portal.Components.Shared;
+
+/// <summary>
+/// The base class of components that show live data. It subscribes to <see cref="SnapshotPublisher"/>, and renders only if the part of the
+/// snapshot that the component displays has changed. It does no work while nothing changes, or while the browser tab is hidden.
+/// </summary>
+public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
+{
+    private readonly CancellationTokenSource _disposal = new();
+    private readonly ChangeSignal _signal = new();
+    private readonly List<IDisposable> _subscriptions = [];
+    private Task? _refreshLoop;
+    private ITimer? _scheduledRefresh;
+    private object? _renderedState;
+    private int _isRenderRequested;
+
+    /// <summary>The portal's clock.</summary>
+    [Inject]
+    protected TimeProvider Time { get; set; } = default!;
+
+    /// <summary>The snapshot to display. It does not change during a render.</summary>
+    protected PortalSnapshot Snapshot { get; private set; } = PortalSnapshot.Empty;
+
+    /// <summary>A token that is cancelled when the component is disposed.</summary>
+    protected CancellationToken DisposalToken => _disposal.Token;
+
+    /// <summary>The minimum time between two live updates.</summary>
+    protected virtual TimeSpan RefreshInterval => TimeSpan.FromMilliseconds(250);
+
+    [Inject]
+    private SnapshotPublisher Publisher { get; set; } = default!;
+
+    [Inject]
+    private PageVisibility Visibility { get; set; } = default!;
+
+    /// <inheritdoc/>
+    public override Task SetParametersAsync(ParameterView parameters)
+    {
+        if (_refreshLoop is not null)
+        {
+            return base.SetParametersAsync(parameters);
+        }
+
+        // Subscribe before reading the snapshot, so that no change between the two steps is missed.
+        SubscribeTo(Publisher);
+        SubscribeTo(Visibility);
+        Snapshot = Publisher.Current;
+        _refreshLoop = Task.CompletedTask;
+        var initialization = base.SetParametersAsync(parameters);
+        _renderedState = SelectState(Snapshot);
+        _refreshLoop = RefreshOnChangeAsync();
+        return initialization;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _subscriptions.ForEach(subscription => subscription.Dispose());
+        _scheduledRefresh?.Dispose();
+        await _disposal.CancelAsync();
+        await (_refreshLoop ?? Task.CompletedTask);
+        _disposal.Dispose();
+        await DisposeCoreAsync();
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>
+    /// Returns the data that the component displays, such as a part of the snapshot or a tuple of parts. The component renders when the
+    /// result no longer equals the previous one. The method runs after every change, so it must be cheap and have no side effects.
+    /// </summary>
+    protected abstract object? SelectState(PortalSnapshot snapshot);
+
+    /// <summary>Called before a live update renders. Override it to derive the displayed data from <see cref="Snapshot"/>.</summary>
+    protected virtual void OnChanged()
+    {
+    }
+
+    /// <summary>Releases the derived component's resources after live updates have stopped.</summary>
+    protected virtual ValueTask DisposeCoreAsync() => ValueTask.CompletedTask;
+
+    /// <summary>Also evaluates <see cref="SelectState"/> whenever another source changes, until the component is disposed.</summary>
+    protected void SubscribeTo(IChangeSource source)
+    {
+        ArgumentNullException.ThrowIfNull(source);
+        _subscriptions.Add(source.Subscribe(_signal.Set));
+    }
+
+    /// <summary>
+    /// Requests a live update even if no data has changed, as for the next frame of an animation or the next second of a countdown. It
+    /// replaces an earlier request that is still waiting.
+    /// </summary>
+    protected void RefreshAfter(TimeSpan delay)
+    {
+        _scheduledRefresh?.Dispose();
+        _scheduledRefresh = Time.CreateTimer(_ => RequestRefresh(), state: null, delay, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Requests a live update as soon as <see cref="RefreshInterval"/> allows. Any thread may call this method.</summary>
+    protected void RequestRefresh()
+    {
+        Interlocked.Exchange(ref _isRenderRequested, 1);
+        _signal.Set();
+    }
+
+    private async Task RefreshOnChangeAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                await _signal.WaitAsync(_disposal.Token);
+                if (!Visibility.IsVisible)
+                {
+                    continue;
+                }
+
+                var pause = Task.Delay(RefreshInterval, Time, _disposal.Token);
+                await InvokeAsync(Refresh);
+                await pause;
+            }
+        }
+        catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+        {
+            // Stop, because the component was disposed.
+        }
+#pragma warning disable CA1031 // Passed to the error boundary, which logs and displays it like any component failure.
+        catch (Exception failure)
+        {
+            await DispatchExceptionAsync(failure);
+        }
+#pragma warning restore CA1031
+    }
+
+    private void Refresh()
+    {
+        Snapshot = Publisher.Current;
+        var state = SelectState(Snapshot);
+        var isRequested = Interlocked.Exchange(ref _isRenderRequested, 0) == 1;
+        if (isRequested || !Equals(state, _renderedState))
+        {
+            _renderedState = state;
+            OnChanged();
+            StateHasChanged();
+        }
+    }
+}

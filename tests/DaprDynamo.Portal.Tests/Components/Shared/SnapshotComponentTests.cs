@@ -1,0 +1,84 @@
+using Bunit;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
+using Microsoft.AspNetCore.Components.Rendering;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Shared;
+
+public sealed class SnapshotComponentTests : PortalTestContext
+{
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(250);
+
+    public SnapshotComponentTests()
+        : base(services => services.AddSingleton<TimeProvider>(new FakeTimeProvider()))
+    {
+    }
+
+    private FakeTimeProvider Time => (FakeTimeProvider)Services.GetRequiredService<TimeProvider>();
+
+    [Fact]
+    public void Changes_within_one_refresh_interval_cause_one_render()
+    {
+        var page = Render<ErrorText>();
+        SetError("first");
+        page.WaitForState(() => page.Markup == "first", TestTimeout.Current);
+        for (var change = 1; change <= 100; change++)
+        {
+            SetError($"change {change}");
+        }
+
+        Time.Advance(RefreshInterval);
+        page.WaitForState(() => page.Markup == "change 100", TestTimeout.Current);
+        Assert.Equal(3, page.RenderCount);
+    }
+
+    [Fact]
+    public async Task Change_of_a_part_that_the_component_does_not_display_causes_no_render()
+    {
+        var page = Render<ErrorText>();
+        Cluster.Update(cluster => cluster with { Members = null });
+        await page.Instance.FirstEvaluation.Task.WaitAsync(TestTimeout.Current);
+
+        SetError("later");
+        Time.Advance(RefreshInterval);
+        page.WaitForState(() => page.Markup == "later", TestTimeout.Current);
+        Assert.Equal(2, page.RenderCount);
+    }
+
+    [Fact]
+    public async Task Hidden_tab_renders_the_latest_snapshot_when_it_becomes_visible()
+    {
+        var page = Render<ErrorText>();
+        var visibility = Services.GetRequiredService<PageVisibility>();
+        await visibility.ChangeAsync(isVisible: false);
+        SetError("first");
+        SetError("second");
+
+        await visibility.ChangeAsync(isVisible: true);
+        page.WaitForState(() => page.Markup == "second", TestTimeout.Current);
+        Assert.Equal(2, page.RenderCount);
+    }
+
+    private void SetError(string error) => Cluster.Update(cluster => cluster with { Error = error });
+
+    private sealed class ErrorText : SnapshotComponent
+    {
+        /// <summary>Completes when the component has evaluated a snapshot without members.</summary>
+        internal TaskCompletionSource FirstEvaluation { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        protected override object? SelectState(PortalSnapshot snapshot)
+        {
+            if (snapshot.Cluster.Members is null)
+            {
+                FirstEvaluation.TrySetResult();
+            }
+
+            return snapshot.Cluster.Error;
+        }
+
+        protected override void BuildRenderTree(RenderTreeBuilder builder) => builder.AddContent(0, Snapshot.Cluster.Error);
+    }
+}
