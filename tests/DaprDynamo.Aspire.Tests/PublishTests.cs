@@ -8,7 +8,7 @@ namespace DaprDynamo.Aspire.Tests;
 public sealed class PublishTests
 {
     [Fact]
-    public void Published_application_requires_a_connection_string_and_has_no_executables()
+    public void Publish_mode_uses_an_external_connection_string_and_adds_no_executables()
     {
         var builder = DistributedApplication.CreateBuilder(["--publisher", "manifest", "--output-path", "unused"]);
 

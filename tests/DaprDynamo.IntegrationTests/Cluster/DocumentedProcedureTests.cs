@@ -13,7 +13,7 @@ public sealed class DocumentedProcedureTests
     [InlineData("Upgrade from a release before 0.3.0")]
     [InlineData("Replace a volume")]
     [InlineData("Scale down")]
-    public void Procedure_stops_at_its_first_failure(string heading)
+    public void Documented_shell_commands_are_chained_so_that_they_stop_at_the_first_failure(string heading)
     {
         var followedLines = new DocumentedProcedure(heading).Blocks.SelectMany(lines => lines[..^1]).ToList();
 

@@ -42,7 +42,7 @@ public sealed class KeyListTests(FiveNodes nodes, ITestOutputHelper output) : Cl
     }
 
     [Fact]
-    public async Task Invalid_parameters_are_rejected()
+    public async Task Admin_key_listing_returns_400_for_an_invalid_limit_or_prefix()
     {
         foreach (var query in (string[])["limit=0", "limit=501", $"prefix={new string('x', 1025)}"])
         {

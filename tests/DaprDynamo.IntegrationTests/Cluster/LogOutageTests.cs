@@ -54,7 +54,7 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
     [Trait("Check", "Release")]
     [InlineData("--Serilog:MinimumLevel:Default=Information")]
     [InlineData("--Serilog:WriteTo:0:Name=Console")]
-    public async Task Node_serves_and_stops_while_the_console_Seq_and_OTLP_all_hang(string setting)
+    public async Task Node_serves_requests_and_shuts_down_in_time_while_all_log_sinks_hang(string setting)
     {
         Needs.Unix("it writes to a named pipe");
         await using var hanging = await FakeSeq.StartAsync(FakeSeq.NeverRespondStatus);

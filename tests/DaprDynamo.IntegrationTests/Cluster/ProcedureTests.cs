@@ -21,7 +21,7 @@ public sealed class ProcedureTests(ITestOutputHelper output)
     [InlineData("Restart a node", true)]
     [InlineData("Replace a volume", false)]
     [InlineData("Replace a volume", true)]
-    public async Task Documented_procedure_run_on_each_node_in_turn_loses_no_write(string heading, bool reliesOnReadinessAlone)
+    public async Task Documented_rolling_restart_or_volume_replacement_loses_no_write(string heading, bool reliesOnReadinessAlone)
     {
         await using var cluster = await NodeCluster.StartAsync(ThreeNodes);
 

@@ -20,7 +20,7 @@ public sealed class SessionTests(FiveNodes nodes, ITestOutputHelper output) : Cl
     private readonly string _prefix = NewKeys(1)[0];
 
     [Fact]
-    public async Task Session_survives_the_failure_of_one_of_its_replicas()
+    public async Task Web_session_survives_the_crash_of_a_node_that_stores_it()
     {
         await using var first = await StartShopAsync();
         await using var second = await StartShopAsync();

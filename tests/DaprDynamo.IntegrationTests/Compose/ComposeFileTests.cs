@@ -42,7 +42,7 @@ public sealed partial class ComposeFileTests
     // Check the security settings statically. ComposeClusterTests would not notice their absence in CI, which runs neither Sentry nor
     // Prometheus and has no mTLS.
     [Fact]
-    public async Task Services_require_certificates_or_listen_on_loopback()
+    public async Task Compose_infrastructure_services_require_mutual_TLS_or_listen_on_loopback()
     {
         using var folder = await ComposeFolder.CreateAsync();
         var project = await folder.RenderAsync(1);

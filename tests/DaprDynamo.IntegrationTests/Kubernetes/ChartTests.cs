@@ -186,7 +186,7 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task Camel_case_chart_alias_renders_valid_names_and_values_keep_their_YAML_type()
+    public async Task Chart_renders_valid_names_and_YAML_values_as_a_subchart_with_a_camel_case_alias()
     {
         using var parent = new TempFolder();
         await File.WriteAllTextAsync(Path.Combine(parent.Path, "Chart.yaml"), """

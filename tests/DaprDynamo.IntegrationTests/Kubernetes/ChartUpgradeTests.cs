@@ -121,7 +121,7 @@ public sealed class ChartUpgradeTests
     /// carries values over to later upgrades. The test names revision 7, and <c>helm template</c> always renders revision 1.
     /// </summary>
     [Fact]
-    public async Task Pre_upgrade_check_runs_when_the_skip_setting_names_another_Helm_revision()
+    public async Task Pre_upgrade_check_runs_if_it_was_disabled_only_for_another_Helm_revision()
     {
         var (exitCode, output) = await UpgradeAsync("URR", "nodes.skipUpgradeCheckForRevision=7");
 

@@ -46,7 +46,7 @@ public sealed class LocalClusterChangeTests : IDisposable
     }
 
     [Fact]
-    public async Task Invalid_changes_and_cross_origin_requests_are_rejected()
+    public async Task Invalid_join_or_leave_commands_and_cross_origin_requests_are_rejected()
     {
         var (process, port) = await LocalClusterProcess.StartReadyAsync(_folder, 1, "--ephemeral");
         await using var started = process;

@@ -105,7 +105,7 @@ public sealed class LocalClusterErrorTests : IDisposable
     [InlineData("[{\"number\":33}]")]
     [InlineData("[null]")]
     [InlineData("five")]
-    public void Corrupt_list_of_nodes_is_rejected(string nodeList)
+    public void Corrupt_nodes_file_fails_startup_with_an_error_that_names_it(string nodeList)
     {
         var rejected = Assert.Throws<StartupFailureException>(() => OpenFolder(nodeList, isNodesGiven: false));
 

@@ -120,7 +120,7 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task Retrying_only_one_of_two_identical_batched_creates_returns_504()
+    public async Task Batch_retry_that_omits_one_of_two_identical_creates_gets_504_outcome_unknown()
     {
         var create = $$"""{"create":"{{NewKey()}}","value":1,"ifNoneMatch":"*"}""";
         var header = ("Idempotency-Key", NewKey());

@@ -7,7 +7,7 @@ namespace DaprDynamo.IntegrationTests.PublicApi;
 public abstract class CreatingContract(IApiUnderTest target, ITestOutputHelper output) : ApiContract(target, output)
 {
     [Fact]
-    public async Task Create_returns_201_with_message_and_clock()
+    public async Task Create_returns_201_with_a_message_and_a_causal_context()
     {
         var response = (await Api.PostAsync(NewKey(), "1")).ShouldBeJson(201);
 
@@ -25,7 +25,7 @@ public abstract class CreatingContract(IApiUnderTest target, ITestOutputHelper o
     }
 
     [Fact]
-    public async Task Create_of_an_existing_key_returns_409_with_value_and_clock()
+    public async Task Create_of_an_existing_key_returns_409_with_its_value_and_causal_context()
     {
         var key = NewKey();
         await CreateKeyAsync(key, "\"first\"");

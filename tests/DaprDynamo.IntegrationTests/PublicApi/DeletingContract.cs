@@ -133,7 +133,7 @@ public abstract class DeletingContract(IApiUnderTest target, ITestOutputHelper o
     }
 
     [Fact]
-    public async Task Deleted_value_does_not_return_with_the_next_create()
+    public async Task Deleted_values_do_not_reappear_when_the_key_is_created_again()
     {
         var key = NewKey();
         await CreateSiblingsAsync(key, "1", "2");

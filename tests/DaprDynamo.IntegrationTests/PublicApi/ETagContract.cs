@@ -46,7 +46,7 @@ public abstract class ETagContract(IApiUnderTest target, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task Delete_that_leaves_values_returns_their_ETag()
+    public async Task Delete_with_a_stale_causal_context_returns_the_ETag_of_the_remaining_value()
     {
         var key = NewKey();
         var stale = await CreateKeyAsync(key, "1");

@@ -100,7 +100,7 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     }
 
     [Fact]
-    public async Task Key_larger_than_a_page_is_returned_complete_on_a_page_of_its_own()
+    public async Task Listing_returns_an_entry_over_the_page_size_limit_untruncated_on_its_own_page()
     {
         var prefix = NewKey("huge");
         await CreateKeyAsync(prefix + "-1", "1");

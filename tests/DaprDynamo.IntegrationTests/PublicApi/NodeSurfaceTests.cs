@@ -16,7 +16,7 @@ public sealed class NodeSurfaceTests(NodeApi target, ITestOutputHelper output) :
     private string[] Ids => [.. target.Cluster.Nodes.Keys];
 
     [Fact]
-    public async Task Stats_include_hints_exchanges_repairs_and_tombstones()
+    public async Task Stats_include_hint_anti_entropy_repair_and_tombstone_counters()
     {
         var stats = (await Api.SendAsync(HttpMethod.Get, "/admin/stats")).ShouldBeJson(200).Json;
 
@@ -34,7 +34,7 @@ public sealed class NodeSurfaceTests(NodeApi target, ITestOutputHelper output) :
     }
 
     [Fact]
-    public async Task Node_returns_its_own_replica_of_a_key()
+    public async Task Admin_replica_endpoint_returns_the_nodes_local_copy_of_a_key()
     {
         var key = "kept/" + Guid.NewGuid().ToString("n");
         (await Api.PostAsync(key, "[1,2]", "?quorum=3")).ShouldBeJson(201);

@@ -16,7 +16,7 @@ public abstract class QuorumContract(IApiUnderTest target, ITestOutputHelper out
 
     [Theory]
     [MemberData(nameof(ValidQuorums))]
-    public async Task Every_method_accepts_a_quorum(string quorum)
+    public async Task Get_post_put_and_delete_accept_the_quorum_parameter(string quorum)
     {
         // The keys to read, update and delete are first written to all replicas, because a read with R = 1 may miss a write with W = 1.
         var query = $"?quorum={quorum}";

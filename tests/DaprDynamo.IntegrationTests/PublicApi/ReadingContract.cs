@@ -21,7 +21,7 @@ public abstract class ReadingContract(IApiUnderTest target, ITestOutputHelper ou
     }
 
     [Fact]
-    public async Task Read_returns_exactly_the_value_array_clock_and_ETag()
+    public async Task Read_response_has_exactly_the_properties_value_clock_and_etag()
     {
         var key = NewKey();
         await CreateKeyAsync(key, "1");

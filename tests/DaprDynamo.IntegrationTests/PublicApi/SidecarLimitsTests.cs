@@ -51,7 +51,7 @@ public sealed class SidecarLimitsTests
     }
 
     [Fact]
-    public async Task Oversized_chunked_body_arrives_truncated()
+    public async Task Sidecar_truncates_a_chunked_body_that_exceeds_its_size_limit()
     {
         Needs.Consul();
         await using var app = await BodyLengthApp.StartAsync();

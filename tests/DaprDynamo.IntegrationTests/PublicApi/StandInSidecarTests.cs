@@ -39,7 +39,7 @@ public sealed class StandInSidecarTests(SidecarApi api)
     [Theory]
     [InlineData("text/event-stream", 500, "no response received from stream")]
     [InlineData(ChangeEventReader.Accept, 400, "'from'")]
-    public async Task Sidecar_forwards_the_status_of_a_rejected_watch_only_if_problem_JSON_is_accepted(
+    public async Task Sidecar_forwards_a_watch_error_only_if_the_Accept_header_allows_problem_JSON(
         string accept, int status, string message)
     {
         Needs.Consul();

@@ -24,7 +24,7 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     }
 
     [Fact]
-    public async Task Stream_opens_with_the_Accept_header_of_a_browser()
+    public async Task Watch_with_Accept_text_event_stream_receives_change_events()
     {
         var key = NewKey();
         using var changes = await Api.StreamAsync($"?prefix={key}", accept: "text/event-stream");

@@ -63,7 +63,7 @@ public abstract class ValuesContract(IApiUnderTest target, ITestOutputHelper out
 
     [Theory]
     [MemberData(nameof(WithWhiteSpace))]
-    public async Task Only_insignificant_white_space_is_removed(string sent, string kept)
+    public async Task Stored_JSON_value_loses_only_its_insignificant_white_space(string sent, string kept)
     {
         var key = NewKey();
 

@@ -147,7 +147,7 @@ public abstract class WritingContract(IApiUnderTest target, ITestOutputHelper ou
     }
 
     [Fact]
-    public async Task Write_without_a_clock_to_an_unknown_key_returns_400()
+    public async Task Put_without_a_causal_context_returns_400_and_does_not_create_the_key()
     {
         var key = NewKey();
 
@@ -157,7 +157,7 @@ public abstract class WritingContract(IApiUnderTest target, ITestOutputHelper ou
     }
 
     [Fact]
-    public async Task Write_with_an_invalid_clock_returns_400()
+    public async Task Write_with_a_malformed_causal_context_returns_400()
     {
         var key = NewKey();
         await CreateKeyAsync(key, "1");

@@ -41,7 +41,7 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
 
     [Theory]
     [MemberData(nameof(Programs))]
-    public async Task Program_reads_the_admin_API(string version, ClientBuild client) => Assert.Equal(
+    public async Task Program_built_for_an_earlier_release_can_read_the_admin_API(string version, ClientBuild client) => Assert.Equal(
         "3 Ready Up, N=3, node-1, 1 key, stored True, 4 planned", await new OldProgram(version, client).RunAsync("ReadAdminApi", Node));
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
     [Theory]
     [InlineData(ClientBuild.Released)]
     [InlineData(ClientBuild.Current)]
-    public async Task Program_for_0_2_0_can_use_locks_updates_batches_watches_and_the_cache(ClientBuild client)
+    public async Task Program_built_for_release_0_2_0_can_use_locks_updates_batches_watches_and_cache(ClientBuild client)
     {
         var program = new OldProgram("0.2.0", client);
 

@@ -33,7 +33,7 @@ public sealed class ReleasedWatchTests : IAsyncLifetime
 
     [Fact]
     [Trait("Check", "Release")]
-    public async Task Released_portal_fails_over_when_a_node_rejects_the_watch_of_an_EventSource()
+    public async Task Browser_watch_opens_through_a_portal_of_release_0_2_0_when_a_node_rejects_it()
     {
         var assembly = await ReleasedBuilds.PortalAsync(Release.Of("0.2.0"));
         var nodes = _cluster.Nodes.Values.Select((node, index) => $"--Portal:Nodes:{index}={node.Address}");

@@ -63,7 +63,7 @@ public sealed class ConfigCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Unknown_setting_lists_the_choices_and_names_the_full_command()
+    public async Task Error_for_an_unknown_setting_lists_the_valid_names_and_the_help_command()
     {
         var rejected = (await _tool.RunAsync("config", "set", "adress", "x")).ShouldEndWith(ExitCodes.BadArguments);
 
@@ -92,7 +92,7 @@ public sealed class ConfigCommandTests : IDisposable
     }
 
     [Fact]
-    public void Tokens_from_node_environment_variables_are_used_only_for_the_local_cluster()
+    public void Tokens_from_Dynamo_environment_variables_are_used_only_if_no_address_is_given()
     {
         var environment = new Dictionary<string, string> { ["Dynamo__ApiToken"] = "api", ["Dynamo__ClusterToken"] = "cluster" };
 

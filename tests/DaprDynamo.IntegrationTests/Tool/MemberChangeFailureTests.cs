@@ -17,7 +17,7 @@ public sealed class MemberChangeFailureTests
     [Theory]
     [InlineData("/admin/members", ExitCodes.Unavailable)]
     [InlineData("/admin/leave", ExitCodes.OutcomeUnknown)]
-    public async Task Leave_has_an_unknown_outcome_once_its_request_may_have_arrived(string failingPath, int exitCode) =>
+    public async Task Failed_leave_command_exits_with_outcome_unknown_if_its_request_may_have_arrived(string failingPath, int exitCode) =>
         Assert.Equal(exitCode, await ExitCodeAsync(failingPath, static changes => changes.LeaveAsync("node-2", CancellationToken.None)));
 
     [Fact]

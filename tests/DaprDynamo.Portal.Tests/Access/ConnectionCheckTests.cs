@@ -33,7 +33,7 @@ public sealed class ConnectionCheckTests
     [InlineData("/_blazor/negotiate", null, true)]
     [InlineData("/sign-in", null, true)]
     [InlineData("/sign-in", "cross-site", false)]
-    public async Task Origin_error_suggests_fixing_the_proxy_unless_the_request_is_cross_site(
+    public async Task Origin_mismatch_error_suggests_a_proxy_fix_except_for_cross_site_requests(
         string path, string? site, bool mentionsHostHeader)
     {
         await using var portal = await PortalUnderTest.StartAsync("--Portal:Token=operators-secret");

@@ -15,7 +15,7 @@ public sealed class EndpointAccessTests
     private static readonly (string, string) CrossOriginHeader = ("Origin", "http://127.0.0.1:1");
 
     [Fact]
-    public async Task Endpoints_of_a_portal_with_tokens_match_the_access_table()
+    public async Task Each_endpoint_of_a_portal_with_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
         await using var portal = await PortalUnderTest.StartAsync(
@@ -63,7 +63,7 @@ public sealed class EndpointAccessTests
     }
 
     [Fact]
-    public async Task Endpoints_of_a_portal_without_tokens_match_the_access_table()
+    public async Task Each_endpoint_of_a_portal_without_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
         await using var portal = await PortalUnderTest.StartAsync(
@@ -103,7 +103,7 @@ public sealed class EndpointAccessTests
     }
 
     [Fact]
-    public async Task Endpoints_of_a_node_with_tokens_match_the_access_table()
+    public async Task Each_endpoint_of_a_node_with_tokens_admits_only_the_expected_callers()
     {
         await using var node = await TestNode.StartAsync(
             new Dictionary<string, string?> { ["Dynamo:ClusterToken"] = "members-secret", ["Dynamo:ApiToken"] = "clients-secret" });
@@ -132,7 +132,7 @@ public sealed class EndpointAccessTests
     }
 
     [Fact]
-    public async Task Endpoints_of_a_node_without_tokens_match_the_access_table()
+    public async Task Node_without_tokens_allows_each_kind_of_caller_only_the_expected_endpoints()
     {
         await using var node = await TestNode.StartAsync();
         using var probe = new EndpointProbe();

@@ -51,7 +51,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     private static readonly string[] BatchVerbs = ["get", "create", "put", "delete"];
 
     [Fact]
-    public async Task Effect_of_each_key_API_option_for_each_caller_matches_the_access_table()
+    public async Task Each_key_API_option_has_the_expected_effect_for_each_kind_of_caller()
     {
         var rows = new List<(string Operation, string Option, string Outcomes)>();
         foreach (var operation in KeyApiDescription.NodeOperations)
@@ -70,7 +70,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     }
 
     [Fact]
-    public void Access_table_covers_every_option_of_the_key_API()
+    public void Access_tests_include_every_parameter_and_property_of_the_key_API()
     {
         var options = KeyApiDescription.NodeOperations.SelectMany(OptionsOf)
             .Select(option => option.Replace(BatchGetPrefix, "", StringComparison.Ordinal));

@@ -52,7 +52,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     }
 
     [Fact]
-    public async Task Batch_of_a_viewer_returns_values_without_renewing_them()
+    public async Task Batch_read_by_a_viewer_returns_values_without_extending_their_TTL()
     {
         var key = await fixture.CreateKeyAsync();
         var before = await fixture.ReadKeyStateAsync(key);
@@ -84,7 +84,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     [InlineData(Browser + "|Sec-Fetch-Site: none", true)]
     [InlineData(Browser + "|Sec-Fetch-Site: none|Sec-Purpose: prefetch", false)]
     [InlineData("User-Agent: Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.5.0", true)]
-    public async Task Browser_request_renews_only_from_the_same_or_an_allowed_origin(string headers, bool isRenewed)
+    public async Task Browser_read_extends_a_TTL_only_from_the_same_or_an_allowed_origin(string headers, bool isRenewed)
     {
         foreach (var address in new[] { fixture.Node.Address, fixture["page at portal"].Address })
         {
@@ -127,7 +127,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     }
 
     [Fact]
-    public async Task Header_that_reports_a_skipped_renewal_is_exposed_by_CORS_and_in_OpenAPI()
+    public async Task Renewal_Skipped_header_is_exposed_through_CORS_and_documented_in_OpenAPI()
     {
         var viewer = fixture["viewer"];
         var page = viewer with { Headers = [.. viewer.Headers, ("Origin", AccessFixture.AllowedOrigin)] };

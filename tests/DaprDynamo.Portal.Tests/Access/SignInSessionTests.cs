@@ -94,7 +94,7 @@ public sealed class SignInSessionTests
     }
 
     [Fact]
-    public async Task Hub_connection_closes_on_sign_out()
+    public async Task SignalR_connection_closes_on_sign_out()
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
         using var signedIn = await portal.SignInAsync("viewers-secret");

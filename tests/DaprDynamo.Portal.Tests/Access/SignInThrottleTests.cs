@@ -33,7 +33,7 @@ public sealed class SignInThrottleTests
     }
 
     [Fact]
-    public void Delay_is_reset_after_an_hour_without_an_invalid_token()
+    public void Sign_in_delay_is_reset_after_an_hour_without_a_failed_attempt()
     {
         Fail("a", times: 5);
         _time.Advance(TimeSpan.FromHours(1));

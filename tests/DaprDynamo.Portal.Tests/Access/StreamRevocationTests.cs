@@ -53,7 +53,7 @@ public sealed class StreamRevocationTests
     }
 
     [Fact]
-    public async Task Watch_survives_renewal_of_its_session_and_sign_out_of_another()
+    public async Task Watch_stays_open_when_its_session_is_renewed_and_another_session_signs_out()
     {
         await using var node = await ScriptedNode.StartAsync(WaitForChangeAsync);
         await using var portal = await StartSignedInAsync(node);

@@ -69,7 +69,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Full_file_is_rotated_and_still_read()
+    public async Task Full_audit_file_is_rotated_and_its_entries_stay_readable()
     {
         using var log = Open();
         await log.WriteAsync("operator", "first", new string('x', 6 * 1024 * 1024), from: null);

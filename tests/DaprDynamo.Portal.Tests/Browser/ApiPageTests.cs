@@ -54,7 +54,7 @@ public sealed class ApiPageTests(PortalFixture portal)
     /// Accept header selects between the two.
     /// </summary>
     [Fact]
-    public async Task Test_request_in_the_API_reference_returns_a_key_list_and_not_a_stream()
+    public async Task Test_Request_button_of_the_API_reference_lists_keys_instead_of_opening_a_watch()
     {
         await using var tab = await portal.OpenAsync("/api");
 

@@ -15,7 +15,7 @@ public sealed class KeysPageTests(PortalFixture portal)
     private const int PhoneHeight = 844;
 
     [Fact]
-    public async Task Siblings_survive_delete_and_restore_and_can_be_merged()
+    public async Task Deleted_key_with_siblings_can_be_restored_and_then_merged()
     {
         Needs.Chromium();
         var key = $"cart-{Guid.NewGuid():N}";

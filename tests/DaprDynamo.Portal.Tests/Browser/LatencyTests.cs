@@ -117,7 +117,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
     [InlineData("/traces", "Key contains", "a b.c", "key=a%20b.c123")]
     [InlineData("/traces", "Min. ms", "0.050", "minMs=0.050123")]
     [InlineData("/cluster?tab=audit", "Filter", " a b.", "q=%20a%20b.123")]
-    public async Task Filter_keeps_what_was_typed_and_can_be_cleared(string page, string label, string text, string query)
+    public async Task Filter_field_loses_no_keystroke_on_a_slow_network_and_can_be_cleared(string page, string label, string text, string query)
     {
         var tab = await OpenAsync(page);
         var field = tab.Field(label);
@@ -198,7 +198,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
 
     [Fact]
     [Trait("Check", "Release")]
-    public async Task Editing_From_and_To_before_the_server_responds_keeps_both_edits()
+    public async Task Editing_both_time_range_fields_before_the_server_responds_keeps_both_edits()
     {
         var tab = await OpenAsync("/charts?from=2020-01-10T10:00:00Z&to=2020-01-20T10:00:00Z");
 

@@ -22,7 +22,7 @@ public sealed class NginxTests(PortalFixture portal)
         + Nginx.OnePortal.Replace(ProxyPass, "proxy_pass http://$target;", StringComparison.Ordinal);
 
     [Fact]
-    public async Task Documented_configuration_for_one_portal_works()
+    public async Task Sign_in_and_pages_work_behind_the_documented_single_portal_nginx_configuration()
     {
         Needs.Nginx();
         await using var nginx = await Nginx.StartAsync(Nginx.OnePortal, await portal.GetPortalWithTokensAsync());
@@ -93,7 +93,7 @@ public sealed class NginxTests(PortalFixture portal)
     [InlineData("location /_framework/ { return 404; }", "did not load")]
     [InlineData("location /_blazor { return 404; }", "cannot open its connection")]
     [InlineData("if ($request_method = POST) { return 502; }", "The portal is not responding")]
-    public async Task Page_reports_requests_that_the_proxy_does_not_forward(string rule, string cause)
+    public async Task Page_shows_a_notice_when_nginx_blocks_requests_that_the_portal_needs(string rule, string cause)
     {
         NeedsPrograms();
         var configuration = Nginx.OnePortal.Replace("location / {", $"{rule} location / {{", StringComparison.Ordinal);

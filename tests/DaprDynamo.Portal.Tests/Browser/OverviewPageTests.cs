@@ -58,7 +58,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
-    public async Task Located_key_shows_its_partition_and_is_stored_in_the_URL()
+    public async Task Locating_a_key_shows_its_partition_and_puts_the_key_in_the_URL()
     {
         await using var tab = await portal.OpenAsync("/?key=cart");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Partition 84" })).ToBeVisibleAsync();
@@ -125,7 +125,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
-    public async Task Demo_shows_traffic_join_and_conflict_with_one_click_each()
+    public async Task Demo_buttons_generate_traffic_add_a_node_and_create_a_conflict()
     {
         Needs.Chromium();
         using var folder = new TempFolder();

@@ -47,7 +47,7 @@ public sealed class TypedTextTests(PortalFixture portal)
     }
 
     [Fact]
-    public async Task Undo_after_format_does_not_mix_the_old_text_into_the_new_one()
+    public async Task Undo_after_the_Format_button_leaves_the_formatted_JSON_unchanged()
     {
         Needs.Chromium();
         await portal.CreateAsync(_key, 5);

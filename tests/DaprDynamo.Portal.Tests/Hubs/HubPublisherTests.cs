@@ -62,7 +62,7 @@ public sealed class HubPublisherTests : IDisposable
     }
 
     [Fact]
-    public void Hub_reuses_the_message_ID_when_a_trace_is_updated_and_counts_skipped_traces()
+    public void Updated_trace_is_published_again_with_the_same_message_ID()
     {
         _subscriptions.Subscribe("a", ClusterHubGroups.Traces);
         _traces.Add("node-1", [TestRequests.Put(1, TestRequests.Call("node-2", RequestCallKind.Coordinate, 0, 1))]);

@@ -10,7 +10,7 @@ namespace DaprDynamo.Portal.Tests.Keys;
 public sealed class AuditedKeyWriterTests : PortalTestContext
 {
     [Fact]
-    public async Task Changes_on_pages_are_audited_with_the_users_address()
+    public async Task Write_from_the_portal_UI_is_audited_with_the_users_IP_address()
     {
         await Assert.ThrowsAnyAsync<DaprDynamoException>(
             () => Services.GetRequiredService<AuditedKeyWriter>().CreateAsync("cart", JsonSerializer.SerializeToElement(1)));

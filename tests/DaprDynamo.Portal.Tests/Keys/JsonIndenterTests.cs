@@ -26,7 +26,7 @@ public sealed class JsonIndenterTests
     [InlineData("""{"ключ":"\u0416 ж 😀 \/ \" \\","n":[1.0,1e2,-0],"n":null}""")]
     [InlineData("\"\\\\\"")]
     [InlineData("12345678901234567890.10")]
-    public void Unedited_value_keeps_its_bytes(string stored)
+    public void Value_indented_for_editing_serializes_back_to_its_original_bytes(string stored)
     {
         var draft = JsonDraft.Of(JsonIndenter.Indent(JsonElement.Parse(stored)));
 

@@ -58,7 +58,7 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Fact]
-    public async Task Filter_lists_only_conflicts()
+    public async Task ConflictsOnly_filter_lists_only_keys_with_siblings()
     {
         _keys.All[7] = FakeKeySet.Of("cart/1007", siblings: 2);
         await _listing.StartAsync(new KeyQuery { ConflictsOnly = true });
@@ -156,7 +156,7 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Fact]
-    public async Task Size_of_a_newly_written_key_is_loaded()
+    public async Task Refreshing_sizes_loads_the_value_size_of_a_newly_written_key()
     {
         await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
         _keys.All.Add(new("sku/2", 1, 77, DateTimeOffset.UnixEpoch));
@@ -166,7 +166,7 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Fact]
-    public async Task Listing_pauses_at_its_size_limit_under_writes_and_can_be_resumed()
+    public async Task Listing_pauses_when_new_keys_push_it_to_its_size_limit_and_can_be_resumed()
     {
         await _listing.StartAsync(KeyQuery.All);
         _listing.ApplyWrites([.. Enumerable.Range(10_000, KeyListing.KeysBeforePause).Select(number => Write($"cart/new/{number}", 1))]);

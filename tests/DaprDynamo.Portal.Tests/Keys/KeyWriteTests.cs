@@ -13,14 +13,14 @@ public sealed class KeyWriteTests
     [InlineData(RequestStatus.Deleted, 0, 0)]
     [InlineData(RequestStatus.Found, 1, null)]
     [InlineData(RequestStatus.QuorumNotReached, 1, null)]
-    public void Only_the_trace_of_a_successful_write_or_delete_is_reported_as_a_key_write(
+    public void Only_traces_of_successful_writes_and_deletes_yield_a_KeyWrite(
         RequestStatus status, int siblings, int? written) =>
         Assert.Equal(
             written,
             KeyWrite.Of(TestRequests.Trace(("node-1", TestRequests.Put(1) with { Status = status, Siblings = siblings })))?.Siblings);
 
     [Fact]
-    public void Only_the_latest_write_of_a_key_is_kept()
+    public void LatestOf_returns_only_the_newest_traced_write_of_each_key()
     {
         var first = TestRequests.Trace(("node-1", TestRequests.Put(1)));
         var last = TestRequests.Trace(

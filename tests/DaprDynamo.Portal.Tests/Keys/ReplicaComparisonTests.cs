@@ -7,7 +7,7 @@ namespace DaprDynamo.Portal.Tests.Keys;
 public sealed class ReplicaComparisonTests
 {
     [Fact]
-    public void Replica_that_missed_a_write_is_behind()
+    public void Replica_that_missed_a_write_is_reported_as_stale()
     {
         var compared = Compare(("a", "{a/1/1:3}"), ("b", "{a/1/1:2}"), ("c", "{a/1/1:3}"));
         Assert.Equal([ReplicaStatus.UpToDate, ReplicaStatus.Stale, ReplicaStatus.UpToDate], compared);
@@ -20,7 +20,7 @@ public sealed class ReplicaComparisonTests
             Compare(("a", "{a/1/1:2}"), ("b", "{a/1/1:1, b/2/1:1}"), ("c", "{a/1/1:1}")));
 
     [Fact]
-    public void Replica_comparison_treats_a_range_of_dots_and_the_same_single_dots_as_equal() =>
+    public void Replicas_with_the_same_dots_in_different_notations_are_both_up_to_date() =>
         Assert.Equal(
             [ReplicaStatus.UpToDate, ReplicaStatus.UpToDate, ReplicaStatus.Stale],
             Compare(("a", "{a/1/1:3}"), ("b", "{a/1/1:1}+{a/1/1:2, a/1/1:3}"), ("c", "{a/1/1:1}+{a/1/1:3}")));
@@ -40,7 +40,7 @@ public sealed class ReplicaComparisonTests
     }
 
     [Fact]
-    public void Fallback_is_shown_when_it_stores_a_copy()
+    public void Comparison_includes_a_fallback_node_only_if_it_holds_a_hint_for_the_key()
     {
         var holder = Replica("d", null) with { Hints = new Dictionary<string, ReplicaRecordResponse> { ["b"] = Record("{a/1/1:1}") } };
         var compared = ReplicaComparison.CompareCopies(

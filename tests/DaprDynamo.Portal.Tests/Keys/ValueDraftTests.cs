@@ -19,7 +19,7 @@ public sealed class ValueDraftTests
         Assert.Equal(("3", null), (Draft.CompareWith(State("3")).Base, Draft.CompareWith(State("3")).Newer));
 
     [Fact]
-    public void Keeping_an_edit_after_a_newer_write_rebases_it_on_the_new_value()
+    public void Rebasing_a_draft_keeps_the_edited_text_and_uses_the_newer_write_as_its_base()
     {
         var compared = Draft.CompareWith(After);
         Assert.Same(After, compared.Newer);
@@ -27,7 +27,7 @@ public sealed class ValueDraftTests
     }
 
     [Fact]
-    public void Restored_draft_detects_whether_the_value_has_changed()
+    public void Restored_draft_detects_whether_the_stored_value_changed_since_editing_began()
     {
         Assert.Equal(Draft, ValueDraft.Restore("cart", Draft.BaseHash, "3", State("1")));
         var late = ValueDraft.Restore("cart", Draft.BaseHash, "3", After);

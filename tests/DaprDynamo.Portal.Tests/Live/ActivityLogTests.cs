@@ -25,7 +25,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void First_sample_of_a_running_node_has_no_rate()
+    public void No_request_rate_is_computed_from_the_first_sample_of_a_node()
     {
         _log.Add("node-1", TestStats.Of(3600, 0, (1, 50)), Start);
         var window = _log.Read(null, Start);
@@ -45,7 +45,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Activity_during_an_outage_is_not_plotted()
+    public void Request_rate_is_not_plotted_across_a_long_gap_between_samples()
     {
         _log.Add("node-1", TestStats.Of(100, 0, (1, 50)), Start);
         _log.Add("node-1", TestStats.Of(160, 0, (1, 9050)), Start.AddSeconds(60));
@@ -87,7 +87,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Detailed_history_covers_15_minutes()
+    public void Detailed_activity_history_retains_only_the_last_15_minutes()
     {
         _log.Add("node-gone", TestStats.Of(100), Start);
         for (var second = 0; second <= 3600; second += 2)
@@ -122,7 +122,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Unchanged_samples_within_a_time_bucket_do_not_increment_the_log_version()
+    public void Idle_samples_within_one_time_bucket_do_not_mark_the_activity_log_as_changed()
     {
         _log.Add("node-1", TestStats.Of(100), Start);
         _log.Add("node-1", TestStats.Of(101), Start.AddSeconds(1));
@@ -137,7 +137,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Concurrent_reads_and_writes_are_safe()
+    public void Activity_log_loses_no_sample_under_concurrent_adds_and_reads()
     {
         Parallel.For(0, 8, node =>
         {

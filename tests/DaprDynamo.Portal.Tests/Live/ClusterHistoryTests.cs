@@ -20,7 +20,7 @@ public sealed class ClusterHistoryTests
     }
 
     [Fact]
-    public void History_is_empty_before_the_first_ring()
+    public void History_stores_no_snapshot_until_the_cluster_has_a_ring()
     {
         _history.Add(ClusterSnapshot.Empty, Start);
         Assert.Null(_history.OldestTime);
@@ -28,7 +28,7 @@ public sealed class ClusterHistoryTests
     }
 
     [Fact]
-    public void Node_failure_is_recorded_immediately_but_statistics_are_throttled()
+    public void History_records_a_node_failure_immediately_but_throttles_statistics_updates()
     {
         var cluster = TestSnapshots.Of(3);
         _history.Add(cluster, Start);

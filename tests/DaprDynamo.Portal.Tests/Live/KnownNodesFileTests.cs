@@ -50,7 +50,7 @@ public sealed class KnownNodesFileTests : IDisposable
     }
 
     [Fact]
-    public async Task Saved_members_are_replaced_by_the_current_ones()
+    public async Task Writing_the_known_nodes_file_replaces_its_previous_list()
     {
         await CreateFile().WriteAsync([First, Second], CancellationToken.None);
         Assert.Equal([First, Second], await CreateFile().ReadAsync(CancellationToken.None));
@@ -70,7 +70,7 @@ public sealed class KnownNodesFileTests : IDisposable
     }
 
     [Fact]
-    public async Task File_of_an_earlier_release_is_read()
+    public async Task Nodes_file_in_the_format_of_an_earlier_release_is_readable()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "nodes.json"), """{"node-1":"http://10.0.0.1:5081"}""");
 

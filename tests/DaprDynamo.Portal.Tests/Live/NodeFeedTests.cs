@@ -19,7 +19,7 @@ public sealed class NodeFeedTests
     public NodeFeedTests() => _cluster.Update(_ => TestSnapshots.Of(1));
 
     [Fact]
-    public async Task Restarted_feed_resumes_where_it_stopped()
+    public async Task Restarted_event_feed_resumes_after_its_last_event_without_duplicates()
     {
         for (var start = 1; start <= 2; start++)
         {
@@ -43,7 +43,7 @@ public sealed class NodeFeedTests
     }
 
     [Fact]
-    public async Task Failing_events_endpoint_is_reported_while_the_node_stays_live()
+    public async Task Failing_events_endpoint_is_reported_without_marking_the_node_as_down()
     {
         var statsPolls = 0;
         var failed = false;

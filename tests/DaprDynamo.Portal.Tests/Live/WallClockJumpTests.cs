@@ -9,7 +9,7 @@ public sealed class WallClockJumpTests
     private readonly SettableClock _time = new();
 
     [Fact]
-    public void Full_history_keeps_its_resolution_when_the_clock_jumps_forward_from_1970()
+    public void Activity_history_is_not_downsampled_when_the_clock_jumps_forward_from_1970()
     {
         _time.Now = DateTimeOffset.UnixEpoch;
         var log = new ActivityLog(_time);

@@ -20,6 +20,6 @@ public sealed class BatchChangesTests
     [InlineData("""{"operations":5}""", null)]
     [InlineData("[]", null)]
     [InlineData("not JSON", null)]
-    public void Audit_entry_of_a_batch_names_its_first_writes(string body, string? expected) =>
+    public void Audit_entry_of_a_batch_lists_its_first_few_write_operations(string body, string? expected) =>
         Assert.Equal(expected, BatchChanges.Describe(BatchEffects.Of(Encoding.UTF8.GetBytes(body)), RequestEffect.Write));
 }

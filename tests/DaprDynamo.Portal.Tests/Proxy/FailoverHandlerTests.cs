@@ -69,7 +69,7 @@ public sealed class FailoverHandlerTests
     [Theory]
     [InlineData("", HttpStatusCode.ServiceUnavailable)]
     [InlineData("?ttl=60", HttpStatusCode.BadGateway)]
-    public async Task Read_gets_503_and_renewal_gets_502_if_retries_of_a_lost_response_are_rejected(string query, HttpStatusCode expected)
+    public async Task Lost_response_then_rejected_retries_return_503_for_a_read_and_502_for_a_renewal(string query, HttpStatusCode expected)
     {
         var handler =
             new ScriptedHandler(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), _ => NotServing(), _ => NotServing());
@@ -122,7 +122,7 @@ public sealed class FailoverHandlerTests
     }
 
     [Fact]
-    public async Task Rejected_request_fails_over_until_the_last_node()
+    public async Task Rejected_request_is_retried_on_each_node_and_gets_503_if_all_reject_it()
     {
         var one = new ScriptedHandler(_ => NotServing(), Ok);
         var all = new ScriptedHandler(_ => NotServing(), _ => NotServing(), _ => NotServing());

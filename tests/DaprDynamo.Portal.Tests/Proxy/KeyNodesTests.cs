@@ -27,7 +27,7 @@ public sealed class KeyNodesTests
         Assert.Equal(["n4", "n2", "n1", "n5", "n3"], Order(WithFeedState(Snapshot(["n4", "n2", "n3"]), "n3", FeedState.Connecting), Cart));
 
     [Fact]
-    public void Any_node_serves_a_request_without_a_key() =>
+    public void Proxy_considers_all_nodes_for_a_request_without_a_key() =>
         Assert.Equal(["n1", "n2", "n3", "n4", "n5"], Order(Snapshot(["n4", "n2", "n3"]), key: null));
 
     [Fact]

@@ -67,7 +67,7 @@ public sealed class WatchProxyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Stream_that_a_node_ended_resumes_at_another_node(bool isAborted)
+    public async Task Watch_resumes_on_another_node_after_the_first_node_closes_the_stream(bool isAborted)
     {
         var hasOpened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var resumedFrom = new ConcurrentQueue<string?>();
@@ -98,7 +98,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    public async Task Stream_from_an_unresponsive_node_ends_normally_and_reports_the_node()
+    public async Task Idle_timeout_ends_the_proxied_stream_and_reports_the_node_as_unresponsive()
     {
         var isReported = false;
         await using var silent = new Pipe().Reader.AsStream();
@@ -116,7 +116,7 @@ public sealed class WatchProxyTests
     [InlineData("/v1/a?wait=30", 0, "/v1/a?wait=30")]
     [InlineData("/v1/a&wait=30?quorum=1&wait=30&x=%2F", 20, "/v1/a&wait=30?quorum=1&wait=10&x=%2F")]
     [InlineData("/v1/a?wait=30", 33, "/v1/a?wait=1")]
-    public void Long_poll_waits_for_the_remaining_time_at_the_next_node(string sent, int elapsedSeconds, string forwarded)
+    public void Long_poll_that_fails_over_waits_only_for_its_remaining_time(string sent, int elapsedSeconds, string forwarded)
     {
         var target = KeyTarget.Parse(sent, throughSidecar: false);
 

@@ -64,7 +64,7 @@ public partial class LayerTests
 
     [Theory]
     [MemberData(nameof(Projects))]
-    public void Every_folder_is_listed_as_a_layer(string project)
+    public void Every_source_folder_is_assigned_to_an_architecture_layer(string project)
     {
         var unlisted = TypeDependency.All.Select(use => use.From)
             .Distinct()

@@ -94,7 +94,7 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Only_one_of_several_identical_batched_creates_succeeds_on_an_older_node()
+    public async Task Only_one_of_identical_creates_succeeds_without_per_operation_idempotency_keys()
     {
         var batch = new KeyBatch();
         var creates = Enumerable.Range(0, 3).Select(_ => batch.TryCreate("old node", 1)).ToList();

@@ -35,7 +35,7 @@ public sealed class ConditionalWriteTests(RunningStore store) : IClassFixture<Ru
     }
 
     [Fact]
-    public async Task Missing_key_is_neither_replaced_nor_deleted()
+    public async Task TryReplace_and_TryDelete_fail_for_a_missing_key()
     {
         var client = store.Client();
 

@@ -47,7 +47,7 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    public async Task Create_of_an_existing_key_returns_its_value()
+    public async Task Create_of_an_existing_key_fails_and_returns_the_existing_value()
     {
         var client = store.Client();
         await client.CreateAsync("taken", 1);
@@ -83,7 +83,7 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     [InlineData("50% off?#&+=")]
     [InlineData("schlüssel 😀")]
     [InlineData("nul\0byte")]
-    public async Task Any_key_is_sent_unchanged(string key)
+    public async Task Key_with_special_characters_can_be_created_read_and_deleted(string key)
     {
         var client = store.Client();
         await client.CreateAsync(key, key);
@@ -104,7 +104,7 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    public async Task Invalid_clock_throws_a_request_exception()
+    public async Task Put_with_a_malformed_causal_context_throws_a_request_exception()
     {
         var error = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => store.Client().PutAsync("key", 1, "no clock"));
 
@@ -144,7 +144,7 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     [InlineData(200, "<html>Welcome</html>")]
     [InlineData(200, """{"unexpected":true}""")]
     [InlineData(500, "")]
-    public async Task Response_from_a_proxy_throws_with_its_status(int status, string body)
+    public async Task Error_response_from_a_proxy_throws_an_exception_that_names_the_HTTP_status(int status, string body)
     {
         var error = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(
             () => ClientWithResponse((HttpStatusCode)status, body).GetAsync<int>("key"));
@@ -161,7 +161,7 @@ public class DaprDynamoClientTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    public async Task Sidecar_requests_have_app_id_token_and_length()
+    public async Task Request_through_a_sidecar_carries_the_app_ID_bearer_token_and_Content_Length()
     {
         (string Address, string Token, long? Length)? sent = null;
         await using var services = new ServiceCollection()

@@ -46,7 +46,7 @@ public sealed class FailoverTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task Rejected_read_does_not_wait_for_a_frozen_node_until_the_deadline(int rejectingNode)
+    public async Task Read_rejected_by_one_node_fails_without_waiting_for_another_that_is_frozen(int rejectingNode)
     {
         _responses[rejectingNode].SetResult(ScriptedNodes.Rejection());
         var send = SendAsync(RetrySafety.ReadOnly);

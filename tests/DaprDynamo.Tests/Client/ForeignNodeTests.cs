@@ -149,7 +149,7 @@ public sealed class ForeignNodeTests : IDisposable
     }
 
     [Fact]
-    public async Task Member_that_returns_to_its_address_is_used_again()
+    public async Task Client_uses_an_address_again_once_it_no_longer_belongs_to_another_cluster()
     {
         var client = await ConnectAsync("http://n1", isOld: false);
         TakeOver("n2", isOld: false);

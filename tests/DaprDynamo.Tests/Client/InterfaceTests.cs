@@ -43,7 +43,7 @@ public sealed class InterfaceTests
     [InlineData(null, true)]
     [InlineData("store", false)]
     [InlineData("store", true)]
-    public void Every_registration_resolves_the_interface_to_the_registered_client(string? key, bool usesConnectionString)
+    public void Every_DI_registration_method_makes_IDaprDynamoClient_resolve_to_the_client(string? key, bool usesConnectionString)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         static void Configure(DaprDynamoClientOptions options) => options.BaseAddress = new Uri("http://store");
@@ -83,7 +83,7 @@ public sealed class InterfaceTests
     }
 
     [Fact]
-    public void Application_can_construct_every_result_and_exception()
+    public void Result_and_exception_types_have_public_constructors()
     {
         var example = new CSharpExample("""
             using System.Net;
@@ -109,7 +109,7 @@ public sealed class InterfaceTests
     }
 
     [Fact]
-    public async Task Fake_that_throws_fails_only_that_operation_of_a_batch()
+    public async Task Exception_from_a_fake_client_fails_only_one_operation_of_a_batch()
     {
         IDaprDynamoClient fake = new DeletingFake();
         var batch = new KeyBatch();
@@ -135,7 +135,7 @@ public sealed class InterfaceTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Simulated_lease_ends_when_lost_or_disposed_and_is_released_once(bool isLost)
+    public async Task Test_double_lease_is_no_longer_held_after_it_is_lost_or_disposed(bool isLost)
     {
         using var lost = new CancellationTokenSource();
         var releases = 0;

@@ -38,7 +38,7 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Delete_without_a_prefix_is_rejected() =>
+    public async Task DeleteAll_with_an_empty_prefix_throws_an_argument_exception() =>
         await Assert.ThrowsAsync<ArgumentException>(() => store.Client().DeleteAllAsync(""));
 
     private sealed class FirstRequestFailingHandler() : DelegatingHandler(new HttpClientHandler())

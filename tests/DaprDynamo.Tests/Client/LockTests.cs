@@ -24,7 +24,7 @@ public sealed class LockTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Lock_writes_request_quorum_one_so_that_they_wait_only_for_a_Paxos_majority()
+    public async Task Lock_acquire_and_release_are_sent_with_a_write_quorum_of_one()
     {
         var writes = new List<string>();
         var client = store.Client(new InterceptingHandler((request, forward) =>
@@ -67,7 +67,7 @@ public sealed class LockTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Renewal_extends_the_expiry_and_detects_a_takeover()
+    public async Task Lease_renewal_extends_the_expiry_and_detects_that_another_client_took_the_lock()
     {
         const string name = "locks/renewed";
         var time = new FakeTimeProvider();

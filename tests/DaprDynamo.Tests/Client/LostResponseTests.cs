@@ -39,7 +39,7 @@ public sealed class LostResponseTests
     }
 
     [Fact]
-    public async Task Rejection_after_a_lost_response_leaves_the_outcome_unknown()
+    public async Task Create_throws_unavailable_when_its_response_is_lost_and_retries_are_rejected()
     {
         var client = Client(LoseResponse, Reject);
 

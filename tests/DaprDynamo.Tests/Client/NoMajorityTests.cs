@@ -14,7 +14,7 @@ namespace DaprDynamo.Tests.Client;
 public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : IClassFixture<NoMajorityTests.OneOfThreeNodes>
 {
     [Fact]
-    public async Task Atomic_update_without_a_majority_fails_and_suggests_merging()
+    public async Task Atomic_update_without_a_majority_throws_an_error_that_suggests_MergeAsync()
     {
         var failure = await Assert.ThrowsAsync<DaprDynamoOverloadedException>(
             () => cluster.Client().UpdateAsync<int>("counter", _ => 1, quorum: 1));
@@ -24,7 +24,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
     }
 
     [Fact]
-    public async Task Merging_updates_succeed_without_a_majority()
+    public async Task Updates_in_merge_mode_succeed_without_a_majority()
     {
         await cluster.Client().MergeAsync<string[]>("cart", _ => ["milk"], quorum: 1);
 
@@ -34,7 +34,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
     }
 
     [Fact]
-    public void Existing_data_protection_keys_are_read_with_a_warning()
+    public void Data_protection_keys_are_read_with_a_warning_when_no_majority_is_available()
     {
         var logger = new FakeLogger<DaprDynamoClient>();
 

@@ -31,7 +31,7 @@ public sealed class OutcomeTests
     [InlineData(
         500, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"connection refused"}""", OperationOutcome.NotApplied)]
     [InlineData(500, "application/json", """{"errorCode":"ERR_DIRECT_INVOKE","message":"EOF"}""", OperationOutcome.Unknown)]
-    public async Task Failed_write_reports_its_outcome(int status, string mediaType, string body, OperationOutcome outcome)
+    public async Task Exception_of_a_failed_write_states_whether_the_write_may_have_been_applied(int status, string mediaType, string body, OperationOutcome outcome)
     {
         var client = Client(_ => ScriptedNodes.CreateResponse((HttpStatusCode)status, body, mediaType));
 
@@ -80,7 +80,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task Write_rejected_as_not_supported_yet_is_not_retried_at_another_node()
+    public async Task Write_that_needs_a_not_yet_supported_feature_is_not_retried_at_another_node()
     {
         var nodes = new ScriptedNodes { SupportsDiscovery = false };
         nodes.Responses["n1"] = () =>

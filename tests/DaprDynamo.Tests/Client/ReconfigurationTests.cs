@@ -67,7 +67,7 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public async Task Second_registration_can_supply_the_address_if_the_connection_string_is_missing()
+    public async Task Missing_connection_string_is_ignored_if_a_later_registration_sets_the_address()
     {
         var builder = Builder();
         builder.AddDaprDynamoClient("missing");
@@ -77,7 +77,7 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public async Task Missing_second_connection_string_throws_instead_of_using_the_first()
+    public async Task Missing_connection_string_throws_instead_of_reusing_an_earlier_registration()
     {
         var builder = Builder(("ConnectionStrings:one", "http://one"));
         builder.AddDaprDynamoClient("one");

@@ -66,7 +66,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("GET")]
     [InlineData("POST")]
-    public async Task Frozen_node_is_avoided_although_every_caller_cancels_early(string method)
+    public async Task Client_learns_to_avoid_a_frozen_node_even_if_all_calls_to_it_are_cancelled(string method)
     {
         _nodes.Frozen["n2"] = true;
 
@@ -88,7 +88,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Cancelled_call_alone_does_not_move_requests_to_another_node()
+    public async Task Client_keeps_using_a_node_after_the_caller_cancels_one_call_to_it()
     {
         using var caller = new CancellationTokenSource();
         _nodes.Responses["n2"] = () =>
@@ -105,7 +105,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Unconditional_write_is_never_hedged_but_its_node_is_probed()
+    public async Task Unconditional_write_to_a_frozen_node_triggers_a_probe_but_no_hedged_request()
     {
         _nodes.Frozen["n2"] = true;
         using var caller = new CancellationTokenSource();

@@ -51,7 +51,7 @@ public sealed class UpdateModeTests(RunningStore store) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task Update_does_not_fall_back_after_an_unknown_outcome()
+    public async Task Update_does_not_fall_back_to_merging_after_a_write_with_an_unknown_outcome()
     {
         await store.Client().CreateAsync(_key, 0);
         var writes = 0;
@@ -78,7 +78,7 @@ public sealed class UpdateModeTests(RunningStore store) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task Concurrent_merges_lose_nothing()
+    public async Task Concurrent_MergeAsync_calls_lose_no_update()
     {
         var client = store.Client();
 
@@ -111,7 +111,7 @@ public sealed class UpdateModeTests(RunningStore store) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task Merge_succeeds_if_only_the_read_after_its_write_fails()
+    public async Task MergeAsync_succeeds_even_if_the_read_after_its_write_fails()
     {
         var isWritten = false;
         var client = Client(new InterceptingHandler(async (request, forward) =>

@@ -21,7 +21,7 @@ public sealed class ValueTextTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    public async Task Parsed_value_keeps_its_bytes()
+    public async Task JsonElement_value_is_stored_and_read_back_byte_for_byte()
     {
         const string Json = """{"имя":"\u0416ж😀\/","n":1.0,"n":1e2}""";
 

@@ -35,7 +35,7 @@ public sealed class WatchFailoverTests
     }
 
     [Fact]
-    public void Node_that_ended_a_stream_longest_ago_is_tried_first()
+    public void Watch_reconnects_first_to_the_node_that_least_recently_closed_its_stream()
     {
         var time = new FakeTimeProvider();
         var routing = new StreamRouting(time);
@@ -70,7 +70,7 @@ public sealed class WatchFailoverTests
     }
 
     [Fact]
-    public async Task Interrupted_lock_wait_continues_at_the_next_node()
+    public async Task Long_poll_for_a_lock_moves_to_the_next_node_when_a_node_rejects_it()
     {
         using var cancellation = new CancellationTokenSource();
         var client = Client(request =>

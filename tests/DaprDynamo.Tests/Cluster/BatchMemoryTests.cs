@@ -47,7 +47,7 @@ public class BatchMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
-    public async Task Concurrent_batches_load_and_keep_a_bounded_number_of_bytes(string kind, int nodes)
+    public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
         var meter = new Meter();
         await using var cluster = await StartAsync(nodes, meter);

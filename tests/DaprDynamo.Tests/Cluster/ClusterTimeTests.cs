@@ -19,7 +19,7 @@ public class ClusterTimeTests
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public void Node_whose_clock_is_years_wrong_uses_the_median(int sign)
+    public void Node_whose_clock_is_off_by_years_uses_the_median_time_of_the_cluster(int sign)
     {
         var correctMs = WallMs;
         _clock.Offset += Years * sign;
@@ -33,7 +33,7 @@ public class ClusterTimeTests
     }
 
     [Fact]
-    public void Slow_clock_does_not_set_the_time_back_when_another_peer_fails()
+    public void Peer_with_a_slow_clock_does_not_set_cluster_time_back_when_another_peer_fails()
     {
         Heartbeat(WallMs, WallMs - 8_000);
         _clock.Advance(TimeSpan.FromMinutes(1));
@@ -54,7 +54,7 @@ public class ClusterTimeTests
     }
 
     [Fact]
-    public void Time_is_unknown_until_a_majority_of_the_clocks_agree()
+    public void Cluster_time_is_unknown_until_a_majority_of_the_clocks_agree()
     {
         Assert.False(_time.IsKnown);
         Heartbeat(null, null);
@@ -69,7 +69,7 @@ public class ClusterTimeTests
     }
 
     [Fact]
-    public void Time_stays_known_when_peers_fail_or_join()
+    public void Cluster_time_stays_known_when_peers_fail_or_join()
     {
         Heartbeat(WallMs + HourMs, WallMs + HourMs);
         _clock.Advance(TimeSpan.FromDays(1));
@@ -92,7 +92,7 @@ public class ClusterTimeTests
     }
 
     [Fact]
-    public void Sample_with_a_long_round_trip_is_ignored()
+    public void Peer_clock_sample_with_a_long_round_trip_is_ignored()
     {
         var sentAt = _clock.GetTimestamp();
         _clock.Advance(TimeSpan.FromSeconds(3));
@@ -104,7 +104,7 @@ public class ClusterTimeTests
     }
 
     [Fact]
-    public void Time_is_unknown_after_a_suspend_until_the_next_heartbeat()
+    public void Cluster_time_is_unknown_after_a_machine_suspend_until_a_peer_responds()
     {
         Heartbeat(WallMs, WallMs);
 
@@ -118,7 +118,7 @@ public class ClusterTimeTests
     }
 
     [Fact]
-    public void Response_that_was_in_flight_during_a_suspend_is_ignored()
+    public void Clock_sample_in_flight_during_a_machine_suspend_does_not_set_the_cluster_time()
     {
         Heartbeat(WallMs, WallMs);
         var sentAt = _clock.GetTimestamp();
@@ -146,7 +146,7 @@ public class ClusterTimeTests
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
-    public void Node_whose_clock_is_set_wrong_recovers_although_a_peer_is_down(int sign)
+    public void Node_regains_cluster_time_after_a_clock_jump_even_if_a_peer_is_down(int sign)
     {
         var correctMs = WallMs;
         Heartbeat(correctMs, correctMs);

@@ -17,7 +17,7 @@ public sealed class DiskActivityTests
     }
 
     [Fact]
-    public void Cancelled_call_does_not_count_as_disk_progress()
+    public void Store_call_that_never_reached_the_disk_does_not_count_as_disk_progress()
     {
         var reads = new DiskActivity();
         reads.Begin();

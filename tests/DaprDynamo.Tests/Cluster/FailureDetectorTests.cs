@@ -69,7 +69,7 @@ public class FailureDetectorTests
     }
 
     [Fact]
-    public void Failure_of_a_request_older_than_the_last_response_is_ignored()
+    public void Failed_request_sent_before_a_peers_last_response_does_not_make_it_suspected()
     {
         var sentAt = _time.GetTimestamp();
         _time.Advance(TimeSpan.FromSeconds(1));

@@ -62,7 +62,7 @@ public class ForwardDeduplicatorTests
     }
 
     [Fact]
-    public async Task Duplicate_forwarded_read_of_a_large_value_fails_instead_of_returning_no_value()
+    public async Task Duplicate_forwarded_read_fails_if_its_first_result_was_too_large_to_cache()
     {
         var deduplicator = new ForwardDeduplicator(_clock, new());
         var request = new CoordinateOperation(new ReadKey(SomeKey, null) { IsLinearizable = true }, new OperationId(1, 1), _clock.Now);

@@ -75,7 +75,7 @@ public class MessageAgeTests
     }
 
     [Fact]
-    public void Receiver_rejects_a_record_that_the_sender_read_before_the_receiver_restarted()
+    public void Record_read_by_its_sender_before_the_receiver_restarted_counts_as_too_old()
     {
         var read = _senderTime.GetTimestamp();
         AdvanceSeconds(1);

@@ -41,7 +41,7 @@ public class QuorumTests
     }
 
     [Fact]
-    public async Task Quorum_one_works_with_two_of_three_replicas_down()
+    public async Task Only_requests_with_a_quorum_of_one_succeed_with_two_of_three_replicas_down()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         var nonReplica = cluster.Walk[4];

@@ -14,7 +14,7 @@ namespace DaprDynamo.Tests.Cluster;
 public class RecordHandoffTests
 {
     [Fact]
-    public async Task Record_that_the_owner_merges_counts_as_transferred() =>
+    public async Task Handoff_counts_a_record_as_transferred_when_its_owner_confirms_the_merge() =>
         Assert.Equal((IsConfirmed: true, Transferred: 1), await HandOffOneRecordAsync(ReplicaMerged.Instance));
 
     [Theory]

@@ -119,7 +119,7 @@ public class SiblingTests
     }
 
     [Fact]
-    public async Task Write_after_the_coordinator_lost_its_disk_keeps_the_earlier_value()
+    public async Task Blind_write_creates_a_sibling_even_if_the_coordinator_lost_its_disk()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         var coordinator = cluster.Walk[0];
@@ -141,7 +141,7 @@ public class SiblingTests
     }
 
     [Fact]
-    public async Task Write_after_the_coordinator_dropped_the_record_keeps_the_earlier_value()
+    public async Task Blind_write_creates_a_sibling_even_if_the_coordinator_dropped_its_local_copy()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         var coordinator = cluster.Walk[0];
@@ -154,7 +154,7 @@ public class SiblingTests
     }
 
     [Fact]
-    public async Task Coordinator_reuses_one_actor_for_successive_writes_of_a_key()
+    public async Task Successive_writes_at_one_coordinator_use_a_single_version_vector_entry()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         var context = VersionVector.Empty;

@@ -190,7 +190,7 @@ public class TimeToLiveTests
     }
 
     [Fact]
-    public async Task Write_keeps_an_extended_expiry_that_its_coordinator_missed()
+    public async Task Write_preserves_a_TTL_extension_that_its_coordinator_missed()
     {
         // Disable background tasks, so that no repair updates the coordinator before the write.
         await using var cluster = await LinkedCluster.StartAsync(options: LinkedCluster.Strict with { MaxBackgroundTasks = 0 });
@@ -211,7 +211,7 @@ public class TimeToLiveTests
     }
 
     [Fact]
-    public async Task Conditional_create_fails_although_the_proposer_missed_a_TTL_extension()
+    public async Task Create_fails_on_a_renewed_key_even_if_the_proposers_own_copy_has_expired()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         var create = WriteKey.Linearizable(LinkedCluster.SomeKey, 3, "1"u8.ToArray(), Condition.NoValue);

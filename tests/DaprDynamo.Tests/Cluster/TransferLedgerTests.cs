@@ -15,7 +15,7 @@ public sealed class TransferLedgerTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
     [Fact]
-    public async Task Saved_transfer_progress_keeps_the_old_format_and_appends_the_copy_sources()
+    public async Task Saving_the_source_nodes_of_a_copy_only_appends_to_the_stored_transfer_progress()
     {
         var ledger = await TransferLedger.OpenAsync(_store, default);
         await ledger.BeginRefillAsync();

@@ -91,7 +91,7 @@ public class DaprFilesTests
     [InlineData("components/resiliency.yaml", "Resiliency")]
     [InlineData("dapr/secrets/secrets.yaml", "Component")]
     [InlineData("tye.yaml", null)]
-    public void File_uses_only_documented_fields(string path, string? kind)
+    public void Dapr_and_Tye_YAML_files_use_only_documented_fields(string path, string? kind)
     {
         var allowedKeys = kind switch
         {
@@ -116,7 +116,7 @@ public class DaprFilesTests
     [Theory]
     [InlineData("dapr/config.yaml")]
     [InlineData("dapr/config.consul.yaml")]
-    public void Configuration_keeps_its_structure_if_environment_variables_are_unset(string path) =>
+    public void Dapr_YAML_file_has_the_same_keys_when_its_environment_variables_are_unset(string path) =>
         Assert.Equal(YamlFile.Read(path).Scalars().Keys, YamlFile.Read(path, text => Regex.Replace(text, @"\$\{\w+\}", "")).Scalars().Keys);
 
     [Theory]
@@ -191,7 +191,7 @@ public class DaprFilesTests
 
     [Theory]
     [MemberData(nameof(RunFiles))]
-    public void Environment_variables_are_existing_settings(string path)
+    public void Every_environment_variable_in_a_Dapr_run_file_names_an_existing_setting(string path)
     {
         var settings = YamlFile.Read(path).ScalarsUnder("common.env");
 

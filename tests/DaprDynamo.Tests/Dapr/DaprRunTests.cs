@@ -22,7 +22,7 @@ public class DaprRunTests
     }
 
     [Fact]
-    public void Documented_commands_disable_scheduler_and_placement()
+    public void Documented_dapr_run_commands_disable_the_scheduler_and_placement_services()
     {
         var commands = MarkdownPage.At("src/docs/dapr.md").Text.Replace("\\\n", "", StringComparison.Ordinal).Split('\n')
             .Where(line => line.StartsWith("dapr run --app-id", StringComparison.Ordinal))

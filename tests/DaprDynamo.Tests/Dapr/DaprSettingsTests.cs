@@ -14,7 +14,7 @@ public class DaprSettingsTests
     [InlineData("DAPR_HTTP_ENDPOINT=https://sidecar:444/some/path", "https://sidecar:444/")]
     [InlineData("DAPR_HTTP_ENDPOINT=http://sidecar:444;DAPR_HTTP_PORT=3601", "http://sidecar:444/")]
     [InlineData("DAPR_HTTP_ENDPOINT= ;DAPR_HTTP_PORT= ", "http://localhost:3500/")]
-    public void Endpoint_overrides_port_and_port_overrides_default(string variables, string expected) =>
+    public void Sidecar_address_comes_from_the_endpoint_variable_then_the_port_then_the_default(string variables, string expected) =>
         Assert.Equal(new Uri(expected), Read(variables).HttpEndpoint);
 
     [Theory]

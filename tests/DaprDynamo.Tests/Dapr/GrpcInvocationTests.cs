@@ -102,7 +102,7 @@ public class GrpcInvocationTests
     }
 
     [Fact]
-    public async Task Stream_to_an_app_that_is_down_is_unavailable()
+    public async Task Stream_to_a_stopped_app_fails_with_status_Unavailable()
     {
         await using var sidecars = await TwoSidecars.StartAsync();
         using var inFlight = sidecars.Open();
@@ -118,7 +118,7 @@ public class GrpcInvocationTests
     }
 
     [Fact]
-    public async Task Stream_to_a_dead_sidecar_is_unavailable()
+    public async Task Stream_to_a_stopped_sidecar_fails_with_status_Unavailable()
     {
         await using var sidecars = await TwoSidecars.StartAsync(NoRetries);
         using var inFlight = sidecars.Open();
@@ -165,7 +165,7 @@ public class GrpcInvocationTests
     }
 
     [Fact]
-    public async Task Request_reaches_an_h2c_app_on_the_same_port()
+    public async Task HTTP_invocation_reaches_the_app_over_cleartext_HTTP2()
     {
         await using var sidecars = await TwoSidecars.StartAsync();
         using var client = new HttpClient { DefaultRequestHeaders = { { "dapr-api-token", TwoSidecars.CallerToken } } };

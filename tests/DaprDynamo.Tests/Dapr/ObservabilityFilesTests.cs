@@ -63,7 +63,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Alert_fires_when_all_nodes_are_down_with_or_without_targets(bool hasTargets)
+    public async Task All_nodes_down_alert_fires_even_if_Prometheus_has_no_scrape_targets(bool hasTargets)
     {
         Needs.Promtool();
         var stopped = (await ReadSamplesAsync()).Select(sample => Series(sample, $"{sample.Value}+0x128 stale"));
@@ -99,7 +99,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Fast_requests_show_low_latency_and_fire_no_alert()
+    public async Task Prometheus_queries_report_low_latency_and_no_alert_for_fast_requests()
     {
         Needs.Promtool();
         Record(10_000, RequestStatus.Found, TimeSpan.FromMilliseconds(1));

@@ -14,7 +14,7 @@ public class SidecarReadinessTests
     /// The test's sidecar has no application, so the node can become ready only by using the sidecar's outbound health endpoint.
     /// </summary>
     [Fact]
-    public async Task Readiness_uses_the_outbound_health_of_the_sidecar()
+    public async Task Readiness_check_waits_until_the_Dapr_sidecar_is_healthy()
     {
         var port = LoopbackPorts.FindFreeRange(2);
         await using var services = BuildServices(InProcessSidecar.SettingsFor($"http://127.0.0.1:{port}", $"http://127.0.0.1:{port + 1}"));
@@ -50,7 +50,7 @@ public class SidecarReadinessTests
     [Theory]
     [InlineData("node-2", null, "belongs to the Dapr app node-2, not to node-1")]
     [InlineData("node-1", "secret", "rejected this node: DAPR_API_TOKEN is missing or wrong")]
-    public async Task Sidecar_of_another_app_is_reported(string appId, string? apiToken, string expected)
+    public async Task Node_is_not_ready_and_gives_the_reason_if_its_sidecar_belongs_to_another_app(string appId, string? apiToken, string expected)
     {
         await using var sidecar = await InProcessSidecar.StartAsync(appId, apiToken);
         await using var services = BuildServices(sidecar.Settings);

@@ -51,7 +51,7 @@ public sealed class CSharpExampleTests
     /// block.
     /// </summary>
     [Fact]
-    public void Every_block_names_its_language_and_CSharp_is_named_csharp() =>
+    public void Every_Markdown_code_block_has_a_language_tag_and_CSharp_uses_csharp() =>
         Assert.DoesNotContain(
             MarkdownPage.All.SelectMany(page => page.Blocks), block => block.Language.ToUpperInvariant() is "" or "CS" or "C#");
 

@@ -22,7 +22,7 @@ public sealed partial class CurlExampleTests(ExampleServers servers)
 
     [Theory]
     [MemberData(nameof(Pages))]
-    public async Task Examples_return_what_the_page_states(string path)
+    public async Task Curl_examples_return_the_responses_shown_in_the_documentation(string path)
     {
         var commands = CommandsOf(path);
         var sendsTokens = commands.Exists(command => command.Text.Contains("Authorization:", StringComparison.Ordinal));
@@ -33,7 +33,7 @@ public sealed partial class CurlExampleTests(ExampleServers servers)
     }
 
     [Fact]
-    public void Exemption_list_names_only_pages_that_contain_curl_examples() =>
+    public void Every_page_exempt_from_the_curl_check_still_contains_curl_examples() =>
         Assert.All(Exempt.Keys, path => Assert.True(HasExamples(path)));
 
     [Fact]

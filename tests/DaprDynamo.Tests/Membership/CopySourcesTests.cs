@@ -57,7 +57,7 @@ public class CopySourcesTests
     }
 
     [Fact]
-    public void Copy_does_not_wait_for_sources_that_left_or_lost_their_disk()
+    public void Partition_copy_does_not_wait_for_source_nodes_that_left_or_lost_their_disk()
     {
         var sources =
             CopySources.Create(Members, ["node-01", "node-02", "node-03", "node-04"], "newcomer").WithCompletedTransfersFrom("node-01");

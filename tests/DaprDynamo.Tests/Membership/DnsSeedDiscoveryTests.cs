@@ -24,7 +24,7 @@ public class DnsSeedDiscoveryTests
     [InlineData("node-2=http://dynamo:5081")]
     [InlineData("http://10.0.0.7:5081")]
     [InlineData("http://localhost:5082")]
-    public async Task Seed_that_identifies_a_single_node_is_not_resolved(string seed)
+    public async Task Seed_that_identifies_a_single_node_is_not_expanded_into_its_DNS_addresses(string seed)
     {
         var found = await DiscoverAsync([seed], "10.0.0.1", "10.0.0.2");
 

@@ -11,7 +11,7 @@ public class MemberRecordTests
     private static readonly MemberRecords Ring = MemberRecords.Of(4);
 
     [Fact]
-    public void Member_removal_supersedes_later_disk_replacements_by_that_member()
+    public void Removal_record_supersedes_member_records_written_after_later_disk_replacements()
     {
         var dead = Ring["node-01"];
         var removal = RingPlans.Remove(Ring.Space, Ring.Replicas, Ring.All, dead).WithFingerprint();
@@ -27,7 +27,7 @@ public class MemberRecordTests
     }
 
     [Fact]
-    public void Exactly_one_of_two_concurrent_changes_of_a_record_wins()
+    public void Exactly_one_of_two_concurrent_member_record_updates_supersedes_the_other()
     {
         var record = Ring["node-02"];
         var one = (record.WithNextVersion() with { Zone = "a" }).WithFingerprint();
@@ -50,7 +50,7 @@ public class MemberRecordTests
     }
 
     [Fact]
-    public void Supported_feature_survives_gossip_through_older_releases()
+    public void Feature_level_of_a_member_is_preserved_when_an_older_release_gossips_its_record()
     {
         var record = Ring["node-02"] with { NewestSupportedFeature = Feature.ValueFields, OwnersThatMissedTransfer = ["node-04"] };
         var read = MemberRecordCodec.Decode(MemberRecordCodec.Encode(record));

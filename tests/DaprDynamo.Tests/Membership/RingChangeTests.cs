@@ -60,7 +60,7 @@ public class RingChangeTests
     }
 
     [Fact]
-    public void Ring_is_unchanged_when_successors_adopt_the_tokens_of_a_departed_member()
+    public void Ring_is_unchanged_when_new_owners_record_a_departed_members_tokens_as_their_own()
     {
         var records = MemberRecords.Of(6);
         records.Leave("node-03");

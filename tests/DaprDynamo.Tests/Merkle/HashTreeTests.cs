@@ -52,7 +52,7 @@ public class HashTreeTests
     }
 
     [Fact]
-    public void Digest_depends_on_key_context_and_siblings_only()
+    public void Record_digest_depends_only_on_the_key_the_causal_context_and_the_siblings()
     {
         var key = Key.FromText("key");
         var one = DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("a", 1, 1), "1"u8.ToArray(), out _);

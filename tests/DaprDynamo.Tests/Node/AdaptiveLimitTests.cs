@@ -15,7 +15,7 @@ public class AdaptiveLimitTests
     [InlineData(50)]
     [InlineData(400)]
     [InlineData(5_000)]
-    public void Throughput_stays_high_at_fourfold_load(int capacity)
+    public void Throughput_stays_near_capacity_when_the_load_is_four_times_the_capacity(int capacity)
     {
         var node = new SimulatedNode(new AdaptiveLimit(Max, Target));
 
@@ -39,7 +39,7 @@ public class AdaptiveLimitTests
     }
 
     [Fact]
-    public void Nothing_is_rejected_below_capacity()
+    public void No_request_is_rejected_while_the_load_is_below_the_nodes_capacity()
     {
         var node = new SimulatedNode(new AdaptiveLimit(Max, Target));
 
@@ -49,7 +49,7 @@ public class AdaptiveLimitTests
     }
 
     [Fact]
-    public void Requests_waiting_for_a_dead_peer_do_not_lower_the_limit()
+    public void Timeouts_of_a_fifth_of_all_requests_do_not_lower_the_concurrency_limit()
     {
         var limit = new AdaptiveLimit(Max, Target);
         var before = limit.Current;

@@ -16,7 +16,7 @@ public sealed class AdminRejectionTests
     [InlineData("GET", "/admin/plan?join=node-6")]
     [InlineData("POST", "/admin/rebalance")]
     [InlineData("POST", "/admin/members/node-2/remove")]
-    public async Task Node_without_a_cluster_rejects_changes_with_a_reason(string method, string path)
+    public async Task Node_that_has_not_joined_a_cluster_rejects_membership_changes_with_409(string method, string path)
     {
         await using var unjoined = await TestNode.StartAsync(
             new Dictionary<string, string?> { ["Dynamo:Seeds:0"] = $"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}" });

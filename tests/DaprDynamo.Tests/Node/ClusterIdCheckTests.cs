@@ -28,7 +28,7 @@ public sealed class ClusterIdCheckTests(RunningStore store) : IClassFixture<Runn
     }
 
     [Fact]
-    public async Task Own_cluster_id_is_accepted_and_echoed()
+    public async Task Node_accepts_and_echoes_a_cluster_ID_header_that_matches_its_cluster()
     {
         using var admin = new DaprDynamoAdminClient(new SocketsHttpHandler(), timeout: TestTimeout.Max);
         var clusterId = (await admin.ReadMembersAsync(new NodeAddress("node-1", store.Address))).Formation!;
@@ -51,7 +51,7 @@ public sealed class ClusterIdCheckTests(RunningStore store) : IClassFixture<Runn
     }
 
     [Fact]
-    public async Task Node_without_a_cluster_rejects_requests_that_name_one()
+    public async Task Node_that_has_not_joined_a_cluster_returns_503_to_a_request_with_a_cluster_ID()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:Seeds:0"] = "http://127.0.0.1:1" });
 

@@ -57,7 +57,7 @@ public class KeyPathTests
     [Theory]
     [InlineData(1024, true)]
     [InlineData(1025, false)]
-    public void Key_limit_applies_to_the_decoded_bytes(int length, bool accepted)
+    public void Key_length_limit_applies_after_percent_decoding(int length, bool accepted)
     {
         Assert.Equal(accepted, KeyPath.TryDecode(string.Concat(Enumerable.Repeat("%61", length)), false, out _, out _));
     }

@@ -49,7 +49,7 @@ public sealed class SlowBodyTests
     }
 
     [Fact]
-    public async Task Body_is_rejected_while_the_buffer_is_full()
+    public async Task Write_gets_503_while_other_uploads_fill_the_shared_request_body_buffer()
     {
         await using var node = await StartAsync([], services => services.AddSingleton(new RequestBodyReader(maxSizeBytes: 100)));
         var bodies = node.Host.Services.GetRequiredService<RequestBodyReader>();

@@ -23,7 +23,7 @@ public class WriteBodyTests
     [InlineData("[]")]
     [InlineData("[[],{},[{}],{\"a\":[]}]")]
     [InlineData("{\"a\":1,\"b\":[true,false,null],\"a\":2}")]
-    public void Value_keeps_its_bytes(string value)
+    public void Parsing_a_write_body_preserves_the_JSON_value_byte_for_byte(string value)
     {
         var body = Parse(Encoding.UTF8.GetBytes($$"""{"value":{{value}},"clock":"c"}"""));
 
@@ -89,7 +89,7 @@ public class WriteBodyTests
     [InlineData(KeyApi.MaxValueDepth, true)]
     [InlineData(KeyApi.MaxValueDepth + 1, false)]
     [InlineData(10_000, false)]
-    public void Nesting_depth_is_limited(int depth, bool accepted)
+    public void JSON_value_nested_beyond_the_depth_limit_is_rejected(int depth, bool accepted)
     {
         var body = Encoding.UTF8.GetBytes($$"""{"value":{{new string('[', depth)}}{{new string(']', depth)}}}""");
 

@@ -21,7 +21,7 @@ public class InProgressProposalTests
     }
 
     [Fact]
-    public void Proposal_is_recovered_if_a_higher_ballot_may_have_overwritten_it()
+    public void Proposal_needs_recovery_if_a_higher_ballot_may_hide_that_it_was_chosen()
     {
         Assert.Equal(First, FindInProgress(ThreeReplicas, ("a", First), ("b", Second), ("c", null)));
         Assert.Null(FindInProgress(ThreeReplicas, ("a", First), ("b", First.Next), ("c", null)));

@@ -22,7 +22,7 @@ public class LegacyReceiptTests
     private static readonly StorageNodeOptions Engine = new() { Paxos = new() { ReceiptRetentionMs = (long)Retention.TotalMilliseconds } };
 
     [Fact]
-    public void Retry_in_a_mixed_version_cluster_gets_its_original_outcome_from_Paxos_state()
+    public void Retried_write_is_deduplicated_in_a_cluster_with_a_node_of_an_older_release()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
         var leader = scenario.PreferenceList[0];

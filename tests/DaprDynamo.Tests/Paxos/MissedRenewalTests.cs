@@ -35,7 +35,7 @@ public sealed class MissedRenewalTests : IDisposable
     }
 
     [Fact]
-    public void If_Match_write_succeeds_on_a_renewed_value_when_its_old_expiry_passes()
+    public void If_Match_write_to_a_renewed_value_succeeds_after_its_original_expiry_time()
     {
         _scenario.Cluster.Network.Conditions.AddLatency(_scenario.PreferenceList[0].NodeId, TimeSpan.FromMilliseconds(170));
 

@@ -14,7 +14,7 @@ public class ProposalPlanTests
     [Theory]
     [InlineData(false, OperationStatus.Found)]
     [InlineData(true, OperationStatus.QuorumNotReached)]
-    public async Task Renewal_outcome_is_unknown_if_the_ETag_changes_after_it_was_proposed(
+    public async Task TTL_renewal_has_an_unknown_outcome_if_the_ETag_changes_after_its_proposal(
         bool wasProposed, OperationStatus expected)
     {
         var node = await IdleNode.CreateAsync();

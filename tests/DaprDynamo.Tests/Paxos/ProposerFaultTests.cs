@@ -58,7 +58,7 @@ public class ProposerFaultTests
     }
 
     [Fact]
-    public void Proposer_prepares_again_when_its_ballot_runs_out_of_dots()
+    public void Writes_get_unique_dots_even_after_a_ballot_exhausts_its_reserved_dots()
     {
         using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxBatch = 2, DotsPerBallot = 3 } }, nodes: 3);
 
@@ -109,7 +109,7 @@ public class ProposerFaultTests
     }
 
     [Fact]
-    public void Majority_serves_strong_reads_when_the_write_quorum_is_three()
+    public void Strong_read_needs_only_a_majority_even_if_the_write_quorum_is_all_replicas()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3, quorum: new QuorumSettings(3, 1, 3));
         var other = scenario.PreferenceList[1];

@@ -13,7 +13,7 @@ public class ReceiptRetentionTests
     private const int DayMs = 24 * 60 * 60 * 1000;
 
     [Fact]
-    public async Task Stored_outcomes_a_day_past_retention_are_deleted_within_an_hour_of_startup()
+    public async Task Request_outcomes_past_their_retention_are_deleted_within_an_hour_of_startup()
     {
         var time = new FakeTimeProvider();
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();

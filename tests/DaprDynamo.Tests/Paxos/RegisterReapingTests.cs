@@ -77,7 +77,7 @@ public class RegisterReapingTests
     }
 
     [Fact]
-    public void Old_ballots_of_deleted_Paxos_state_are_rejected_even_after_a_restart()
+    public void Acceptor_rejects_old_ballots_even_after_deleting_its_Paxos_state_and_restarting()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var ballot = new Ballot(7, 1);

@@ -124,7 +124,7 @@ public class RegisterTests
     }
 
     [Fact]
-    public void Register_survives_a_round_trip() =>
+    public void Paxos_register_is_unchanged_after_encoding_and_decoding() =>
         Prop.ForAll(Registers(), register =>
         {
             var read = RegisterCodec.Decode(RegisterCodec.Encode(register));
@@ -137,7 +137,7 @@ public class RegisterTests
         }).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Corrupt_bytes_are_decoded_or_rejected_with_InvalidDataException() =>
+    public void Decoding_a_corrupt_register_throws_no_exception_but_InvalidDataException() =>
         Prop.ForAll(Registers(), ArbMap.Default.ArbFor<NonNegativeInt>(), (register, position) =>
         {
             var bytes = RegisterCodec.Encode(register);

@@ -17,7 +17,7 @@ public class RenewalRaceTests
     private const int TtlMs = 300;
 
     [Fact]
-    public void Exactly_one_succeeds_when_a_renewal_races_with_a_create_at_expiry()
+    public void Of_a_TTL_renewal_and_a_create_that_race_at_expiry_exactly_one_succeeds()
     {
         using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
 

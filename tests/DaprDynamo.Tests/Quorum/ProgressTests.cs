@@ -106,7 +106,7 @@ public class ProgressTests
     }
 
     [Fact]
-    public void Record_from_a_fallback_node_counts_towards_the_read_quorum_but_is_not_repaired()
+    public void Fallback_node_counts_towards_the_read_quorum_but_gets_no_read_repair()
     {
         var read = ReadProgress.Start(3, 2).WithFallback().WithResponse(Fallback("d", Old)).WithResponse(Replica("c", New));
 

@@ -17,7 +17,7 @@ public sealed class PartitionCoverTests
     }
 
     [Fact]
-    public void Partitions_are_assigned_to_the_first_candidate_when_owners_are_tied()
+    public void Partitions_are_assigned_to_the_first_listed_member_when_members_own_equally_many()
     {
         var cover = PartitionCover.AssignPartitionsToMembers([0, 1], _ => ["a", "b"], ["b", "a"]);
         Assert.Equal("b", Assert.Single(cover).Key);

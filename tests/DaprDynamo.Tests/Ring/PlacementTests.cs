@@ -11,7 +11,7 @@ public class PlacementTests
     private static readonly PartitionSpace Space = new(64);
 
     [Fact]
-    public void Placement_is_independent_of_the_order_of_records() =>
+    public void Replica_placement_is_independent_of_the_order_of_member_records() =>
         Prop.ForAll(Rings(), ring =>
         {
             var straight = Placement.Of(Space, 3, ring);
@@ -69,7 +69,7 @@ public class PlacementTests
     }
 
     [Fact]
-    public void Contested_ring_token_goes_to_the_higher_claim_with_ties_to_the_lower_node_ID()
+    public void Token_claimed_by_two_members_goes_to_the_higher_claim_number_then_the_lower_ID()
     {
         var placement = Placement.Of(
             new PartitionSpace(4), 1, [Member("c", (0, 1), (1, 2), (2, 0)), Member("b", (0, 2), (1, 1), (2, 0)), Member("d", (3, 0))]);

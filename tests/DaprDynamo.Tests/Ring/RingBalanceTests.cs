@@ -40,7 +40,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Leaves_keep_the_balance_and_move_little_data(int seed)
+    public void Ring_stays_balanced_and_moves_little_data_when_members_leave(int seed)
     {
         var space = new PartitionSpace(1024);
         var random = new Random(seed);
@@ -73,7 +73,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Mixed_joins_and_leaves_keep_the_balance(int seed)
+    public void Ring_stays_balanced_when_members_both_join_and_leave(int seed)
     {
         var space = new PartitionSpace(1024);
         var random = new Random(seed);

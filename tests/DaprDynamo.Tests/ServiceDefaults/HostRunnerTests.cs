@@ -190,7 +190,7 @@ public sealed class HostRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Exception_that_the_host_maps_to_a_startup_failure_is_reported_in_one_line()
+    public async Task Known_startup_exception_prints_one_error_line_and_sets_its_exit_code()
     {
         var code = await RunWithThrowAsync(
             new TimeoutException(), exception => exception is TimeoutException ? new StartupFailure("The sidecar did not come.", 3) : null);

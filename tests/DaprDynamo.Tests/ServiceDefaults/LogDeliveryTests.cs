@@ -101,7 +101,7 @@ public sealed class LogDeliveryTests : IDisposable
     }
 
     [Fact]
-    public void Flood_of_request_events_leaves_capacity_for_other_events()
+    public void Flood_of_request_log_events_does_not_cause_other_log_events_to_be_dropped()
     {
         using var logger = LoggerOf(new CallbackSink(each => _report.RecordDrops(_budget.Reserve(each) is null ? 1 : 0)));
         Repeat(1000, () => logger.Warning("{Route} failed", "/v1/{key}"));
@@ -136,7 +136,7 @@ public sealed class LogDeliveryTests : IDisposable
     }
 
     [Fact]
-    public void Drops_and_failures_are_each_reported_once_a_minute()
+    public void Dropped_log_events_and_delivery_failures_are_each_reported_once_a_minute()
     {
         Repeat(150, () =>
         {

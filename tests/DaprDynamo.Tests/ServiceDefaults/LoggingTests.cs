@@ -73,7 +73,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
-    public async Task Configured_sink_receives_compact_JSON_without_keys()
+    public async Task Configured_log_sink_receives_compact_JSON_that_contains_no_user_keys()
     {
         using var folder = new TempFolder();
         var file = Path.Combine(folder.Path, "log.json");

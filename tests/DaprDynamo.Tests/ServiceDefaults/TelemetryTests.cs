@@ -20,7 +20,7 @@ public sealed class TelemetryTests
     private static readonly ActivitySource Activities = new("DaprDynamo.Test");
 
     [Fact]
-    public async Task Logs_traces_and_metrics_reach_the_collector_without_keys()
+    public async Task Logs_traces_and_metrics_reach_the_collector_and_contain_no_key_names()
     {
         await using var collector = await FakeCollector.StartAsync();
         await UseAndStopAsync(await StartAsync(Otlp(collector.Url)));

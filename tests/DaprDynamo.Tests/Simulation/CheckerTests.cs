@@ -174,7 +174,7 @@ public class CheckerTests
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
-    public void Checker_forbids_reading_a_deleted_value_before_quiescence_only_in_strict_mode(bool isStrict, int caught)
+    public void Checker_reports_an_early_read_of_a_deleted_value_only_in_strict_mode(bool isStrict, int caught)
     {
         var run = new HandMadeRun { IsStrict = isStrict, QuietSince = TimeSpan.MaxValue };
         run.Put(VersionVector.Empty, First);

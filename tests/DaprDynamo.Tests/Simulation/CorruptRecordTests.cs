@@ -82,7 +82,7 @@ public class CorruptRecordTests
     }
 
     [Fact]
-    public void Lost_record_is_reported_and_its_key_can_be_written_again()
+    public void Write_to_a_key_whose_only_copy_is_corrupt_succeeds_and_counts_a_lost_record()
     {
         using var scenario = Scenario.Start(Engine, nodes: 1);
         var only = WriteToAllReplicas(scenario, "lost");

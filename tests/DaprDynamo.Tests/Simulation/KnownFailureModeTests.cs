@@ -141,7 +141,7 @@ public class KnownFailureModeTests
     /// (riak_kv#679).
     /// </summary>
     [Fact]
-    public void Node_with_a_lost_disk_loses_no_write()
+    public void Write_at_a_node_that_lost_its_disk_does_not_overwrite_its_earlier_write()
     {
         using var scenario = Scenario.Start(Engine);
         var node = scenario.PreferenceList[0];
@@ -166,7 +166,7 @@ public class KnownFailureModeTests
     /// Actor reuse: a node that has lost a record, for example by a restore, repeats the dots that it issued before (riak_kv#679).
     /// </summary>
     [Fact]
-    public void Key_recreated_after_reaping_gets_a_new_actor()
+    public void Key_recreated_after_its_tombstone_was_reaped_gets_a_new_version_vector_actor()
     {
         using var scenario = Scenario.Start(Engine);
         var coordinator = scenario.PreferenceList[0];

@@ -16,7 +16,7 @@ public class LeavingFallbackTests
     private static readonly StorageNodeOptions Engine = new() { HeartbeatIntervalMs = 200, HeartbeatTimeoutMs = 300, DownAfterMs = 2_000 };
 
     [Fact]
-    public void Write_keeps_its_number_of_copies_when_a_fallback_leaves()
+    public void Write_keeps_three_copies_when_the_fallback_node_holding_its_hint_leaves()
     {
         using var scenario = Scenario.Start(Engine, nodes: 8, quorum: new(3, 2, 3));
         var key = Enumerable.Range(1, 1_000).Select(number => Key.FromText($"key {number}"))

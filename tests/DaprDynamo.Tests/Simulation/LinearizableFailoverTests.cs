@@ -122,7 +122,7 @@ public class LinearizableFailoverTests
     }
 
     [Fact]
-    public void Concurrent_overwrites_with_quorum_N_complete_without_waiting_for_a_timer()
+    public void Concurrent_overwrites_complete_as_soon_as_all_replicas_respond()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var began = scenario.Now;
@@ -141,7 +141,7 @@ public class LinearizableFailoverTests
     [Theory]
     [InlineData(-3_600)]
     [InlineData(3_600)]
-    public void Clock_jumps_do_not_disturb_conditional_writes(int seconds)
+    public void Conditional_writes_succeed_despite_wall_clock_jumps(int seconds)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var last = Write(scenario, scenario.PreferenceList[0], "0", Condition.NoValue);

@@ -33,7 +33,7 @@ public class ListingTests
     }
 
     [Fact]
-    public void Keys_that_a_replica_missed_are_listed()
+    public void Listing_includes_keys_written_while_a_replica_was_down()
     {
         using var scenario = Scenario.Start(Engine);
         var away = scenario.PreferenceList[0];

@@ -70,7 +70,7 @@ public class NodeReadinessTests
     }
 
     [Fact]
-    public void Dead_peer_makes_no_other_node_unready()
+    public void Other_nodes_stay_ready_when_a_peer_crashes()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         scenario.PreferenceList[2].Crash();
@@ -110,7 +110,7 @@ public class NodeReadinessTests
     }
 
     [Fact]
-    public void Nodes_with_wiped_disks_are_ready_while_a_replica_is_down_and_catch_up_later()
+    public void Wiped_nodes_become_ready_without_waiting_for_a_dead_replica_and_catch_up_later()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
         ManyKeys.WriteAll(scenario, Keys, quorum: 3);

@@ -34,7 +34,7 @@ public class OkToStopTests
     }
 
     [Fact]
-    public void Stop_check_reports_exactly_the_partitions_shared_with_a_dead_peer_as_at_risk()
+    public void Node_is_unsafe_to_stop_for_exactly_the_partitions_it_shares_with_a_dead_peer()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);
         var asked = scenario.PreferenceList[0];
@@ -88,7 +88,7 @@ public class OkToStopTests
     }
 
     [Fact]
-    public void Whether_a_disk_is_safe_to_lose_is_unknown_until_replica_comparison_completes()
+    public void Safety_of_losing_a_disk_is_reported_as_unknown_until_replicas_are_compared()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var asked = scenario.PreferenceList[0];
@@ -107,7 +107,7 @@ public class OkToStopTests
     }
 
     [Fact]
-    public void Undelivered_hint_makes_the_disk_unsafe_to_lose()
+    public void Losing_the_disk_of_a_node_is_reported_as_unsafe_while_it_holds_a_hint()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);
         scenario.PreferenceList[0].Crash();
@@ -152,7 +152,7 @@ public class OkToStopTests
     }
 
     [Fact]
-    public void Safety_of_a_stop_or_disk_loss_is_unknown_if_a_peer_runs_an_older_release()
+    public void Ok_to_stop_check_returns_unknown_if_a_peer_runs_an_older_release()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var view = scenario.Cluster.View;

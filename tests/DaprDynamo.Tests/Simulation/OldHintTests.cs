@@ -22,7 +22,7 @@ public class OldHintTests
     private static readonly TimeSpan LongAfterItIsOld = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void Old_hint_reaches_its_owner_through_other_replicas()
+    public void Long_undelivered_hint_is_forwarded_to_other_replicas_and_reaches_its_owner()
     {
         using var scenario = Scenario.Start(Engine);
         var coordinator = scenario.PreferenceList[0];

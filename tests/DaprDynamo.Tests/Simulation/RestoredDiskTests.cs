@@ -27,7 +27,7 @@ public class RestoredDiskTests
     };
 
     [Fact]
-    public void Node_on_a_restored_disk_starts_a_new_storage_generation_and_gets_missed_writes()
+    public void Node_restored_from_a_backup_gets_a_new_disk_generation_and_its_missed_writes()
     {
         using var scenario = Scenario.Start(Engine);
         var node = scenario.PreferenceList[0];
@@ -131,7 +131,7 @@ public class RestoredDiskTests
     }
 
     [Fact]
-    public void Writes_before_and_after_a_rollback_to_a_live_disk_snapshot_both_survive()
+    public void Write_after_a_disk_rollback_does_not_overwrite_an_earlier_acknowledged_write()
     {
         using var scenario = Scenario.Start(Engine);
         var node = scenario.PreferenceList[0];
@@ -164,7 +164,7 @@ public class RestoredDiskTests
     }
 
     [Fact]
-    public void Node_keeps_its_storage_generation_after_a_graceful_stop_but_not_after_a_crash()
+    public void Disk_generation_number_changes_after_a_crash_but_not_after_a_graceful_stop()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var node = scenario.PreferenceList[0];
@@ -211,7 +211,7 @@ public class RestoredDiskTests
     /// have recorded the node, under that generation, as the one that creates the cluster.
     /// </summary>
     [Fact]
-    public void Node_that_crashes_during_discovery_keeps_its_storage_generation()
+    public void Crash_before_finding_a_cluster_does_not_change_the_storage_generation_ID()
     {
         var elsewhere = new FixedSeeds([new Seed("node-2", new Uri("http://node-2"))], isSelfFirst: false);
         using var scenario = Scenario.CreateWithoutBootstrap(Engine, elsewhere, elsewhere);

@@ -14,7 +14,7 @@ public class SeedLimitsTests
     private const int Seeds = 300;
 
     [Fact]
-    public void Each_engine_limit_is_lowered_in_some_runs_and_left_at_its_default_in_others()
+    public void Random_seeds_cover_both_the_default_and_a_lower_value_of_each_engine_limit()
     {
         var engines = Enumerable.Range(1, Seeds).Select(seed => RunOptionsGenerator.Of(seed).Engine).ToList();
         var records = typeof(StorageNodeOptions).GetProperties()

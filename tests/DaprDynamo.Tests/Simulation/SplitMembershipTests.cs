@@ -61,7 +61,7 @@ public class SplitMembershipTests
     }
 
     [Fact]
-    public void Replacement_overrides_a_concurrent_rejoin_across_a_network_partition()
+    public void Replaced_member_stays_removed_even_if_it_rejoined_during_a_network_partition()
     {
         using var split = new SplitCluster();
         var scenario = split.Scenario;

@@ -79,7 +79,7 @@ public class UnknownTimeTests
     }
 
     [Fact]
-    public void Listing_marks_a_partition_with_a_TTL_key_as_uncertain_without_cluster_time()
+    public void Listing_flags_a_partition_with_TTL_keys_as_uncertain_if_cluster_time_is_unknown()
     {
         using var scenario = Scenario.Start(Engine, quorum: new QuorumSettings(5, 2, 2));
         Create(scenario, ttlSeconds: 1);

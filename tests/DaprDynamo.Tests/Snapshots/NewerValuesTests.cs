@@ -27,7 +27,7 @@ public partial class NewerValuesTests
     [InlineData("\"Read, Write\"")]
     [InlineData("999")]
     [InlineData("""{"code":[1]}""")]
-    public void Every_enum_reads_a_newer_value_as_unknown(string json)
+    public void Every_enum_deserializes_an_unrecognized_value_as_Unknown(string json)
     {
         var enums = typeof(RequestStatus).Assembly.GetExportedTypes().Where(type => type.IsEnum).ToList();
 
@@ -36,7 +36,7 @@ public partial class NewerValuesTests
     }
 
     [Fact]
-    public void Enums_still_work_as_numbers_and_dictionary_keys()
+    public void Enums_deserialize_from_JSON_numbers_and_dictionary_keys()
     {
         var counts = JsonSerializer.Deserialize<Dictionary<MemberState, MemberHealth>>("""{"ready":1}""");
 
@@ -48,7 +48,7 @@ public partial class NewerValuesTests
     [InlineData(RequestStatus.ConditionFailed, "AlreadyExists")]
     [InlineData(RequestStatus.NotSupportedYet, "NotServing")]
     [InlineData(RequestStatus.LeftOut, "Overloaded")]
-    public void Status_is_serialized_in_both_a_backward_compatible_and_a_detailed_field(RequestStatus status, string released)
+    public void Request_status_is_serialized_in_both_the_legacy_field_and_detailedStatus(RequestStatus status, string released)
     {
         var json = JsonSerializer.SerializeToNode(SomeRequest with { Status = status }, Web)!;
 
@@ -61,7 +61,7 @@ public partial class NewerValuesTests
     [InlineData("ConditionFailed", null, RequestStatus.ConditionFailed)]
     [InlineData("AlreadyExists", "ConditionFailed", RequestStatus.ConditionFailed)]
     [InlineData("Failed", "SomethingNewer", RequestStatus.Failed)]
-    public void Detailed_status_falls_back_to_the_basic_status_when_it_is_unrecognized(
+    public void Request_event_uses_the_status_property_when_detailedStatus_is_unrecognized(
         string status, string? detailed, RequestStatus expected)
     {
         var json = JsonSerializer.SerializeToNode(SomeRequest, Web)!.AsObject();

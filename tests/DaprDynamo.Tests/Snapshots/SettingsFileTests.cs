@@ -11,13 +11,13 @@ namespace DaprDynamo.Tests.Snapshots;
 public class SettingsFileTests
 {
     [Fact]
-    public void Node_settings_file_matches_its_options() =>
+    public void Node_settings_documentation_is_up_to_date_with_NodeOptions() =>
         Snapshot.AssertUpToDate(
             "src/docs/node-settings.md",
             TextOf<NodeOptions>("a storage node", NodeOptions.Section, "NodeId", "node-1"));
 
     [Fact]
-    public void Portal_settings_file_matches_its_options() =>
+    public void Portal_settings_documentation_is_up_to_date_with_PortalOptions() =>
         Snapshot.AssertUpToDate(
             "src/docs/portal-settings.md",
             TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));

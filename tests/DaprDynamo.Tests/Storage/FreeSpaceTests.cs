@@ -12,7 +12,7 @@ namespace DaprDynamo.Tests.Storage;
 public class FreeSpaceTests
 {
     [Fact]
-    public void Store_in_a_relative_folder_has_free_space()
+    public void Free_disk_space_is_measured_for_a_data_folder_with_a_relative_path()
     {
         using var folder = new StoreFolder();
         var relative = Path.GetRelativePath(Environment.CurrentDirectory, folder.FullPath);

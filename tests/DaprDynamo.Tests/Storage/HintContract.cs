@@ -90,7 +90,7 @@ public abstract class HintContract : ReceiptContract
     }
 
     [Fact]
-    public async Task Concurrent_changes_of_one_hint_lose_nothing()
+    public async Task Concurrent_updates_of_one_hint_are_all_applied()
     {
         await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => Store.ChangeHintAsync("node-2", Key("k"), Write($"{i}"), None).AsTask()));
         Assert.Equal(1000ul, Counter(await Store.ReadHintAsync("node-2", Key("k"), None)));

@@ -19,7 +19,7 @@ public sealed class MemoryRecordStoreTests : HintContract
     }
 
     [Fact]
-    public async Task Full_store_accepts_only_changes_that_shrink_it()
+    public async Task Full_store_rejects_writes_that_grow_it_but_accepts_writes_that_shrink_it()
     {
         await using var store = new MemoryRecordStore(OnePartition, generation: 5, maxSizeBytes: 4096);
         Assert.Equal(5ul, store.Generation);

@@ -12,7 +12,7 @@ public sealed class ReadPoolTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Reads_of_one_caller_run_concurrently()
+    public async Task Two_reads_started_by_the_same_caller_run_concurrently()
     {
         var file = new SqliteFile(new SqliteStoreOptions { Folder = _folder.FullPath });
         using var writer = file.OpenWriter();

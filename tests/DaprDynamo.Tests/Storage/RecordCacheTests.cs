@@ -14,7 +14,7 @@ public sealed class RecordCacheTests
     private readonly RecordCache _cache = new(SizeBytes);
 
     [Fact]
-    public void Written_record_is_found()
+    public void Cache_returns_a_record_after_it_is_committed()
     {
         var record = Record("v");
 

@@ -68,7 +68,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Concurrent_changes_of_one_key_lose_nothing()
+    public async Task Concurrent_updates_of_one_key_are_all_applied()
     {
         var changes = Enumerable.Range(0, 4).Select(task => Task.Run(async () =>
         {
@@ -126,7 +126,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Exception_in_a_change_fails_only_its_caller()
+    public async Task Exception_in_one_update_callback_does_not_fail_concurrent_updates()
     {
         await Store.ChangeAsync(Key("k"), Write("v"), None);
         var before = Store.ChangeAsync(Key("a"), Write("a"), None).AsTask();
@@ -138,7 +138,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cancelled_call_changes_nothing()
+    public async Task Store_call_with_a_cancelled_token_throws_and_writes_nothing()
     {
         var cancelled = new CancellationToken(canceled: true);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Store.ChangeAsync(Key("k"), Write("v"), cancelled).AsTask());
@@ -172,7 +172,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Page_may_start_after_a_removed_key()
+    public async Task Paging_continues_with_the_next_key_when_the_cursor_key_was_removed()
     {
         await using var store = await OpenAsync(OnePartition);
         foreach (var text in new[] { "a", "b", "c" })
@@ -187,7 +187,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_are_paged_in_their_own_partition_only()
+    public async Task Paging_through_a_partition_returns_exactly_the_keys_of_that_partition()
     {
         var space = new PartitionSpace(8);
         var keys = Enumerable.Range(0, 200).Select(i => Key($"key/{i}")).ToList();
@@ -267,7 +267,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Statistics_follow_writes_deletes_and_removals()
+    public async Task Statistics_count_live_keys_tombstones_and_hints_after_each_change()
     {
         Assert.Equal((0, 0, 0), await CountsAsync());
         await Store.ChangeAsync(Key("a"), Write("a"), None);
@@ -288,7 +288,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Failed_change_does_not_affect_the_statistics()
+    public async Task Update_callback_that_throws_leaves_the_store_statistics_unchanged()
     {
         await Assert.ThrowsAsync<FormatException>(() => Store.ChangeAsync(Key("a"), _ => throw new FormatException(), None).AsTask());
         await Assert.ThrowsAsync<FormatException>(

@@ -95,7 +95,7 @@ public sealed class SqliteDurabilityTests : IDisposable
     }
 
     [Fact]
-    public async Task Restored_backup_can_start_a_new_generation()
+    public async Task RenewGeneration_option_assigns_a_new_generation_ID_and_keeps_the_data()
     {
         ulong generation;
         await using (var store = await OpenAsync())

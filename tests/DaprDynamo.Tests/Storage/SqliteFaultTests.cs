@@ -103,7 +103,7 @@ public sealed class SqliteFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Emptied_file_is_not_treated_as_a_new_store()
+    public async Task Store_fails_to_open_when_its_database_file_was_truncated_to_zero_bytes()
     {
         await FillAsync();
         await File.WriteAllBytesAsync(_folder.DatabasePath, []);
@@ -111,7 +111,7 @@ public sealed class SqliteFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Lost_file_is_not_treated_as_a_new_store()
+    public async Task Opening_a_store_fails_if_its_database_file_was_deleted()
     {
         await FillAsync();
         File.Delete(_folder.DatabasePath);
@@ -176,7 +176,7 @@ public sealed class SqliteFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Page_skips_and_reports_corrupt_records()
+    public async Task Reading_a_page_of_records_skips_and_reports_the_corrupt_ones()
     {
         await FillAsync();
         Flip(_folder.DatabasePath, "value-k42");

@@ -31,7 +31,7 @@ public sealed class SqliteGroupCommitTests : IDisposable
     }
 
     [Fact]
-    public async Task Commit_size_is_limited()
+    public async Task Group_commit_is_split_when_it_reaches_MaxCommitSizeBytes()
     {
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxCommitSizeBytes = 1024 * 1024 });
         using var writer = await HeldWriter.HoldAsync(store);
@@ -43,7 +43,7 @@ public sealed class SqliteGroupCommitTests : IDisposable
     }
 
     [Fact]
-    public async Task Changes_without_effect_write_nothing()
+    public async Task Updates_that_change_nothing_cause_no_commit()
     {
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
         await store.ChangeAsync(Key("k"), Write("v"), None);
@@ -86,7 +86,7 @@ public sealed class SqliteGroupCommitTests : IDisposable
     }
 
     [Fact]
-    public async Task Change_that_reads_an_uncommitted_write_completes_only_after_the_commit()
+    public async Task Update_that_reads_an_uncommitted_write_waits_until_that_write_is_committed()
     {
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
         using var writer = await HeldWriter.HoldAsync(store);

@@ -23,7 +23,7 @@ public sealed class SqliteReceiptTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Stored_outcomes_are_paged_in_order_from_database_and_log_after_a_crash()
+    public async Task Stored_request_outcomes_are_recovered_after_a_crash_and_paged_in_order()
     {
         StoredReceipt[] all = [ReceiptAt(1, 1), ReceiptAt(1, ulong.MaxValue), ReceiptAt(1UL << 63, 5), ReceiptAt(ulong.MaxValue, 2)];
         await StoreAndCloseAsync(all[1], all[3]);
@@ -81,7 +81,7 @@ public sealed class SqliteReceiptTests : IDisposable
     }
 
     [Fact]
-    public async Task Upgrade_from_format_5_adds_receipt_storage_and_keeps_the_Paxos_registers()
+    public async Task Upgrade_from_schema_5_adds_the_request_outcome_table_and_keeps_Paxos_state()
     {
         await using (var old = await OpenAsync(_folder))
         {

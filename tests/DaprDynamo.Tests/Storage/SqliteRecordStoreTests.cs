@@ -23,7 +23,7 @@ public class SqliteRecordStoreTests : HintContract
     protected override void CleanUp() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Reads_see_committed_data_during_a_long_change()
+    public async Task Read_returns_the_last_committed_value_while_an_update_is_in_progress()
     {
         await Store.ChangeAsync(Key("k"), Write("before"), None);
         using var entered = new SemaphoreSlim(0);
@@ -70,7 +70,7 @@ public class SqliteRecordStoreTests : HintContract
     }
 
     [Fact]
-    public async Task Large_value_keeps_its_bytes()
+    public async Task Value_of_one_mebibyte_is_read_back_unchanged()
     {
         var value = new string('x', 1024 * 1024);
         await Store.ChangeAsync(Key("large"), Write(value), None);

@@ -35,7 +35,7 @@ public class SkipPolicyTests
             SkipPolicy.Apply(Failure(new InvalidOperationException(Needs.SkipEvenInCiMessagePrefix + Reason)), isCi: true));
 
     [Fact]
-    public void Failure_that_is_not_a_missing_prerequisite_is_reported_unchanged()
+    public void Skip_policy_leaves_an_ordinary_test_failure_unchanged()
     {
         var failure = Failure(new InvalidOperationException(Reason));
 
@@ -51,7 +51,7 @@ public class SkipPolicyTests
         var assembly = new TestAssembly(Reflector.Wrap(typeof(SkipPolicyTests).Assembly));
         var type = new TestClass(new TestCollection(assembly, null, "collection"), Reflector.Wrap(typeof(SkipPolicyTests)));
         IMethodInfo method =
-            Reflector.Wrap(typeof(SkipPolicyTests).GetMethod(nameof(Failure_that_is_not_a_missing_prerequisite_is_reported_unchanged)));
+            Reflector.Wrap(typeof(SkipPolicyTests).GetMethod(nameof(Skip_policy_leaves_an_ordinary_test_failure_unchanged)));
         var testCase = new XunitTestCase(new NullMessageSink(), default, default, new TestMethod(type, method));
         return new XunitTest(testCase, "test");
     }

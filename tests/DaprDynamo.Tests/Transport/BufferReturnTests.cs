@@ -16,7 +16,7 @@ public class BufferReturnTests
     private static readonly ReadReplica SomeRead = new(Key.FromText("key"));
 
     [Fact]
-    public async Task Outbound_link_returns_buffers_only_after_its_last_write()
+    public async Task Outbound_link_releases_its_buffers_only_after_its_pending_write_completes()
     {
         using var server = new PeerServer(ReplicaMerged.Instance);
         var carrier = new WatchedCarrier(server.Carrier);

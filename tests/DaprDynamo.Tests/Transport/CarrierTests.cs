@@ -44,7 +44,7 @@ public class CarrierTests
     [Theory]
     [InlineData("tcp")]
     [InlineData("grpc")]
-    public async Task Rejection_by_a_peer_is_reported(string kind)
+    public async Task Request_to_a_peer_of_another_cluster_fails_as_refused_with_the_reason(string kind)
     {
         await using var host = await Host.StartAsync(kind, ReplicaMerged.Instance);
         using var client = host.Client(cluster: "another");
@@ -123,7 +123,7 @@ public class CarrierTests
     [Theory]
     [InlineData("tcp")]
     [InlineData("grpc")]
-    public async Task Missing_peer_is_unreachable(string kind)
+    public async Task Request_to_a_closed_port_fails_as_unreachable(string kind)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -145,7 +145,7 @@ public class CarrierTests
     [InlineData("tcp", 503, false)]
     [InlineData("grpc", 404, true)]
     [InlineData("grpc", 503, false)]
-    public async Task Unrelated_web_server_at_the_address_of_a_peer_is_recognized(string kind, int status, bool isFromOtherService)
+    public async Task Unrelated_web_server_at_a_peer_address_is_reported_as_an_unreachable_peer(string kind, int status, bool isFromOtherService)
     {
         await using var foreignServer = await Host.StartAsync(kind, ReplicaMerged.Instance, status);
         using var client = foreignServer.Client();

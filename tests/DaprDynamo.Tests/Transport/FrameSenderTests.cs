@@ -24,7 +24,7 @@ public class FrameSenderTests
     }
 
     [Fact]
-    public async Task Write_exceeds_the_size_limit_only_for_a_single_oversized_frame()
+    public async Task Frames_are_batched_up_to_the_size_limit_and_an_oversized_frame_is_sent_alone()
     {
         var sender = await QueueDuringWriteAsync(frames: 3, sizeBytes: 100 * 1024);
         sender.Send(new Bytes(FrameSender.MaxWriteSizeBytes * 2));

@@ -143,7 +143,7 @@ public class LinkFailureTests
     }
 
     [Fact]
-    public async Task Stopping_peer_finishes_its_requests()
+    public async Task Peer_completes_in_flight_requests_while_it_shuts_down()
     {
         var arrived = new TaskCompletionSource();
         var gate = new TaskCompletionSource();

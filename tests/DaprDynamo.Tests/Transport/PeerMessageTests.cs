@@ -53,7 +53,7 @@ public class PeerMessageTests
     }
 
     [Fact]
-    public void Unknown_cluster_time_rejection_survives_encoding_and_decoding()
+    public void Response_that_reports_unknown_cluster_time_survives_encoding_and_decoding()
     {
         var sent = new OperationCoordinated(OperationResult.TimeUnknown("node-1"));
 

@@ -25,7 +25,7 @@ public class RecordedLinkTests
     private const string RecordedRead = "7675D4F9731C36BD090000000100000060EA0000061A050A036B65796007";
 
     [Fact]
-    public async Task Version_1_peer_is_served()
+    public async Task Server_responds_to_a_recorded_handshake_and_read_of_protocol_version_1()
     {
         var received = new TaskCompletionSource<PeerRequest>();
         using var server = new PeerServer((request, _) =>

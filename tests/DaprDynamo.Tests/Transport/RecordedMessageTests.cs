@@ -20,7 +20,7 @@ public class RecordedMessageTests
 
     /// <summary>Fails if a new message type is missing from the generator, because the wire format tests would then not cover it.</summary>
     [Fact]
-    public void Generator_covers_every_message_type() => Assert.Equal(
+    public void Test_message_generator_produces_every_peer_message_type() => Assert.Equal(
         typeof(PeerRequest).Assembly.GetTypes()
             .Where(type => !type.IsAbstract && (type.IsAssignableTo(typeof(PeerRequest)) || type.IsAssignableTo(typeof(PeerResponse))))
             .Select(type => type.Name).Order(),
@@ -48,7 +48,7 @@ public class RecordedMessageTests
     }
 
     [Fact]
-    public void Compressed_page_of_version_1_is_read()
+    public void Compressed_record_page_from_protocol_version_1_can_still_be_decoded()
     {
         // Compare the decoded records only, because the compressed bytes depend on the compressor's version.
         var page = Assert.IsType<RecordsPulled>(PeerResponse.Decode(BytesOf(Recorded[0])));

@@ -10,7 +10,7 @@ namespace DaprDynamo.Tests.Transport;
 public class RejectionLogTests
 {
     [Fact]
-    public async Task Rejection_is_logged_once_until_it_is_resolved()
+    public async Task Repeated_link_rejection_by_a_peer_is_logged_once_until_it_is_resolved()
     {
         using var server = new PeerServer(ReplicaMerged.Instance);
         var log = new FakeLogger<PeerLinks>();

@@ -8,7 +8,7 @@ namespace DaprDynamo.Tests.Versioning;
 public class ConditionTests
 {
     [Fact]
-    public void Every_record_meets_either_the_AnyValue_or_the_NoValue_condition_but_not_both() =>
+    public void AnyValue_condition_holds_exactly_when_NoValue_does_not() =>
         Prop.ForAll(Replicas(), replicas => replicas.All(record =>
             Condition.None.IsMetBy(record)
             && Condition.AnyValue.IsMetBy(record) == record.Values.Any()
@@ -25,7 +25,7 @@ public class ConditionTests
     /// create reads has a value that the delete did not see.
     /// </summary>
     [Fact]
-    public void NoValue_condition_holds_after_a_merge_only_if_the_delete_saw_every_value() =>
+    public void Merged_record_meets_NoValue_only_if_the_delete_covered_every_sibling() =>
         Prop.ForAll(Replicas(), replicas =>
         {
             var deleted = replicas[0].Delete(replicas[0].Context);

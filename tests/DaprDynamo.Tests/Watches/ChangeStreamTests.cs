@@ -117,7 +117,7 @@ public class ChangeStreamTests
     }
 
     [Fact]
-    public async Task Watch_position_uses_the_start_of_the_change_log_for_a_suspected_node()
+    public async Task Reading_the_watch_position_skips_a_suspected_node_and_uses_offset_zero_for_it()
     {
         await using var cluster = await LinkedCluster.StartAsync();
         cluster.Down.Add("node-2");

@@ -120,7 +120,7 @@ public class EventKindTests
     }
 
     [Fact]
-    public void Slow_watcher_gets_a_created_event_for_a_new_key_that_was_renewed_meanwhile()
+    public void Slow_watcher_gets_a_created_event_even_if_the_TTL_was_renewed_since()
     {
         using var scenario = Scenario.Start(Engine);
         var at = scenario.PreferenceList[4];
@@ -177,7 +177,7 @@ public class EventKindTests
     [Theory]
     [InlineData(2, 1)]
     [InlineData(1, 2)]
-    public void Read_repair_causes_a_duplicate_event_only_if_the_stream_has_evicted_the_key(int retainedKeys, int events)
+    public void Read_repair_emits_a_duplicate_event_only_if_the_watch_no_longer_tracks_the_key(int retainedKeys, int events)
     {
         using var scenario = Scenario.Start(Engine with { SloppyQuorum = false, Watches = new() { RetainedKeys = retainedKeys } });
         var walk = scenario.PreferenceList;
@@ -195,7 +195,7 @@ public class EventKindTests
     }
 
     [Fact]
-    public void Every_expiry_is_reported_when_the_queue_holds_only_a_few()
+    public void Every_expiry_is_reported_even_if_the_expiry_queue_overflows()
     {
         using var scenario = Scenario.Start(Engine with { Watches = new() { ExpiryQueueSizeBytes = 1000 } }, nodes: 3);
         var nodes = scenario.Cluster.Nodes;
@@ -230,7 +230,7 @@ public class EventKindTests
     }
 
     [Fact]
-    public void Value_that_expires_while_its_only_node_is_stopped_is_reported()
+    public void Resumed_watch_reports_a_value_that_expired_while_the_only_node_was_stopped()
     {
         using var scenario = Scenario.Start(Engine, nodes: 1);
         var node = scenario.Cluster.Nodes[0];

@@ -13,7 +13,7 @@ public class MirrorTests
     private static readonly StorageNodeOptions Engine = new();
 
     [Fact]
-    public void Watch_does_not_emit_the_outdated_value_of_a_hint_while_no_replica_responds()
+    public void Watch_does_not_emit_a_stale_hinted_value_while_all_replicas_are_unreachable()
     {
         using var scenario = Scenario.Start(Engine, nodes: 7);
         var walk = scenario.PreferenceList;
@@ -48,7 +48,7 @@ public class MirrorTests
     }
 
     [Fact]
-    public void Value_that_a_full_disk_has_rejected_is_not_reported_as_expired()
+    public void TTL_write_rejected_by_a_full_disk_emits_no_watch_event()
     {
         using var scenario = Scenario.Start(Engine, nodes: 1);
         var node = scenario.Cluster.Nodes[0];

@@ -13,7 +13,7 @@ public class ReplayTests
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(40);
 
     [Fact]
-    public void Watch_that_starts_during_a_graceful_restart_repeats_no_old_expiry()
+    public void Watch_opened_while_a_node_restarts_emits_no_events_for_earlier_expiries()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
         var nodes = scenario.Cluster.Nodes;

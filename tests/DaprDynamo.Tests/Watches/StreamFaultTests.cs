@@ -190,7 +190,7 @@ public class StreamFaultTests
     }
 
     [Fact]
-    public void Connected_stream_survives_crashes_that_are_seconds_apart()
+    public void Open_stream_emits_all_keys_while_other_nodes_crash_and_restart_seconds_apart()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var nodes = scenario.Cluster.Nodes;

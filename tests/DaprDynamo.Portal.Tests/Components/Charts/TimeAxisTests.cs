@@ -12,7 +12,7 @@ public sealed class TimeAxisTests
     [InlineData(5, 24, "now, −1 min")]
     [InlineData(5, 12, "now, −20 s, −40 s")]
     [InlineData(320, 200, "now, −6 h, −12 h")]
-    public void Live_axis_shows_relative_times(int stepSeconds, int count, string expected) =>
+    public void Time_axis_that_ends_now_is_labelled_with_relative_times(int stepSeconds, int count, string expected) =>
         Assert.Equal(
             expected,
             string.Join(

@@ -53,7 +53,7 @@ public sealed partial class BrowserInputTests : PortalTestContext
     }
 
     [Fact]
-    public void Echo_filter_forgets_the_oldest_typed_values_when_it_is_full()
+    public void Input_forgets_the_oldest_values_awaiting_a_server_echo_when_over_its_limit()
     {
         var echoes = new EchoFilter<int>(0);
         for (var value = 1; value <= EchoFilter<int>.MaxValuesAwaitingEcho + 2; value++)
@@ -66,7 +66,7 @@ public sealed partial class BrowserInputTests : PortalTestContext
     }
 
     [Fact]
-    public void No_component_uses_a_server_bound_text_input()
+    public void No_Razor_component_binds_a_text_input_directly_to_server_state()
     {
         var folder = Path.Combine(Programs.RepositoryRoot, "src", "DaprDynamo.Portal", "Components");
         var components = Directory.GetFiles(folder, "*.razor", SearchOption.AllDirectories);

@@ -93,7 +93,7 @@ public sealed class DistributedCacheTests(CacheStore store) : IClassFixture<Cach
     }
 
     [Fact]
-    public async Task Each_call_sends_one_request()
+    public async Task Each_cache_operation_sends_exactly_one_HTTP_request()
     {
         var (cache, value) = (store.Cache(options => options.KeyPrefix = "one-"), new byte[] { 1 });
         await cache.SetAsync("a", value, new() { SlidingExpiration = TimeSpan.FromMinutes(20) });
@@ -167,7 +167,7 @@ public sealed class DistributedCacheTests(CacheStore store) : IClassFixture<Cach
     }
 
     [Fact]
-    public async Task Caches_with_other_prefixes_or_clients_are_isolated()
+    public async Task Caches_with_different_key_prefixes_or_clients_share_no_entries()
     {
         var provider = store.Application(services =>
         {

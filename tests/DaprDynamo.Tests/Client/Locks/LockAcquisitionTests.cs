@@ -47,7 +47,7 @@ public sealed class LockAcquisitionTests : LockTest
     [Theory]
     [InlineData(2, 3)]
     [InlineData(3600, 11)]
-    public async Task Waiter_whose_long_poll_hangs_retries_at_the_lock_expiry_or_the_poll_interval(int rivalTtl, int seconds)
+    public async Task Acquire_retries_a_hung_long_poll_after_the_lock_expiry_or_the_poll_interval(int rivalTtl, int seconds)
     {
         Store.Set(Rival, rivalTtl);
         Store.Faults[LockRequest.Wait] = FakeLockStore.Hang;
@@ -92,7 +92,7 @@ public sealed class LockAcquisitionTests : LockTest
     }
 
     [Fact]
-    public async Task Acquire_succeeds_if_its_create_with_an_unknown_outcome_was_applied()
+    public async Task Acquire_succeeds_if_its_lock_write_timed_out_but_was_applied()
     {
         Store.Faults[LockRequest.Create] = ExecuteAndTimeOut;
         var acquiring = Client.AcquireLockAsync(Name, Ttl);
@@ -107,7 +107,7 @@ public sealed class LockAcquisitionTests : LockTest
     }
 
     [Fact]
-    public async Task TryAcquire_deletes_its_lock_value_after_a_create_with_an_unknown_outcome()
+    public async Task TryAcquire_deletes_the_lock_it_may_have_created_when_the_create_times_out()
     {
         Store.Faults[LockRequest.Create] = ExecuteAndTimeOut;
         var acquiring = Client.TryAcquireLockAsync(Name, Ttl);
@@ -184,7 +184,7 @@ public sealed class LockAcquisitionTests : LockTest
     }
 
     [Fact]
-    public async Task Lock_acquired_after_its_lease_deadline_is_renewed_before_it_is_returned()
+    public async Task Acquire_renews_the_lease_first_if_the_response_arrives_after_the_lease_deadline()
     {
         Store.Faults[LockRequest.Create] = RespondAfter(26);
         var acquiring = Client.TryAcquireLockAsync(Name, Ttl);
@@ -214,7 +214,7 @@ public sealed class LockAcquisitionTests : LockTest
     [InlineData(Rival, null, "never expires")]
     [InlineData("""{"cart":1}""", 60, "is not a single string")]
     [InlineData("\"a\",\"b\"", 60, "is not a single string")]
-    public async Task Key_that_is_not_a_lock_is_reported_and_unchanged(string value, int? ttl, string reason)
+    public async Task Acquire_throws_and_keeps_the_value_if_the_key_does_not_hold_a_lock(string value, int? ttl, string reason)
     {
         Store.Set(value, ttl);
 
@@ -238,7 +238,7 @@ public sealed class LockAcquisitionTests : LockTest
     }
 
     [Fact]
-    public async Task Acquire_deletes_its_lock_and_throws_when_the_node_ignores_conditions()
+    public async Task Acquire_deletes_its_lock_and_throws_if_the_node_lacks_conditional_writes()
     {
         Store.Faults[LockRequest.Create] = (execute, _) =>
         {

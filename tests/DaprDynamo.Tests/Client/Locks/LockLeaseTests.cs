@@ -177,7 +177,7 @@ public sealed class LockLeaseTests : LockTest
     }
 
     [Fact]
-    public async Task Callback_that_throws_is_logged_and_the_lock_is_released()
+    public async Task Dispose_releases_the_lock_and_logs_a_warning_if_a_cancellation_callback_throws()
     {
         var lease = await AcquireAsync();
         lease.CancellationToken.Register(() => throw new InvalidOperationException());
@@ -189,7 +189,7 @@ public sealed class LockLeaseTests : LockTest
     }
 
     [Fact]
-    public async Task Callback_that_blocks_does_not_prevent_the_release()
+    public async Task Disposing_a_lease_releases_the_lock_even_if_a_cancellation_callback_blocks()
     {
         var lease = await AcquireAsync();
         var unblocked = new TaskCompletionSource();

@@ -28,6 +28,6 @@ public sealed class BatchClassificationTests(ContractNodes nodes)
     }
 
     [Fact]
-    public void Batch_get_with_both_a_numeric_and_a_null_ttl_is_classified_as_a_renewal() => Assert.Equal(
+    public void Batch_get_with_duplicate_ttl_properties_counts_as_a_renewal_if_one_is_a_number() => Assert.Equal(
         RequestEffect.Renew, BatchEffects.Of("""{"operations":[{"get":"a","ttl":5,"ttl":null}]}"""u8.ToArray()).Effect);
 }

@@ -160,7 +160,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
             .Where(parameter => parameter.Kind != OpenApiParameterKind.Body).Select(parameter => parameter.Name));
 
     [Fact]
-    public void Batch_contract_types_keep_a_maximally_nested_value_byte_for_byte()
+    public void Batch_JSON_serialization_preserves_a_deeply_nested_value_byte_for_byte()
     {
         var value = new string('[', KeyApi.MaxValueDepth) + """1.50,"\u00e9é",null""" + new string(']', KeyApi.MaxValueDepth);
         var response = $$"""{"results":[{"status":200,"value":[{{value}},null],"clock":"c","future":1}]}""";

@@ -119,7 +119,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("DELETE /v1/KEY", "null")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"clock":null,"ttl":null,"dryRun":false,"other":{"ttl":1}}""")]
     [InlineData("POST /v1?dryRun=false", """{"operations":[{"delete":"KEY","ttl":null,"quorum":null,"overwrite":false}]}""")]
-    public async Task Unknown_names_and_unset_options_are_ignored(string line, string? body)
+    public async Task Write_succeeds_despite_unknown_parameters_or_unset_options(string line, string? body)
     {
         var created = await CallAsync("POST /v1/KEY", """{"value":1}""");
 

@@ -13,7 +13,7 @@ public sealed class RequestRecordTests(ContractNodes nodes)
     private readonly string _key = ContractNodes.NewPrefix();
 
     [Fact]
-    public async Task Batch_serialized_with_the_web_defaults_is_accepted()
+    public async Task Node_accepts_a_batch_serialized_with_JsonSerializerOptions_Web()
     {
         var batch = new KeyBatchRequest
         {
@@ -26,13 +26,13 @@ public sealed class RequestRecordTests(ContractNodes nodes)
     }
 
     [Fact]
-    public void Put_request_omits_a_null_clock_because_released_nodes_reject_it() => Assert.Equal(
+    public void Put_request_JSON_omits_the_clock_property_when_it_is_null() => Assert.Equal(
         """{"value":1}""", JsonSerializer.Serialize(new KeyPutRequest { Value = new("1"u8.ToArray()) }, JsonSerializerOptions.Web));
 
     [Theory]
     [InlineData("""{"get":"a","put":null}""")]
     [InlineData("""{"delete":"a","clock":null}""")]
-    public async Task Null_property_of_an_operation_is_rejected_with_advice(string operation)
+    public async Task Batch_operation_with_a_null_property_gets_an_error_that_says_not_to_send_null(string operation)
     {
         var reply = await nodes.Healthy.CallAsync("POST /v1", $$"""{"operations":[{{operation}}]}""");
 

@@ -32,7 +32,7 @@ public class IdempotencyKeyTests
         Assert.Equal(legacyId, Identify("9a0c1f", write: Write with { Expected = new Condition(requirement) }).LegacyId);
 
     [Fact]
-    public void Legacy_request_ID_ignores_the_option_to_keep_the_TTL()
+    public void Legacy_request_ID_is_the_same_with_and_without_the_keep_TTL_option()
     {
         Assert.Equal(Identify("a").LegacyId, Identify("a", ttl: KeyApi.KeepEnd).LegacyId);
         Assert.NotEqual(Identify("a").LegacyId, Identify("a", ttl: "60").LegacyId);
@@ -68,7 +68,7 @@ public class IdempotencyKeyTests
     [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
-    public void Write_can_be_retried_alone_or_in_a_batch(bool isFirstShared, bool isRetryShared) =>
+    public void Retry_is_recognized_whether_each_attempt_was_sent_alone_or_in_a_batch(bool isFirstShared, bool isRetryShared) =>
         Assert.Equal(RetryKind.Replay, KindAfter([Identify("a", isFirstShared)], Identify("a", isRetryShared)));
 
     [Fact]
@@ -88,7 +88,7 @@ public class IdempotencyKeyTests
         KindAfter([Identify("a", write: WriteOf(first))], Identify("a", write: WriteOf(retry))));
 
     [Fact]
-    public void Retrying_only_some_of_several_identical_batched_writes_is_reported_as_ambiguous()
+    public void Batch_retry_is_ambiguous_if_its_number_of_identical_writes_has_changed()
     {
         var alone = Identify("a", isShared: true);
         RequestIdentity[] three =
@@ -116,7 +116,7 @@ public class IdempotencyKeyTests
     [InlineData("two words")]
     [InlineData("\u00e9")]
     [InlineData("a", "b")]
-    public void Malformed_keys_are_rejected(params string[] header) => Assert.False(IdempotencyKey.IsValid(header));
+    public void Malformed_idempotency_keys_are_rejected(params string[] header) => Assert.False(IdempotencyKey.IsValid(header));
 
     [Fact]
     public void Idempotency_key_is_limited_to_255_characters()

@@ -19,14 +19,14 @@ public sealed class LargeValueRiskTests : IDisposable
     public LargeValueRiskTests() => _risk = new(_time, Safe);
 
     [Fact]
-    public void Operation_must_reserve_memory_only_above_the_safe_concurrency_limit()
+    public void Operation_reserves_response_memory_only_when_concurrency_exceeds_the_limit()
     {
         Assert.False(_risk.Start(Safe));
         Assert.True(_risk.Start(Safe + 1));
     }
 
     [Fact]
-    public void Operations_must_reserve_memory_again_after_a_large_result()
+    public void Large_result_ends_the_exemption_of_operations_from_reserving_response_memory()
     {
         RunSmallOperationsUntilExempt();
 
@@ -46,7 +46,7 @@ public sealed class LargeValueRiskTests : IDisposable
     }
 
     [Fact]
-    public void One_large_result_puts_only_a_few_operations_within_the_budget()
+    public void Memory_reservation_is_skipped_again_after_enough_small_results()
     {
         RunSmallOperationsUntilExempt();
 
@@ -63,7 +63,7 @@ public sealed class LargeValueRiskTests : IDisposable
     [InlineData(OperationStatus.Deleted)]
     [InlineData(OperationStatus.Failed)]
     [InlineData(OperationStatus.QuorumNotReached)]
-    public void Results_without_values_do_not_count_as_small(OperationStatus status)
+    public void Results_without_values_do_not_exempt_later_operations_from_reserving_memory(OperationStatus status)
     {
         for (var i = 0; i <= LargeValueRisk.RequiredSmallResults; i++)
         {
@@ -73,7 +73,7 @@ public sealed class LargeValueRiskTests : IDisposable
     }
 
     [Fact]
-    public async Task Operation_beyond_the_safe_number_waits_for_a_permit_until_it_times_out()
+    public async Task Operation_over_the_concurrency_limit_waits_for_a_permit_or_times_out()
     {
         var timeout = TimeSpan.FromSeconds(4);
         var deadline = Deadline.After(timeout, _time);

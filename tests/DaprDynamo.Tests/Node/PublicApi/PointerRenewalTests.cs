@@ -35,7 +35,7 @@ public sealed class PointerRenewalTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Conditional_renewal_gets_404_when_the_key_is_deleted_concurrently(bool isInBatch)
+    public async Task Conditional_TTL_renewal_gets_404_when_the_key_is_deleted_concurrently(bool isInBatch)
     {
         _hook.AfterNextRead = () => _client.TryDeleteAsync(Key, _etag);
 

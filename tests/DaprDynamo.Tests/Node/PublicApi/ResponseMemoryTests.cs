@@ -43,7 +43,7 @@ public sealed class ResponseMemoryTests
     }
 
     [Fact]
-    public async Task Batch_that_waited_for_memory_returns_all_values_and_writes_once()
+    public async Task Batch_blocked_by_the_response_memory_limit_completes_once_memory_is_released()
     {
         await using var node = await StartAsync(LongTimeoutMs);
         var clock = (await BatchAsync(node, new { create = "siblings", value = 1 }))[0].GetProperty("clock").GetString();
@@ -93,7 +93,7 @@ public sealed class ResponseMemoryTests
     [Theory]
     [InlineData("GET", HttpStatusCode.OK, "application/json")]
     [InlineData("POST", HttpStatusCode.Conflict, "application/problem+json")]
-    public async Task Single_request_that_waited_for_memory_returns_the_value(string method, HttpStatusCode status, string mediaType)
+    public async Task Request_blocked_by_the_response_memory_limit_completes_once_memory_is_released(string method, HttpStatusCode status, string mediaType)
     {
         await using var node = await StartAsync(LongTimeoutMs);
         var memory = MemoryOf(node);
@@ -112,7 +112,7 @@ public sealed class ResponseMemoryTests
     }
 
     [Fact]
-    public async Task Long_poll_that_waited_for_memory_returns_the_value_that_it_had_read()
+    public async Task Long_poll_blocked_by_the_memory_limit_returns_its_value_despite_a_later_delete()
     {
         await using var node = await StartAsync(LongTimeoutMs);
         var memory = MemoryOf(node);

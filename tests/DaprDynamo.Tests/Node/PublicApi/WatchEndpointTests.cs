@@ -71,7 +71,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
-    public async Task Permanent_rejection_keeps_its_status_for_an_EventSource()
+    public async Task EventSource_request_with_an_invalid_Last_Event_ID_gets_400()
     {
         await using var node = await StartAsync();
 

@@ -116,7 +116,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public async Task Missing_key_is_not_logged_but_an_invalid_request_is()
+    public async Task Request_for_a_missing_key_is_not_logged_but_an_invalid_request_is_logged()
     {
         var seq = await RunAsync(node => SendAsync(node, "GET /v1/absent", "DELETE /v1/absent", "GET /v1/a?quorum=x"));
 
@@ -147,7 +147,7 @@ public sealed class ActivityLogTests
     [Theory]
     [InlineData("Information", false)]
     [InlineData("Debug", true)]
-    public async Task Request_event_says_whether_the_request_was_logged(string level, bool isLogged)
+    public async Task IsLogged_of_a_request_event_reflects_the_configured_log_level(string level, bool isLogged)
     {
         await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?>
         {

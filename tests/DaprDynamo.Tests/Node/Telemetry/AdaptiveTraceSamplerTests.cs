@@ -13,7 +13,7 @@ public class AdaptiveTraceSamplerTests
     [Theory]
     [InlineData(5000, 5000)]
     [InlineData(5000, 20_000)]
-    public void Nodes_under_load_sample_the_same_requests(int calmRate, int busyRate)
+    public void Busier_node_samples_a_subset_of_the_traces_that_a_less_busy_node_samples(int calmRate, int busyRate)
     {
         var calm = new AdaptiveTraceSampler(_time, 200);
         var busy = new AdaptiveTraceSampler(_time, 200);
@@ -37,7 +37,7 @@ public class AdaptiveTraceSamplerTests
     }
 
     [Fact]
-    public void Sampled_share_follows_the_request_rate()
+    public void Trace_sampling_ratio_adapts_to_the_request_rate()
     {
         var sampling = new AdaptiveTraceSampler(_time, 200);
         Assert.Equal(150, Run(sampling, 150));

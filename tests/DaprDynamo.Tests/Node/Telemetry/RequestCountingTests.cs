@@ -48,7 +48,7 @@ public class RequestCountingTests
     }
 
     [Fact]
-    public async Task Exception_counts_as_a_failure()
+    public async Task Request_that_throws_is_counted_as_a_failure_in_the_metrics()
     {
         // With the node's hosted services removed, the engine never starts, so every request throws.
         await using var node = await StartAsync(services =>

@@ -178,7 +178,7 @@ public sealed class RequestRecorderTests : IDisposable
     }
 
     [Fact]
-    public void Quorum_time_is_the_time_of_the_response_that_completes_the_quorum()
+    public void Recorded_quorum_latency_ends_at_the_response_that_completes_the_quorum()
     {
         Run(OperationStatus.Found, needed: 2, call: trace =>
         {

@@ -47,7 +47,7 @@ public sealed class LogFaultTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public async Task Change_is_durable_even_if_the_log_sync_reports_a_full_disk(int before)
+    public async Task Write_survives_a_crash_even_if_syncing_the_log_fails_with_a_full_disk(int before)
     {
         await using var store = Open();
         await ChangeAsync(store, before);
@@ -67,7 +67,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Rejected_change_does_not_overwrite_a_later_one_after_recovery()
+    public async Task Crash_recovery_does_not_replay_a_rejected_write_over_a_later_write()
     {
         await using var store = Open();
         await ChangeAsync(store, 1);
@@ -98,7 +98,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Unreadable_log_is_rejected()
+    public async Task Store_fails_to_open_when_its_write_ahead_log_is_unreadable()
     {
         await using var store = Open();
         await store.ChangeAsync(Key("k"), Write("v"), None);
@@ -111,7 +111,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Changes_succeed_while_the_log_cannot_be_written()
+    public async Task Write_is_still_stored_when_the_write_ahead_log_cannot_be_written()
     {
         await using (var store = Open())
         {
@@ -127,7 +127,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Locked_database_blocks_changes_only_when_both_logs_are_full()
+    public async Task Locked_database_blocks_writes_only_when_both_write_ahead_logs_are_full()
     {
         await using var store = Open();
         await store.ChangeAsync(Key("first"), Write("v"), None);

@@ -61,7 +61,7 @@ public class ConsulDiscoveryTests
     [InlineData(HttpStatusCode.OK, "<html>")]
     [InlineData(HttpStatusCode.OK, """{"node-1":7}""")]
     [InlineData(HttpStatusCode.OK, """["node-1"]""")]
-    public async Task Invalid_response_is_reported(HttpStatusCode status, string body)
+    public async Task Invalid_Consul_response_yields_an_error_and_no_seeds(HttpStatusCode status, string body)
     {
         using var consul = new StubHandler(_ => StubHandler.Json(body, status));
 
@@ -164,7 +164,7 @@ public class ConsulDiscoveryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Response_filtered_by_ACLs_is_not_treated_as_empty(bool isDurable)
+    public async Task Discovery_reports_a_permission_error_when_Consul_ACLs_filter_the_response(bool isDurable)
     {
         using var consul = new StubHandler(request =>
         {

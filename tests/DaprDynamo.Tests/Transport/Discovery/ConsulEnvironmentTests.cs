@@ -54,7 +54,7 @@ public sealed class ConsulEnvironmentTests : IDisposable
     [InlineData("HTTP_ADDR=agent:1;HTTP_SSL=true", "http://own:2", "https://own:2/")]
     [InlineData("", "http://own:2\n", "http://own:2/")]
     [InlineData("HTTP_ADDR=unix:///run/agent.sock", "", "unix:///run/agent.sock")]
-    public void Address_and_scheme_follow_Consuls_precedence(string variables, string ownSetting, string expected)
+    public void Address_is_chosen_from_settings_and_environment_in_Consuls_order_of_precedence(string variables, string ownSetting, string expected)
     {
         using var agent = Create(variables, address: ownSetting);
 
@@ -68,7 +68,7 @@ public sealed class ConsulEnvironmentTests : IDisposable
     [InlineData("HTTP_TOKEN_FILE=~/token-utf16", "", "from-file")]
     [InlineData("HTTP_TOKEN=plain;HTTP_TOKEN_FILE=~/empty", "", "plain")]
     [InlineData("HTTP_TOKEN=plain;HTTP_TOKEN_FILE=~/missing", "own", "own")]
-    public async Task Token_follows_Consuls_precedence(string variables, string ownSetting, string expected)
+    public async Task Token_is_chosen_from_settings_and_environment_in_Consuls_order_of_precedence(string variables, string ownSetting, string expected)
     {
         await using var consul = await ServeAsync("http://127.0.0.1:0");
         using var agent = Create($"HTTP_ADDR={consul.Urls.Single()};{variables}", token: ownSetting);
@@ -149,7 +149,7 @@ public sealed class ConsulEnvironmentTests : IDisposable
     [InlineData("HTTP_TOKEN_FILE=secret", "CONSUL_HTTP_TOKEN_FILE must be a path")]
     [InlineData("HTTP_TOKEN_FILE=~/empty", "that file is empty")]
     [InlineData("HTTP_TOKEN_FILE=~/two-lines", "CONSUL_HTTP_TOKEN_FILE is invalid")]
-    public void Invalid_variable_is_named_without_its_secret(string variables, string expected)
+    public void Error_for_an_invalid_environment_variable_does_not_reveal_its_secret(string variables, string expected)
     {
         var failure = Assert.Throws<ConsulException>(() => Create(variables));
 

@@ -11,7 +11,7 @@ public class ConsulRegistrationTests
     private static readonly Uri Address = new("http://10.0.0.1:5081");
 
     [Fact]
-    public async Task Existing_registration_is_renewed_once_at_startup_and_removed_at_shutdown()
+    public async Task Node_registers_with_Consul_once_at_startup_and_deregisters_at_shutdown()
     {
         using var consul = new FakeAgent(isRegistered: true);
         using var registration = Registration(consul);

@@ -105,7 +105,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     }
 
     [Fact]
-    public async Task Server_rejects_changes_by_viewers()
+    public async Task Server_rejects_a_ring_change_from_a_read_only_user()
     {
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
         panel.WaitForAssertion(() => Button(panel, "Let node-3 leave"), TestTimeout.Current);

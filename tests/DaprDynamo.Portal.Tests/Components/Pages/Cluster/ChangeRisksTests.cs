@@ -31,7 +31,7 @@ public sealed class ChangeRisksTests
     public void Leave_from_five_nodes_has_no_warnings() => Assert.Empty(RisksOf(Leave, TestSnapshots.Of(5), nodesAfter: 4));
 
     [Fact]
-    public void Join_has_no_warnings() =>
+    public void Join_to_a_healthy_cluster_shows_no_risk_warnings() =>
         Assert.Empty(RisksOf(new RingChange(RingChangeKind.Join, "node-4"), TestSnapshots.Of(3), nodesAfter: 4));
 
     [Fact]

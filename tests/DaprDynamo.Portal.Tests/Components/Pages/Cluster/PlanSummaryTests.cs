@@ -18,7 +18,7 @@ public sealed class PlanSummaryTests
         Assert.Equal(text, PlanSummary.DescribeMoves(TestPlans.WithNodes(3, moved, unavoidable)));
 
     [Fact]
-    public void Duration_is_unknown_before_the_first_transfer() =>
+    public void Ring_change_duration_is_unknown_if_no_earlier_transfer_was_measured() =>
         Assert.StartsWith("Unknown", PlanSummary.DescribeDuration(TestPlans.WithNodes(3), TransferSpeed.Of([])), StringComparison.Ordinal);
 
     [Fact]

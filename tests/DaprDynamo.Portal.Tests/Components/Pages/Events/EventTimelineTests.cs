@@ -48,7 +48,7 @@ public sealed class EventTimelineTests
     }
 
     [Fact]
-    public void Outage_is_one_event_until_all_nodes_see_the_recovery()
+    public void Timeline_shows_an_outage_as_one_event_that_ends_when_all_nodes_see_the_recovery()
     {
         AddEvent("node-1", new HealthEvent("node-3", true) { At = Start });
         AddEvent("node-2", new HealthEvent("node-3", true) { At = Start.AddSeconds(1) });

@@ -63,7 +63,7 @@ public sealed class KeyPaneTests : PortalTestContext
     }
 
     [Fact]
-    public void Untouched_parts_of_a_value_keep_their_bytes()
+    public void Saving_an_edited_value_keeps_the_unedited_JSON_byte_for_byte()
     {
         var pane = RenderPane();
         Press(pane, "Edit");

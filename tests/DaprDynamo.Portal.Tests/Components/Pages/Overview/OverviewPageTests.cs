@@ -22,7 +22,7 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void URL_selects_a_partition_or_node()
+    public void Query_string_selects_the_partition_or_node_whose_details_are_shown()
     {
         Assert.Equal("Partition 3", Open("?partition=3").Find(".readout h2").TextContent);
         Assert.Equal("node-2", Open("?node=node-2").Find(".readout h2").TextContent);
@@ -30,7 +30,7 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Late_response_for_an_earlier_key_does_not_replace_the_current_one()
+    public void Late_response_for_a_previously_selected_key_does_not_change_the_shown_partition()
     {
         var slow = new TaskCompletionSource<HttpResponseMessage>();
         Nodes.Respond = request => request.RequestUri!.Query.Contains("first", StringComparison.Ordinal)

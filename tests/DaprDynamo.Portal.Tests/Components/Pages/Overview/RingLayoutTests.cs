@@ -42,7 +42,7 @@ public sealed class RingLayoutTests
     }
 
     [Fact]
-    public void Arc_of_a_new_node_starts_empty()
+    public void Ring_arc_of_a_joining_node_initially_contains_no_partitions()
     {
         var layout = RingLayout.Of(["a", "b"], [["a"], ["a"], ["a"], ["a"]], [["a"], ["b"], ["a"], ["b"]]);
         var newcomer = layout.ArcOf("b")!;

@@ -9,7 +9,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;
 public sealed class CriticalPathTests
 {
     [Fact]
-    public void Of_parallel_calls_only_the_one_completing_the_quorum_is_on_the_critical_path() => AssertPath(
+    public void Critical_path_includes_only_the_parallel_call_that_completed_the_quorum() => AssertPath(
         [0, 2],
         Put(
             6,

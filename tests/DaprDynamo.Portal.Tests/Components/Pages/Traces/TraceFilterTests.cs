@@ -35,7 +35,7 @@ public sealed class TraceFilterTests
         Assert.Equal(shown, Parse(query).Accepts(TestRequests.Forwarded()));
 
     [Fact]
-    public void Filter_by_node_includes_requests_served_by_its_fallback()
+    public void Node_filter_matches_a_trace_in_which_a_fallback_stored_a_hint_for_that_node()
     {
         var hinted = TestRequests.Trace(
             ("node-1", TestRequests.Put(1, TestRequests.Call("node-4", RequestCallKind.Hint, 0, 1) with { ServesId = "node-3" })));
@@ -75,7 +75,7 @@ public sealed class TraceFilterTests
     }
 
     [Fact]
-    public void Filter_for_hedged_requests_and_conflicts_accepts_a_request_with_both()
+    public void Hedged_request_with_siblings_matches_the_hedged_and_conflicts_filters_together()
     {
         var hedge = TestRequests.Call("node-4", RequestCallKind.Read, 0, 1) with { IsHedge = true };
         var hedged = TestRequests.Trace(("node-1", TestRequests.Put(1, hedge) with { Siblings = 2 }));

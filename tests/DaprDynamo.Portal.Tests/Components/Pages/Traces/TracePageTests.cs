@@ -36,7 +36,7 @@ public sealed class TracePageTests()
     }
 
     [Fact]
-    public void Unknown_trace_ID_shows_a_log_query()
+    public void Page_for_an_unknown_trace_ID_suggests_a_query_to_search_the_logs()
     {
         var page = RenderPage("my-own-id");
         Assert.Contains("6,000", page.Find(".card").TextContent, StringComparison.Ordinal);

@@ -27,7 +27,7 @@ public sealed class TraceWaterfallTests
     }
 
     [Fact]
-    public void Coordinator_span_is_centred_in_the_forwarding_call()
+    public void Waterfall_centres_the_coordinator_span_within_the_span_of_the_forwarding_call()
     {
         var waterfall = TraceWaterfall.Of(Forwarded());
         Assert.Equal(
