@@ -29,6 +29,6 @@ public sealed partial class DaprDynamoClient
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return new BatchSender(_store, Json, _time).SendAsync(batch.Operations, cancellationToken);
+        return new BatchSender(_keyConnection, Json, _time).SendAsync(batch.Operations, cancellationToken);
     }
 }

@@ -26,7 +26,7 @@ public sealed partial class DaprDynamoClient
         string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
         var create = KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, Json), quorum, ttl);
-        using var response = await _store.SendIdempotentAsync(create, cancellationToken).ConfigureAwait(false);
+        using var response = await _keyConnection.SendIdempotentAsync(create, cancellationToken).ConfigureAwait(false);
         return response.ToCreateResult(value, Json);
     }
 
@@ -54,7 +54,7 @@ public sealed partial class DaprDynamoClient
         string key, T value, string etag, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
         var replace = KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, Json), EntityTags.Parse(etag), quorum, ttl);
-        using var response = await _store.SendIdempotentAsync(replace, cancellationToken).ConfigureAwait(false);
+        using var response = await _keyConnection.SendIdempotentAsync(replace, cancellationToken).ConfigureAwait(false);
         return response.ToReplaceResult(value, Json);
     }
 
@@ -75,7 +75,7 @@ public sealed partial class DaprDynamoClient
     public async Task<bool> TryDeleteAsync(string key, string etag, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var delete = KeyRequest.DeleteIfMatch(key, EntityTags.Parse(etag), quorum);
-        using var response = await _store.SendIdempotentAsync(delete, cancellationToken).ConfigureAwait(false);
+        using var response = await _keyConnection.SendIdempotentAsync(delete, cancellationToken).ConfigureAwait(false);
         return response.ToConditionalDeleteResult();
     }
 
@@ -99,7 +99,7 @@ public sealed partial class DaprDynamoClient
         string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
     {
         var overwrite = KeyRequest.Overwrite(key, ValueJson.Serialize(value, Json), quorum, ttl);
-        using var response = await _store.SendIdempotentAsync(overwrite, cancellationToken).ConfigureAwait(false);
+        using var response = await _keyConnection.SendIdempotentAsync(overwrite, cancellationToken).ConfigureAwait(false);
         return response.ToOverwriteResult(value);
     }
 }

@@ -24,7 +24,7 @@ public sealed partial class DaprDynamoClient
     {
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
-        return new PrefixOperations(_store).ReadKeysAsync(prefix, after, cancellationToken);
+        return new PrefixOperations(_keyConnection).ReadKeysAsync(prefix, after, cancellationToken);
     }
 
     /// <summary>
@@ -47,7 +47,7 @@ public sealed partial class DaprDynamoClient
     {
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
-        return new PrefixOperations(_store).ReadValuesAsync<T>(prefix, after, Json, cancellationToken);
+        return new PrefixOperations(_keyConnection).ReadValuesAsync<T>(prefix, after, Json, cancellationToken);
     }
 
     /// <summary>
@@ -69,6 +69,6 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
-        return new PrefixOperations(_store).DeleteAsync(prefix, isDryRun, cancellationToken);
+        return new PrefixOperations(_keyConnection).DeleteAsync(prefix, isDryRun, cancellationToken);
     }
 }

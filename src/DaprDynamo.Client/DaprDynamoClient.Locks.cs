@@ -63,6 +63,6 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         KeyAddress.ThrowIfInvalidKey(name);
-        return new LockAcquisition(new LockKey(_store, name, LeaseTerm.RoundTtl(ttl), _time), _time);
+        return new LockAcquisition(new LockKey(_keyConnection, name, LeaseTerm.RoundTtl(ttl), _time), _time);
     }
 }

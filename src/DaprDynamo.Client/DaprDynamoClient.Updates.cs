@@ -90,15 +90,15 @@ public sealed partial class DaprDynamoClient
         var update = new KeyUpdate<T>(key, resolve, maxTries, quorum, Json);
         if (mode != UpdateMode.Merge)
         {
-            var atomic = new AtomicUpdate<T>(_store, update, _time, mayFallBack: mode == UpdateMode.PreferAtomic);
+            var atomic = new AtomicUpdate<T>(_keyConnection, update, _time, mayFallBack: mode == UpdateMode.PreferAtomic);
             if (await atomic.RunAsync(cancellationToken).ConfigureAwait(false) is { } written)
             {
                 return written;
             }
 
-            _store.Log.WarnUpdateFellBackToMerge();
+            _keyConnection.Log.WarnUpdateFellBackToMerge();
         }
 
-        return await new MergeUpdate<T>(_store, update, _time).RunAsync(cancellationToken).ConfigureAwait(false);
+        return await new MergeUpdate<T>(_keyConnection, update, _time).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 }

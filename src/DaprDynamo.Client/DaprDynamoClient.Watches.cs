@@ -105,7 +105,7 @@ public sealed partial class DaprDynamoClient
             var sentAt = _time.GetTimestamp();
             try
             {
-                using var response = await _store.SendAtMostOnceAsync(wait, cancellationToken).ConfigureAwait(false);
+                using var response = await _keyConnection.SendAtMostOnceAsync(wait, cancellationToken).ConfigureAwait(false);
                 if (response.Status != HttpStatusCode.NotModified && (etag is not null || !response.IsNotFound))
                 {
                     return response.ToGetResult<T>(Json);
@@ -114,7 +114,7 @@ public sealed partial class DaprDynamoClient
             catch (DaprDynamoException failure) when (failure.IsTransient)
             {
                 // The connection was lost or the node has stopped. Log a warning and retry the long poll until the caller cancels.
-                _store.Log.WarnRetryingWatch(failure);
+                _keyConnection.Log.WarnRetryingWatch(failure);
             }
 
             // Back off if the long poll returned in less than half of its wait. A node of release 0.1.0 ignores the wait and responds

@@ -35,7 +35,7 @@ namespace DaprDynamo.Client;
 /// </remarks>
 public sealed partial class DaprDynamoClient : IDaprDynamoClient
 {
-    private readonly KeyConnection _store;
+    private readonly KeyConnection _keyConnection;
     private readonly WatchReader _watchReader;
     private readonly TimeProvider _time;
     private readonly UpdateMode _updateMode;
@@ -78,9 +78,9 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(http);
         _time = time;
-        _store = new(http, options, cluster, _time);
+        _keyConnection = new(http, options, cluster, _time);
         _updateMode = options.UpdateMode;
-        _watchReader = new(_store, options, _time);
+        _watchReader = new(_keyConnection, options, _time);
         Json = options.Json ?? ApiJson.Options;
     }
 
@@ -93,7 +93,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// The underlying connection, which sends raw JSON. The distributed cache and the data-protection key repository use it directly,
     /// because their stored format must not depend on the application's <see cref="Json"/> options.
     /// </summary>
-    internal KeyConnection Store => _store;
+    internal KeyConnection KeyConnection => _keyConnection;
 
     /// <summary>Reads a key with eventual consistency.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -114,7 +114,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         string key, ReadConsistency consistency, int? quorum = null, CancellationToken cancellationToken = default)
     {
         using var response =
-            await _store.SendAtMostOnceAsync(KeyRequest.Read(key, consistency, quorum), cancellationToken).ConfigureAwait(false);
+            await _keyConnection.SendAtMostOnceAsync(KeyRequest.Read(key, consistency, quorum), cancellationToken).ConfigureAwait(false);
         return response.ToGetResult<T>(Json);
     }
 
@@ -133,8 +133,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         string key, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var renew = new KeyRequest(HttpMethod.Get, key, quorum) { TimeToLive = TimeToLive.Of(ttl) };
-        using var response = await _store.SendAtMostOnceAsync(renew, cancellationToken).ConfigureAwait(false);
-        response.ThrowIfRenewalSkipped();
+        using var response = await _keyConnection.SendAtMostOnceAsync(renew, cancellationToken).ConfigureAwait(false);
+        response.ThrowIfTtlRenewalSkipped();
         return response.ToGetResult<T>(Json);
     }
 
@@ -201,14 +201,14 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     public async Task<bool> DeleteAsync(string key, string? clock = null, int? quorum = null, CancellationToken cancellationToken = default)
     {
         using var response =
-            await _store.SendAtMostOnceAsync(KeyRequest.Delete(key, clock, quorum), cancellationToken).ConfigureAwait(false);
+            await _keyConnection.SendAtMostOnceAsync(KeyRequest.Delete(key, clock, quorum), cancellationToken).ConfigureAwait(false);
         return response.ToDeleteResult();
     }
 
     private async Task<CreateResult<T>> SendCreateAsync<T>(string key, T value, int? quorum, TimeSpan? ttl, CancellationToken token)
     {
         var create = KeyRequest.Create(key, ValueJson.Serialize(value, Json), quorum, ttl);
-        using var response = await _store.SendAtMostOnceAsync(create, token).ConfigureAwait(false);
+        using var response = await _keyConnection.SendAtMostOnceAsync(create, token).ConfigureAwait(false);
         return response.ToCreateResult(value, Json);
     }
 
@@ -216,7 +216,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(clock);
         var put = KeyRequest.Put(key, ValueJson.Serialize(value, Json), clock, quorum, ttl);
-        using var response = await _store.SendAtMostOnceAsync(put, token).ConfigureAwait(false);
+        using var response = await _keyConnection.SendAtMostOnceAsync(put, token).ConfigureAwait(false);
         return response.ToPutResult(value);
     }
 }

@@ -14,7 +14,7 @@ namespace DaprDynamo.Cluster;
 public sealed class AdminService
 {
     private readonly NodeContext _node;
-    private readonly TransferLedger _ledger;
+    private readonly TransferLedger _transferLedger;
     private readonly HashTrees _trees;
     private readonly HintStore _hints;
     private readonly FailureDetector _detector;
@@ -36,7 +36,7 @@ public sealed class AdminService
         HealthMonitoring health)
     {
         _node = node;
-        _ledger = ledger;
+        _transferLedger = ledger;
         _trees = trees;
         _hints = hints;
         _detector = detector;
@@ -64,15 +64,15 @@ public sealed class AdminService
     public long ExpiredKeyCount => _trees.CountExpired(_node.ClusterTime.NowMs);
 
     /// <summary>A description of the disk's fault; null unless the disk is stalled or failing.</summary>
-    public string? DiskProblem => _node.Disk.Problem;
+    public string? DiskProblem => _node.Disk.FaultDescription;
 
     /// <summary>
     /// A message that says what this node's own ring change (a join, leave or removal) is waiting for; null if it is not waiting.
     /// </summary>
-    public string? ChangeWaitReason => _ringChanges.WaitReason;
+    public string? RingChangeWaitReason => _ringChanges.WaitReason;
 
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>
-    public bool HasLeft => _ringChanges.HasLeft;
+    public bool HasLeftCluster => _ringChanges.HasLeftCluster;
 
     /// <summary>
     /// Requests that this node transfer all its partitions to the other members and leave the cluster. If the node restarts before the
@@ -133,7 +133,7 @@ public sealed class AdminService
     /// Returns whether this node's copy of a partition holds every write that Paxos has chosen for the partition's keys. Only then may this
     /// node vote in Paxos for those keys.
     /// </summary>
-    public bool HasCompleteCopy(int partition) => _ledger.HasCompleteCopy(_node.Members.Current, _node.SelfId, partition);
+    public bool HasCompleteCopy(int partition) => _transferLedger.HasCompleteCopy(_node.Members.Current, _node.SelfId, partition);
 
     /// <summary>Returns the number of hints that this node holds for each member. Members without hints are omitted.</summary>
     public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync() => _hints.CountAsync();

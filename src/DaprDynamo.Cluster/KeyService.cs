@@ -13,13 +13,13 @@ public sealed class KeyService
     public const int MaxKeysPerPage = KeyLister.MaxKeysPerPage;
 
     private readonly OperationRouter _router;
-    private readonly BatchExecutor _batches;
+    private readonly BatchExecutor _batchExecutor;
     private readonly ClusterScan _scan;
 
     internal KeyService(OperationRouter router, BatchExecutor batches, ClusterScan scan)
     {
         _router = router;
-        _batches = batches;
+        _batchExecutor = batches;
         _scan = scan;
     }
 
@@ -36,8 +36,9 @@ public sealed class KeyService
     /// in time, it ends with <see cref="OperationStatus.Overloaded"/> and has changed nothing.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    public Task<OperationResult> ExecuteWithinBudgetAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
-        _router.ExecuteWithinBudgetAsync(operation, deadline, cancellationToken);
+    public Task<OperationResult> ExecuteWithinMemoryBudgetAsync(
+        KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
+        _router.ExecuteWithinMemoryBudgetAsync(operation, deadline, cancellationToken);
 
     /// <summary>Executes independent operations concurrently, and combines their requests to each peer into fewer messages.</summary>
     /// <param name="operations">The operations. Those on the same key run in no particular order.</param>
@@ -62,7 +63,7 @@ public sealed class KeyService
         IReadOnlyList<KeyOperation> operations, BatchLimits limits, Deadline deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(operations);
-        return _batches.ExecuteAsync(operations, limits, deadline, cancellationToken);
+        return _batchExecutor.ExecuteAsync(operations, limits, deadline, cancellationToken);
     }
 
     /// <summary>Lists one page of the cluster's keys that have a value, in the order of their bytes.</summary>
@@ -90,6 +91,6 @@ public sealed class KeyService
     /// <summary>
     /// Deletes a key returned by a listing. Unlike <see cref="ExecuteAsync"/>, it does not trust "not found" from a fallback replica.
     /// </summary>
-    public Task<OperationResult> DeleteListedAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
+    public Task<OperationResult> DeleteListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
         _scan.DeleteListedKeyAsync(key, deadline, cancellationToken);
 }

@@ -60,10 +60,10 @@ internal sealed class PeerRequestHandler(
             return request switch
             {
                 // The following requests are sent by other nodes as part of a client's operation.
-                StoreHint hint => await local.StoreHintAsync(hint.OwnerId, hint.Key, hint.Versions, hint.Echo),
+                StoreHint hint => await local.StoreHintAsync(hint.OwnerId, hint.Key, hint.Versions, hint.ReceiverClockReading),
                 CoordinateOperation forwarded => await (bundles.TakeOmittedResponse(forwarded.Id)
                     ?? router.ExecuteForwardedAsync(forwarded, deadline, cancellationToken, bundler)),
-                ListKeys list => local.CheckCopied(list) ?? await lister.ListAsync(list, deadline, cancellationToken),
+                ListKeys list => local.RejectIfStillCopyingPartitions(list) ?? await lister.ListAsync(list, deadline, cancellationToken),
                 ReadChanges read => await changes.ReadAsync(read, deadline, cancellationToken),
 
                 // Paxos requests, which this node handles as an acceptor.
@@ -86,8 +86,8 @@ internal sealed class PeerRequestHandler(
                 WithdrawChange => ring.Leases.Release(request.SenderId),
                 BeginRebalance => await ring.Coordinator.BeginRebalanceAsync(),
                 PullRecords pull => await ring.TransferSource.ReadAsync(pull, cancellationToken),
-                PullReceipts pull => await ring.Receipts.ReadAsync(pull, cancellationToken),
-                PushReceipts push => await ring.Receipts.StoreAsync(push, cancellationToken),
+                PullReceipts pull => await ring.ReceiptTransfer.ReadAsync(pull, cancellationToken),
+                PushReceipts push => await ring.ReceiptTransfer.StoreAsync(push, cancellationToken),
                 _ => throw new ArgumentException($"Unknown request {request.GetType().Name}.", nameof(request)),
             };
         }

@@ -20,17 +20,17 @@ internal sealed class ReplicaMaintenance
         ExchangeResponder = new ExchangeResponder(node, local.Records, local.Records.Trees);
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences);
         var registerRepair = new RegisterRepair(node, local.Registers, peers.Client, peers.Detector);
-        Repair = new RecordRepair(node, local.Records, registerRepair, peers.Client, peers.Detector);
+        CorruptRecordRepair = new RecordRepair(node, local.Records, registerRepair, peers.Client, peers.Detector);
         ExchangeScheduler =
             new ExchangeScheduler(node, local.Ledger, local.Records, local.Records.Trees, peers.Client, peers.Detector, random);
         Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
-        var builder = new HashTreeBuilder(node, local.Records, local.Records.Trees, local.Records.Recorder.Expiries);
+        var builder = new HashTreeBuilder(node, local.Records, local.Records.Trees, local.Records.ChangeLogRecorder.Expiries);
         Loops =
         [
             backupCheck.RunAfterCheck(handoff.RunAsync),
             builder.RunAsync,
-            Repair.RunAsync,
+            CorruptRecordRepair.RunAsync,
             backupCheck.RunAfterCheck(ExchangeScheduler.RunAsync),
             backupCheck.RunAfterCheck(Reaper.RunAsync),
         ];
@@ -43,7 +43,7 @@ internal sealed class ReplicaMaintenance
     internal TombstoneResponder TombstoneResponder { get; }
 
     /// <summary>Restores corrupt local records from the other replicas.</summary>
-    internal RecordRepair Repair { get; }
+    internal RecordRepair CorruptRecordRepair { get; }
 
     /// <summary>Starts this node's anti-entropy exchanges.</summary>
     internal ExchangeScheduler ExchangeScheduler { get; }

@@ -13,39 +13,39 @@ namespace DaprDynamo.Cluster;
 internal sealed class RingMaintenance
 {
     private readonly NodeContext _node;
-    private readonly RingEpochTracker _epochs;
-    private readonly TransferLedger _ledger;
+    private readonly RingEpochTracker _ringEpochTracker;
+    private readonly TransferLedger _transferLedger;
 
     internal RingMaintenance(
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier, MemberGossip gossip,
         RestoredBackupCheck backupCheck, Random random)
     {
         _node = node;
-        _epochs = epochs;
-        _ledger = local.Ledger;
+        _ringEpochTracker = epochs;
+        _transferLedger = local.Ledger;
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
-        Receipts = new ReceiptTransfer(node, local.Registers, peers.Client);
-        var leaveHandoff = new LeaveHandoff(node, barrier, handoff, Receipts);
+        ReceiptTransfer = new ReceiptTransfer(node, local.Registers, peers.Client);
+        var leaveHandoff = new LeaveHandoff(node, barrier, handoff, ReceiptTransfer);
         var applier = new TransferPageApplier(node, local.Registers, peers.Client);
-        var copy = new PartitionCopier(node, local.Ledger, peers.Client, peers.Statuses, applier, Receipts, barrier);
+        var copy = new PartitionCopier(node, local.Ledger, peers.Client, peers.Statuses, applier, ReceiptTransfer, barrier);
         var copyRepair = new IncompleteCopyRepair(node, local.Ledger, peers.Detector, copy);
-        Transfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
+        OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         TransferSource = new TransferSource(node, local.Ledger, local.Records, local.Registers);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
-        var leader = new RingChangeLeader(node, peers.Client, peers.Detector, barrier, Transfer, local.Hints);
+        var leader = new RingChangeLeader(node, peers.Client, peers.Detector, barrier, OwnershipTransfer, local.Hints);
         Coordinator = new RingChangeCoordinator(node, peers.Client, peers.Detector, Leases, proposals, leader, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(
             node, local.Ledger, local.Records, local.Records.Trees, peers.Detector, barrier, handoff, registerCleaner);
-        Loops = [Coordinator.RunAsync, backupCheck.RunAfterCheck(Transfer.RunAsync), backupCheck.RunAfterCheck(orphans.RunAsync)];
+        Loops = [Coordinator.RunAsync, backupCheck.RunAfterCheck(OwnershipTransfer.RunAsync), backupCheck.RunAfterCheck(orphans.RunAsync)];
     }
 
     /// <summary>Drives joins, leaves, removals and rebalancing.</summary>
     internal RingChangeCoordinator Coordinator { get; }
 
     /// <summary>Copies the partitions that the node gains, or must restore after losing its disk.</summary>
-    internal OwnershipTransfer Transfer { get; }
+    internal OwnershipTransfer OwnershipTransfer { get; }
 
     /// <summary>Approves or rejects the ring changes that members propose.</summary>
     internal RingChangeLeases Leases { get; }
@@ -54,7 +54,7 @@ internal sealed class RingMaintenance
     internal TransferSource TransferSource { get; }
 
     /// <summary>Copies the stored outcomes of idempotent writes (receipts) when their ring partition moves to another node.</summary>
-    internal ReceiptTransfer Receipts { get; }
+    internal ReceiptTransfer ReceiptTransfer { get; }
 
     /// <summary>The background loops, which run until the node stops.</summary>
     internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
@@ -63,13 +63,14 @@ internal sealed class RingMaintenance
     /// This node's response to a heartbeat. The caller adds the health report and the counters that detect a restored backup (disk
     /// watermarks).
     /// </summary>
-    internal Pong HeartbeatResponse => new(_node.Clock.Now, Status) { UtcMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+    internal Pong HeartbeatResponse => new(_node.Clock.Now, Status) { WallClockUnixMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds() };
 
     /// <summary>The node's progress in ring changes, which it reports in every heartbeat response.</summary>
     internal MemberStatus Status => new(
-        _node.Members.Current.Digest, _epochs.OldestActiveEpoch, Transfer.CopiedEpoch, _node.Members.PersistedEpoch, Transfer.Progress)
+        _node.Members.Current.MembershipDigest, _ringEpochTracker.OldestActiveEpoch, OwnershipTransfer.LastTransferredRingEpoch,
+        _node.Members.PersistedEpoch, OwnershipTransfer.Progress)
     {
-        IncompletePartitions = _ledger.GetIncompleteCopies(_node.Members.Current, _node.SelfId).Count,
-        AwaitedOwners = _ledger.GetAwaitedOwners(_node.Members.Current, _node.SelfId),
+        IncompletePartitionCount = _transferLedger.GetIncompleteCopies(_node.Members.Current, _node.SelfId).Count,
+        PreviousOwnersToCopyFrom = _transferLedger.GetOwnersStillToCopyFrom(_node.Members.Current, _node.SelfId),
     };
 }

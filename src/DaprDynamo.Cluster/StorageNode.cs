@@ -24,7 +24,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly MemberGossip _gossip;
     private readonly HealthMonitoring _health;
     private readonly ChangeLogStore _changeLog;
-    private readonly PeerRequestHandler _peerRequests;
+    private readonly PeerRequestHandler _peerRequestHandler;
     private readonly BackgroundWork _background;
     private readonly BackgroundLoops _loops;
 
@@ -63,7 +63,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _background = new BackgroundWork(node.Options.MaxBackgroundTasks, node.Logger);
         var reads = new ReadCoordinator(node, replicas, peers.Detector, _background);
         var writes = new WriteCoordinator(
-            node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.Repair, _background);
+            node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
         var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Fences);
         var phases = new PaxosPhases(node, local.Registers, new AcceptorClient(node, acceptor, replicas, peers.Detector), epochs);
         var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, _background, new Random(random.Next()));
@@ -76,21 +76,22 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var batches = new BatchExecutor(node, router, replicas);
         var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan =
-            new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinBudgetAsync);
+            new ClusterScan(
+                node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinMemoryBudgetAsync);
         Keys = new KeyService(router, batches, scan);
         Admin = new AdminService(
             node, local.Ledger, local.Records.Trees, local.Hints, peers.Detector, peers.Statuses, ring, maintenance, _health);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
-        _peerRequests = new PeerRequestHandler(
+        _peerRequestHandler = new PeerRequestHandler(
             new RingEpochGate(node.Members, backupCheck), router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
             lister, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance, _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),
-            .. Watches.Loops, backupCheck.RunAfterCheck(_gossip.Seeds.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,
+            .. Watches.Loops, backupCheck.RunAfterCheck(_gossip.SeedSync.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,
         ]);
     }
 
@@ -122,7 +123,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// The cluster time, by which values expire, in milliseconds since 1970; null until enough members have confirmed it after a start, a
     /// suspend or a jump of this node's clock.
     /// </summary>
-    public long? TimeMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.Ms : null;
+    public long? ClusterTimeMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null;
 
     /// <summary>Creates a node and starts its background work. It serves clients once <see cref="NotServingReason"/> is null.</summary>
     /// <param name="options">The engine's settings.</param>
@@ -143,7 +144,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var time = ports.Time;
         var epochs = await ActorEpochAllocator.OpenAsync(store, options.Capacity, cancellationToken);
         var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
-        if (members.ClusterId is null && membership is { Replaces: not null, Discovery.IsStandalone: true })
+        if (members.ClusterId is null && membership is { ReplacedNodeId: not null, Discovery.IsStandalone: true })
         {
             // Refuse to start: the node should replace a member but has no seeds, so it would create a cluster of its own. Options
             // validation cannot catch this, because the same settings are valid for a node that is already a member, which only the store
@@ -173,16 +174,16 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         // Mix the storage generation (the random ID of the data directory) into this process's session ID, so that two nodes get different
         // session IDs even if they were given the same random seed.
         var node = new NodeContext(
-            members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.Generation, disk, ports.Logger);
+            members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger);
         var fences =
-            new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Capacity.TombstoneFences);
+            new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Capacity.MaxTombstoneFences);
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
-        var hints = new HintStore(store, options.MaxHints, options.Capacity.CorruptHintsPerRead, records.Recorder);
+        var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
         var local = new LocalState(ledger, records, registers, hints, fences);
-        var changeLog = await ChangeLogStore.OpenAsync(node, store, records.Recorder, cancellationToken);
+        var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
-        await engine._gossip.BeginAsync();
+        await engine._gossip.RunLocalStartupStepsAsync();
         engine._loops.Start();
         return engine;
     }
@@ -195,7 +196,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return _peerRequests.HandleAsync(request, deadline, cancellationToken);
+        return _peerRequestHandler.HandleAsync(request, deadline, cancellationToken);
     }
 
     /// <summary>

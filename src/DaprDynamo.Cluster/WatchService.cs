@@ -19,12 +19,12 @@ public sealed class WatchService
 
     private readonly NodeContext _node;
     private readonly WatchHub _hub;
-    private readonly ChangeLogClient _logs;
+    private readonly ChangeLogClient _changeLogClient;
 
     // Watches have their own budget of background tasks, so that a burst of events cannot make writes fail.
     private readonly BackgroundWork _background;
-    private readonly ReadCoalescer<Key, KeyState> _states;
-    private readonly ReadCoalescer<ReadKey, OperationResult> _reads;
+    private readonly ReadCoalescer<Key, KeyState> _keyStateReads;
+    private readonly ReadCoalescer<ReadKey, OperationResult> _readKeyCoalescer;
 
     internal WatchService(
         NodeContext node, RingEpochTracker epochs, LocalRecords records, ChangeLogStore savedLog, PeerServices peers,
@@ -33,15 +33,16 @@ public sealed class WatchService
         _node = node;
         _background = new(node.Options.MaxBackgroundTasks, node.Logger);
         _hub = new WatchHub(node);
-        var recorder = records.Recorder;
+        var recorder = records.ChangeLogRecorder;
         ChangeLogServer = new ChangeLogServer(node, recorder.Log, savedLog.EarlierRunEndPositions);
-        _logs = new ChangeLogClient(node, peers.Client, peers.Detector, ChangeLogServer);
-        _states = new(new KeyStateReader(node, epochs, peers.Client, peers.Detector).ReadAsync, _background, node.Time, node.Logger);
-        _reads = new(ReadAsync, _background, node.Time, node.Logger);
+        _changeLogClient = new ChangeLogClient(node, peers.Client, peers.Detector, ChangeLogServer);
+        _keyStateReads = new(new KeyStateReader(node, epochs, peers.Client, peers.Detector).ReadAsync, _background, node.Time, node.Logger);
+        _readKeyCoalescer = new(ReadAsync, _background, node.Time, node.Logger);
         var expiries = new ExpiryNotifier(
             node, records, records.Trees, recorder.Expiries, recorder.Log, ChangeLogServer, savedLog.ExpiriesLoggedUpToMs);
         Loops =
-            [new ChangeFeedFollower(node, _logs, _hub, isServing).RunAsync, expiries.AdvanceAsync, expiries.LoadAsync, savedLog.RunAsync];
+            [new ChangeFeedFollower(node, _changeLogClient, _hub, isServing).RunAsync, expiries.RunExpiryLoggingLoopAsync,
+                expiries.RunQueueLoadingLoopAsync, savedLog.RunAsync];
 
         async Task<OperationResult?> ReadAsync(ReadKey read) =>
             await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None);
@@ -61,7 +62,7 @@ public sealed class WatchService
 
     /// <summary>Watches one key, for a long poll.</summary>
     /// <param name="read">How the key is read after a change.</param>
-    public KeyWatch Watch(ReadKey read) => new(_node, _hub, _reads, read);
+    public KeyWatch Watch(ReadKey read) => new(_node, _hub, _readKeyCoalescer, read);
 
     /// <summary>Streams the newest state of each key that changes. Changes in quick succession may cause only one event.</summary>
     /// <param name="prefix">The keys' prefix; null for all keys.</param>
@@ -73,7 +74,7 @@ public sealed class WatchService
     /// and the client should resume on another node.
     /// </returns>
     public IAsyncEnumerable<ChangeBatch> ReadChangesAsync(Key? prefix, ChangePosition? from, CancellationToken cancellationToken) =>
-        new ChangeStream(_node, _hub, _logs, _states, prefix).ReadAsync(from, cancellationToken);
+        new ChangeStream(_node, _hub, _changeLogClient, _keyStateReads, prefix).ReadAsync(from, cancellationToken);
 
     /// <summary>Completes the peers' pending long polls of this node's change log, so that they do not delay its shutdown.</summary>
     public void CancelLongPolls() => ChangeLogServer.CancelLongPolls();
@@ -84,7 +85,7 @@ public sealed class WatchService
     /// </summary>
     public async Task<ChangePosition> ReadChangePositionAsync(CancellationToken cancellationToken)
     {
-        var tails = await _logs.ReadTailsAsync(cancellationToken);
+        var tails = await _changeLogClient.ReadTailsAsync(cancellationToken);
         var followed = _hub.Feeds;
         return ChangePosition.Of(_node.Members.Current.MemberIds.Select(nodeId => KeyValuePair.Create(nodeId, PositionOf(nodeId))));
 

@@ -53,7 +53,7 @@ public static class NodeHost
         // Read the settings files from the program's folder, regardless of the working directory.
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions
         {
-            Args = [.. args, HostCommand.ReadSettingsOnce],
+            Args = [.. args, HostCommand.DisableConfigReloadArgument],
             ContentRootPath = AppContext.BaseDirectory,
         });
         if (settings is not null)

@@ -62,14 +62,14 @@ public static class PortalHost
             Args =
             [
                 .. args.Select(arg => arg == ReadOnlySwitch ? $"--{PortalOptions.Section}:{nameof(PortalOptions.ReadOnly)}=true" : arg),
-                HostCommand.ReadSettingsOnce,
+                HostCommand.DisableConfigReloadArgument,
             ],
             // Set the application name and content root explicitly, so that static assets are found regardless of the entry assembly and
             // the working directory.
             ApplicationName = typeof(PortalHost).Assembly.GetName().Name,
             ContentRootPath = AppContext.BaseDirectory,
         });
-        StaticAssetCheck.UseSourceAssets(builder.WebHost);
+        StaticAssetCheck.ServeAssetsFromSourceTree(builder.WebHost);
         var assetManifest = Path.Combine(AppContext.BaseDirectory, $"{builder.Environment.ApplicationName}.staticwebassets.endpoints.json");
         StaticAssetCheck.Verify(assetManifest, builder.Environment.WebRootFileProvider);
         if (settings is not null)

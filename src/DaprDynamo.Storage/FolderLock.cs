@@ -14,7 +14,7 @@ internal sealed class FolderLock : IDisposable
 
     // The disk space that the lock file reserves, so that the store can start on a full disk. It is twice what SQLite needs to open a
     // database.
-    private const int ReserveSizeBytes = 64 * 1024;
+    private const int ReservedDiskSpaceBytes = 64 * 1024;
     private static readonly byte[] MarkerText =
         "This folder holds a DaprDynamo store. Back it up, move it or delete it as a whole.\n"u8.ToArray();
 
@@ -71,14 +71,14 @@ internal sealed class FolderLock : IDisposable
     /// </summary>
     public void WriteMarkerAndReserveSpace()
     {
-        if (_file.Length >= MarkerText.Length + ReserveSizeBytes)
+        if (_file.Length >= MarkerText.Length + ReservedDiskSpaceBytes)
         {
             return;
         }
 
         try
         {
-            var reserve = new byte[ReserveSizeBytes];
+            var reserve = new byte[ReservedDiskSpaceBytes];
             reserve.AsSpan().Fill((byte)'\n');
             _file.Position = 0;
             _file.Write(MarkerText);

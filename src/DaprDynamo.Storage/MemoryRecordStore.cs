@@ -50,17 +50,17 @@ public sealed partial class MemoryRecordStore : IRecordStore
         _maxSizeBytes = maxSizeBytes;
         _partitions = new OrderedTable<Key, StoredRecord>?[space.Count];
         _registers = new OrderedTable<Key, StoredRegister>?[space.Count];
-        Generation = generation ?? GenerationSource.Generate();
+        StorageGeneration = generation ?? GenerationSource.Generate();
     }
 
     /// <inheritdoc/>
-    public ulong Generation { get; private set; }
+    public ulong StorageGeneration { get; private set; }
 
     /// <inheritdoc/>
-    public ValueTask ChangeGenerationAsync(ulong generation, CancellationToken cancellationToken)
+    public ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfZero(generation);
-        Generation = generation;
+        StorageGeneration = generation;
         return ValueTask.CompletedTask;
     }
 

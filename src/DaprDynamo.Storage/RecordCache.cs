@@ -66,20 +66,20 @@ internal sealed class RecordCache(long maxSizeBytes)
     /// </summary>
     private sealed class Shard(long halfSizeBytes)
     {
-        private Dictionary<Key, CachedKeyState> _young = [];
-        private Dictionary<Key, CachedKeyState> _old = [];
-        private long _youngSizeBytes;
+        private Dictionary<Key, CachedKeyState> _youngGeneration = [];
+        private Dictionary<Key, CachedKeyState> _oldGeneration = [];
+        private long _youngGenerationSizeBytes;
 
         public long WriteCount { get; set; }
 
         public CachedKeyState Find(Key key)
         {
-            if (_young.TryGetValue(key, out var state))
+            if (_youngGeneration.TryGetValue(key, out var state))
             {
                 return state;
             }
 
-            if (_old.Remove(key, out state))
+            if (_oldGeneration.Remove(key, out state))
             {
                 Set(key, state);
             }
@@ -89,26 +89,26 @@ internal sealed class RecordCache(long maxSizeBytes)
 
         public void Set(Key key, CachedKeyState newer)
         {
-            if (_young.Remove(key, out var state))
+            if (_youngGeneration.Remove(key, out var state))
             {
-                _youngSizeBytes -= SizeBytesOf(key, state);
+                _youngGenerationSizeBytes -= SizeBytesOf(key, state);
             }
 
             state = newer.OverlayOn(state);
             var sizeBytes = SizeBytesOf(key, state);
             if (sizeBytes > halfSizeBytes)
             {
-                _old.Remove(key);
+                _oldGeneration.Remove(key);
                 return;
             }
 
-            _youngSizeBytes += sizeBytes;
-            _young.Add(key, state);
-            if (_youngSizeBytes > halfSizeBytes)
+            _youngGenerationSizeBytes += sizeBytes;
+            _youngGeneration.Add(key, state);
+            if (_youngGenerationSizeBytes > halfSizeBytes)
             {
-                _old = _young;
-                _young = [];
-                _youngSizeBytes = 0;
+                _oldGeneration = _youngGeneration;
+                _youngGeneration = [];
+                _youngGenerationSizeBytes = 0;
             }
         }
 

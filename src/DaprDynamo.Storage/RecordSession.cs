@@ -77,7 +77,7 @@ internal sealed class RecordSession(
     {
     }
 
-    public StoredRecord? Change(Key key, RecordChange change)
+    public StoredRecord? UpdateRegisterAndRecord(Key key, RecordChange change)
     {
         var before = Find(key);
         var after = change(before);
@@ -90,7 +90,7 @@ internal sealed class RecordSession(
     }
 
     /// <summary>Atomically updates a key's Paxos register, its stored record and its receipts (outcomes of idempotent writes).</summary>
-    public StoredKey Change(Key key, RegisterChange change)
+    public StoredKey UpdateRegisterAndRecord(Key key, RegisterChange change)
     {
         var before = new StoredKey(Find(key), FindRegister(key));
         var after = change(before);
@@ -148,10 +148,10 @@ internal sealed class RecordSession(
     }
 
     private StoredRecord? Find(Key key) =>
-        Find(key, static state => state.IsRecordKnown, static (database, key) => CachedKeyState.Of(database.Records.Find(key))).Record;
+        Find(key, static state => state.IsRecordCached, static (database, key) => CachedKeyState.Of(database.Records.Find(key))).Record;
 
     private StoredRegister? FindRegister(Key key) =>
-        Find(key, static state => state.IsRegisterKnown, static (database, key) => CachedKeyState.Of(database.Registers.Find(key)))
+        Find(key, static state => state.IsRegisterCached, static (database, key) => CachedKeyState.Of(database.Registers.Find(key)))
             .Register;
 
     private CachedKeyState Find(Key key, Func<CachedKeyState, bool> isKnown, Func<ReadSession, Key, CachedKeyState> read)

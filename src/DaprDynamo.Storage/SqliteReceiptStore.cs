@@ -28,14 +28,14 @@ internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
     private ReceiptLookup Find(ReadSession session, ulong keyHash, ImmutableArray<ulong> requestIds)
     {
         var logged = Array.ConvertAll(parts.Log.MemTables, table => table.FindReceipts(keyHash, requestIds));
-        var hasAny = Array.Exists(logged, static lookup => lookup.HasAny) || session.Receipts.HasReceiptsForKey(keyHash);
+        var hasAny = Array.Exists(logged, static lookup => lookup.KeyHasAnyReceipt) || session.Receipts.HasReceiptsForKey(keyHash);
         if (!hasAny)
         {
-            return new([], HasAny: false);
+            return new([], KeyHasAnyReceipt: false);
         }
 
         var newestFirst = logged.SelectMany(static lookup => lookup.Matches).Concat(session.Receipts.Find(keyHash, requestIds));
-        return new([.. newestFirst.DistinctBy(static receipt => receipt.RequestId)], HasAny: true);
+        return new([.. newestFirst.DistinctBy(static receipt => receipt.RequestId)], KeyHasAnyReceipt: true);
     }
 
     private List<StoredReceipt> ReadPage(ReadSession session, ReceiptKey after, ulong lastPosition, int limit)

@@ -36,7 +36,7 @@ public sealed class SqliteRecordStore : IRecordStore
     public IReceiptStore Receipts { get; }
 
     /// <inheritdoc/>
-    public ulong Generation => Volatile.Read(ref _generation);
+    public ulong StorageGeneration => Volatile.Read(ref _generation);
 
     /// <summary>
     /// The number of commits that have written records since the store was opened. Divide the number of writes by it to see how well group
@@ -45,10 +45,10 @@ public sealed class SqliteRecordStore : IRecordStore
     public long CommitCount => _components.RecordWriter.CommitCount;
 
     /// <inheritdoc/>
-    public string? Failure => _components.Log.FsyncFailure?.Message;
+    public string? PermanentFailureReason => _components.Log.FsyncFailure?.Message;
 
     /// <inheritdoc/>
-    public long MaintenanceSteps => _components.Log.FlushedChunkCount;
+    public long CompletedMaintenanceStepCount => _components.Log.FlushedChunkCount;
 
     /// <summary>Opens the store in a data directory, or creates it if there is none.</summary>
     /// <param name="options">The store's location and limits.</param>
@@ -80,13 +80,13 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         ArgumentNullException.ThrowIfNull(key);
         var state = _components.Cache.Find(key, out var writeCount);
-        if (!state.IsRecordKnown && _components.Log.Find(key) is { IsRecordKnown: true } logged)
+        if (!state.IsRecordCached && _components.Log.Find(key) is { IsRecordCached: true } logged)
         {
             state = logged;
             _components.Cache.AddIfNoConcurrentWrite(key, state, writeCount);
         }
 
-        return state.IsRecordKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
+        return state.IsRecordCached && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(state.Record)
             : ReadFromDiskAsync(key, writeCount, cancellationToken);
     }
@@ -96,7 +96,7 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(change);
-        return new(_components.RecordWriter.WriteAsync(session => session.Change(key, change), cancellationToken));
+        return new(_components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -104,7 +104,8 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(change);
-        return await _components.RecordWriter.WriteAsync(session => session.Change(key, change), cancellationToken).ConfigureAwait(false);
+        return await _components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
@@ -112,7 +113,7 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         ArgumentNullException.ThrowIfNull(key);
         var cached = _components.Cache.Find(key, out _);
-        return cached.IsRegisterKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
+        return cached.IsRegisterCached && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(cached.Register)
             : _components.Readers.ReadAsync(session => ReadRegisterFromDisk(session, key), cancellationToken);
     }
@@ -124,7 +125,8 @@ public sealed class SqliteRecordStore : IRecordStore
         ValidatePageArguments(partition, limit);
         return _components.Readers.ReadAsync<IReadOnlyList<KeyValuePair<Key, StoredRegister>>>(
             session =>
-                session.Registers.ReadPage(partition, after, limit, _components.Log.EntriesAfter(partition, after), cancellationToken),
+                session.Registers.ReadPage(
+                    partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), cancellationToken),
             cancellationToken);
     }
 
@@ -136,7 +138,7 @@ public sealed class SqliteRecordStore : IRecordStore
         return _components.Readers.ReadAsync<IReadOnlyList<KeyValuePair<Key, StoredRecord>>>(
             session =>
                 session.Records.ReadPage(
-                    partition, after, limit, _components.Log.EntriesAfter(partition, after), onCorrupt, cancellationToken),
+                    partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), onCorrupt, cancellationToken),
             cancellationToken);
     }
 
@@ -153,7 +155,9 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         ValidatePageArguments(partition, limit);
         return _components.Readers.ReadAsync(
-            session => session.Records.ScanKeys(partition, after, limit, _components.Log.EntriesAfter(partition, after), cancellationToken),
+            session =>
+                session.Records.ScanKeys(
+                    partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), cancellationToken),
             cancellationToken);
     }
 
@@ -206,7 +210,7 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask ChangeGenerationAsync(ulong generation, CancellationToken cancellationToken)
+    public ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfZero(generation);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(generation, (ulong)long.MaxValue);
@@ -233,18 +237,18 @@ public sealed class SqliteRecordStore : IRecordStore
 
     private StoredRecord? ReadFromDisk(ReadSession session, Key key, long writeCount)
     {
-        var state = _components.Log.Find(key) is { IsRecordKnown: true } logged ? logged : CachedKeyState.Of(session.Records.Find(key));
+        var state = _components.Log.Find(key) is { IsRecordCached: true } logged ? logged : CachedKeyState.Of(session.Records.Find(key));
         _components.Cache.AddIfNoConcurrentWrite(key, state, writeCount);
         return state.Record;
     }
 
     private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key)
     {
-        var stored = _components.Log.Find(key) is { IsRegisterKnown: true } logged ? logged.Register : session.Registers.Find(key);
+        var stored = _components.Log.Find(key) is { IsRegisterCached: true } logged ? logged.Register : session.Registers.Find(key);
 
         // Prefer the cached Paxos register to the one just read, to stay consistent with the cached record that the caller reads next. A
         // commit updates the write-ahead log before the cache, so the register just read could be newer than that record.
-        return _components.Cache.Find(key, out _) is { IsRegisterKnown: true } cached ? cached.Register : stored;
+        return _components.Cache.Find(key, out _) is { IsRegisterCached: true } cached ? cached.Register : stored;
     }
 
     private void ValidatePageArguments(int partition, int limit)

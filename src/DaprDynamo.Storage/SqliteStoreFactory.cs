@@ -134,7 +134,7 @@ internal static class SqliteStoreFactory
         else
         {
             SqliteSchema.RequireCompatibleDatabase(connection, space, file.ExceptionFactory);
-            if (file.DatabaseSizeBytes <= options.MaxCheckSizeBytes)
+            if (file.DatabaseSizeBytes <= options.MaxSizeBytesForIntegrityCheck)
             {
                 SqliteSchema.CheckIntegrity(connection, file.ExceptionFactory);
             }
@@ -164,7 +164,7 @@ internal static class SqliteStoreFactory
     {
         try
         {
-            IncrementalVacuum.EnableIfNeeded(connection, options.MaxCheckSizeBytes);
+            IncrementalVacuum.EnableIfNeeded(connection, options.MaxSizeBytesForIntegrityCheck);
         }
         catch (SqliteException error) when (!StoreExceptionFactory.IsCorruption(error))
         {

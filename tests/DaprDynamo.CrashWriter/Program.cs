@@ -65,7 +65,7 @@ async Task WriteAsync(Random random)
     {
         // Let all writers share the same keys, so that one commit often contains several writes of one key.
         var key = Key.FromText($"key/{random.Next(keyCount)}");
-        var change = CrashRecords.NextWrite(key, store.Generation);
+        var change = CrashRecords.NextWrite(key, store.StorageGeneration);
         var isHint = random.Next(4) == 0;
         try
         {
@@ -94,4 +94,5 @@ async Task<StoredRecord?> WriteRecordAsync(Key key, RecordChange change)
 
 // Each line is printed with one write and ends with a period, so that the test can recognize a line that the kill truncated.
 Task PrintAsync(string kind, Key key, StoredRecord record) => output.WriteLineAsync(string.Create(
-    CultureInfo.InvariantCulture, $"{kind} {key} {record.Versions.Context.HighestCounterOf(CrashRecords.ActorOf(store.Generation))} ."));
+    CultureInfo.InvariantCulture,
+    $"{kind} {key} {record.Versions.Context.HighestCounterOf(CrashRecords.ActorOf(store.StorageGeneration))} ."));

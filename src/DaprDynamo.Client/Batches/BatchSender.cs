@@ -47,14 +47,14 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <summary>Splits the operations into chunks that each fit into one request.</summary>
     private static IEnumerable<IReadOnlyList<PendingOperation>> SplitIntoChunks(IReadOnlyList<PendingOperation> all)
     {
-        foreach (var alone in all.Where(static pending => pending.IsSentAlone))
+        foreach (var alone in all.Where(static pending => pending.IsSentAsBatchOfOne))
         {
             yield return [alone];
         }
 
         var chunk = new List<PendingOperation>();
         var sizeBytes = EnvelopeSizeBytes;
-        foreach (var pending in all.Where(static pending => !pending.IsSentAlone))
+        foreach (var pending in all.Where(static pending => !pending.IsSentAsBatchOfOne))
         {
             var isFull = chunk.Count == KeyApi.MaxBatchOperations || sizeBytes + pending.MaxSizeBytes > KeyApi.MaxBatchSizeBytes;
             if (isFull && chunk.Count > 0)
@@ -85,7 +85,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         {
             round.OperationsToResend.Add(pending);
         }
-        else if (pending is { Request.IdempotencyKey: not null, IsSentAlone: false } && result.IsBadRequest)
+        else if (pending is { Request.IdempotencyKey: not null, IsSentAsBatchOfOne: false } && result.IsBadRequest)
         {
             // The node rejected an operation that has its own idempotency key, as release 0.2.0 always does. Resend the operation as a
             // batch of one, with the idempotency key in the HTTP header. If the 400 had another cause, the next attempt reports it.
@@ -144,7 +144,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         {
             MultiKeyPathAndQuery = KeyApi.Path,
             Batch = new KeyBatchRequest { Operations = [.. chunk.Select(static pending => pending.Body)] },
-            IdempotencyKey = chunk is [{ IsSentAlone: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey,
+            IdempotencyKey = chunk is [{ IsSentAsBatchOfOne: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey,
             IsReadOnlyDespiteMethod = chunk.All(static pending => pending.Request.IsReadOnly),
         };
         var isIdempotent = chunk.All(static pending => pending.Request.IsLinearizableWrite || pending.Request.Method == HttpMethod.Get);

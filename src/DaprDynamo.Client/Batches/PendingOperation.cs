@@ -14,7 +14,7 @@ internal sealed class PendingOperation
     {
         Operation = operation;
         Request = request;
-        IsSentAlone = isSentAlone;
+        IsSentAsBatchOfOne = isSentAlone;
         Body = (isSentAlone ? request with { IdempotencyKey = null } : request).ToBatchOperation();
 
         // Serialize the operation without its value and add the value's length afterwards, so that measuring does not copy the value.
@@ -36,7 +36,7 @@ internal sealed class PendingOperation
     /// Whether the operation is sent as a batch of one, with its idempotency key in the HTTP header. Nodes of release 0.2.0 do not accept
     /// an idempotency key inside an operation.
     /// </summary>
-    internal bool IsSentAlone { get; }
+    internal bool IsSentAsBatchOfOne { get; }
 
     /// <summary>The failure of an earlier attempt that may have been applied; null if there was no such attempt.</summary>
     internal DaprDynamoException? FailureWithUnknownOutcome { get; set; }

@@ -22,7 +22,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
 
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
-        using var response = await client.Store.SendIdempotentAsync(CreateSlidingRead(key), token).ConfigureAwait(false);
+        using var response = await client.KeyConnection.SendIdempotentAsync(CreateSlidingRead(key), token).ConfigureAwait(false);
         if (response.Status == HttpStatusCode.OK)
         {
             return CacheEntryJson.ReadData(response.ReadRawValues(), time.GetUtcNow());
@@ -65,7 +65,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
 
         var lifetime = EntryLifetime.Of(options, time.GetUtcNow());
         var overwrite = KeyRequest.Overwrite(StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, lifetime.TimeToLive);
-        using var response = await client.Store.SendIdempotentAsync(overwrite, token).ConfigureAwait(false);
+        using var response = await client.KeyConnection.SendIdempotentAsync(overwrite, token).ConfigureAwait(false);
         if (response.Status is not (HttpStatusCode.OK or HttpStatusCode.Created))
         {
             throw response.ToException();
@@ -77,10 +77,10 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
     public async Task RefreshAsync(string key, CancellationToken token = default)
     {
         // With If-None-Match: *, the node extends the expiry and responds with 304, so the value is not transferred.
-        using var response = await client.Store.SendIdempotentAsync(
+        using var response = await client.KeyConnection.SendIdempotentAsync(
             CreateSlidingRead(key) with { IfNoneMatch = EntityTagHeaderValue.Any }, token)
             .ConfigureAwait(false);
-        response.ThrowIfRenewalSkipped();
+        response.ThrowIfTtlRenewalSkipped();
         if (response.Status != HttpStatusCode.NotModified && !response.IsNotFound)
         {
             throw response.ToException();

@@ -67,7 +67,7 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
         }
     }
 
-    private KeyRequest StrongReadRequest => KeyRequest.Read(storeKey, ReadConsistency.Strong, quorum: null).WithOldNodeCheck();
+    private KeyRequest StrongReadRequest => KeyRequest.Read(storeKey, ReadConsistency.Strong, quorum: null).WithHeaderRejectedByOldNodes();
 
     private async Task<IReadOnlyList<string>> ReadWithFallbackAsync()
     {
@@ -86,7 +86,7 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
             using var response = await SendAsync(read).ConfigureAwait(false);
             if (response.Status == HttpStatusCode.OK)
             {
-                client.Store.Log.WarnKeyRingReadFellBackToEventual(strong.ToException());
+                client.KeyConnection.Log.WarnKeyRingReadFellBackToEventual(strong.ToException());
                 return ParseKeys(response);
             }
         }
@@ -103,7 +103,7 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
         return (ParseKeys(response), response.Tag);
     }
 
-    private Task<KeyResponse> SendAsync(KeyRequest request) => client.Store.SendIdempotentAsync(request, CancellationToken.None);
+    private Task<KeyResponse> SendAsync(KeyRequest request) => client.KeyConnection.SendIdempotentAsync(request, CancellationToken.None);
 
     private IReadOnlyList<string> ParseKeys(KeyResponse response)
     {

@@ -33,7 +33,7 @@ internal static partial class SidecarFailure
 
         // If the sidecar has retried, assume that the request may have arrived. Its message describes only the last attempt, and an earlier
         // one may have been delivered.
-        if (RetriesPattern().IsMatch(message))
+        if (FailedAfterRetriesPattern().IsMatch(message))
         {
             return true;
         }
@@ -47,5 +47,5 @@ internal static partial class SidecarFailure
     private static partial Regex DialTimeoutPattern();
 
     [GeneratedRegex("after [1-9][0-9]* retries", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex RetriesPattern();
+    private static partial Regex FailedAfterRetriesPattern();
 }

@@ -20,7 +20,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     internal ClientLog Log => cluster.Log;
 
-    internal StreamRouting Streams => cluster.Streams;
+    internal StreamRouting StreamRouting => cluster.StreamRouting;
 
     /// <summary>
     /// Sends a request, and never resends a write that may have been applied. If node discovery is enabled, reads and requests that were
@@ -60,7 +60,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(options.TimeoutMs);
-        var order = Streams.OrderNodesForReconnect(cluster.Route(""));
+        var order = StreamRouting.OrderNodesForReconnect(cluster.Route(""));
         var open = new FailoverRequest(order, RetrySafety.ReadOnly, OpenAsync);
         var result = await cluster.Failover.SendAsync(open, deadline.Token, cancellationToken).ConfigureAwait(false);
         if (result.Response is not { } response)
@@ -118,9 +118,10 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var mayHaveArrived = false;
         for (var rounds = 1; ; rounds++)
         {
-            var remaining = request.WithRemainingWait(time.GetElapsedTime(startedAt));
-            var round = await SendRoundAsync(remaining, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
-            mayHaveArrived = round.MayHaveArrived;
+            var remaining = request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt));
+            var round =
+                await TryEachNodeOnceAsync(remaining, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
+            mayHaveArrived = round.MayHaveBeenDelivered;
             if (ShouldStopRetrying(round, request, safety, rounds, isAfterUnknown: unknown is not null))
             {
                 return round.Response ?? throw round.Failure!;
@@ -196,26 +197,26 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <summary>
     /// Makes one pass over the nodes: sends the request to the best node, and fails over to the others, trying each at most once.
     /// </summary>
-    private async Task<Round> SendRoundAsync(
+    private async Task<Round> TryEachNodeOnceAsync(
         KeyRequest request, RetrySafety safety, bool mayHaveArrived, CancellationToken deadline, CancellationToken cancellationToken)
     {
         var order = cluster.Route(request.Key);
         var startedAt = time.GetTimestamp();
         var send = new FailoverRequest(
-            order, safety, (node, token) => SendToNodeAsync(request.WithRemainingWait(time.GetElapsedTime(startedAt)), node, token))
+            order, safety, (node, token) => SendToNodeAsync(request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt)), node, token))
         {
-            Wait = TimeSpan.FromSeconds(request.WaitSeconds),
+            LongPollTimeout = TimeSpan.FromSeconds(request.WaitSeconds),
             IsSingleKey = request.MultiKeyPathAndQuery is null,
         };
         var sent = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
-        var result = sent with { FollowsUnknownAttempt = sent.FollowsUnknownAttempt || mayHaveArrived };
-        var isAnyUnknown = result.FollowsUnknownAttempt || result.Verdict.Outcome == OperationOutcome.Unknown;
+        var result = sent with { OtherAttemptMayHaveApplied = sent.OtherAttemptMayHaveApplied || mayHaveArrived };
+        var isAnyUnknown = result.OtherAttemptMayHaveApplied || result.Verdict.Outcome == OperationOutcome.Unknown;
         if (result.Response is not { } response)
         {
             return new Round(result.Verdict, Response: null, CreateUnavailableException(order, result, request.IsReadOnly), isAnyUnknown);
         }
 
-        var answer = await KeyResponse.ReadAsync(response, request.IsReadOnly, result.FollowsUnknownAttempt, cancellationToken)
+        var answer = await KeyResponse.ReadAsync(response, request.IsReadOnly, result.OtherAttemptMayHaveApplied, cancellationToken)
             .ConfigureAwait(false);
         return new Round(answer.Verdict, answer, Failure: null, isAnyUnknown);
     }
@@ -223,7 +224,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     private DaprDynamoUnavailableException CreateUnavailableException(IReadOnlyList<NodeAddress> order, SendResult result, bool isReadOnly)
     {
         var isUndelivered = result.Verdict.Outcome == OperationOutcome.NotApplied;
-        var wasNeverSent = isUndelivered && !result.FollowsUnknownAttempt;
+        var wasNeverSent = isUndelivered && !result.OtherAttemptMayHaveApplied;
         var status = (result.Failure as HttpRequestException)?.StatusCode;
         var reason = DescribeFailure(result.Failure, isUndelivered);
         var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes (starting with {order[0].Name})";
@@ -271,6 +272,6 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <param name="Verdict">The classification of all attempts of the round together.</param>
     /// <param name="Response">The response; null if there is none.</param>
     /// <param name="Failure">Why there is no response; null if there is one.</param>
-    /// <param name="MayHaveArrived">Whether any attempt so far, in this round or an earlier one, has an unknown outcome.</param>
-    private readonly record struct Round(Verdict Verdict, KeyResponse? Response, DaprDynamoException? Failure, bool MayHaveArrived);
+    /// <param name="MayHaveBeenDelivered">Whether any attempt so far, in this round or an earlier one, has an unknown outcome.</param>
+    private readonly record struct Round(Verdict Verdict, KeyResponse? Response, DaprDynamoException? Failure, bool MayHaveBeenDelivered);
 }

@@ -107,12 +107,12 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// read with eventual consistency, but they reject this header with <see cref="ProblemTypes.UnknownPrecondition"/>. The header has no
     /// effect at current nodes.
     /// </summary>
-    internal KeyRequest WithOldNodeCheck() => this with { IfMatch = EntityTagHeaderValue.Any };
+    internal KeyRequest WithHeaderRejectedByOldNodes() => this with { IfMatch = EntityTagHeaderValue.Any };
 
     /// <summary>
     /// Returns the request to send in a retry. For a long poll, the time that has already elapsed is subtracted from the wait.
     /// </summary>
-    internal KeyRequest WithRemainingWait(TimeSpan elapsed) =>
+    internal KeyRequest WithRemainingLongPollWait(TimeSpan elapsed) =>
         WaitSeconds == 0 ? this : this with { WaitSeconds = LongPoll.RemainingSeconds(WaitSeconds, elapsed) };
 
     /// <summary>Converts the request into an operation of a batch.</summary>

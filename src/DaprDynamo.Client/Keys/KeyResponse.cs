@@ -131,7 +131,7 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// Throws if the store ignored a read's request to extend the key's expiry. The store does that if the client has only read permission.
     /// </summary>
     /// <exception cref="DaprDynamoRequestException">The key has a value, and its expiry was not extended.</exception>
-    internal void ThrowIfRenewalSkipped()
+    internal void ThrowIfTtlRenewalSkipped()
     {
         if (Status is not (HttpStatusCode.OK or HttpStatusCode.NotModified)
             || !response.Headers.TryGetValues(KeyApi.RenewalSkippedHeader, out var reasons))

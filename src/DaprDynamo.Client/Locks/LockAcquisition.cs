@@ -15,7 +15,7 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
     /// How long a request that creates the lock may continue after the caller has cancelled. If the request were aborted immediately, it
     /// could take effect after the cleanup and leave the lock held.
     /// </summary>
-    private static readonly TimeSpan CreateCancellationDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CreateRequestCancellationGrace = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(2);
 
@@ -132,7 +132,7 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
     private async Task<(bool IsCreated, LockValue? Value)> CreateAsync(CancellationToken cancellationToken)
     {
         using var grace = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
-        using var registration = cancellationToken.Register(() => grace.CancelAfter(CreateCancellationDelay));
+        using var registration = cancellationToken.Register(() => grace.CancelAfter(CreateRequestCancellationGrace));
         _hasSentCreateRequest = true;
         try
         {

@@ -23,7 +23,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// exactly a majority. The cluster's default quorum could be larger, and would then make the lock unavailable while one replica is
     /// down.
     /// </summary>
-    private const int MajorityQuorum = 1;
+    private const int QuorumMeaningMajority = 1;
 
     private readonly long _createdAtTimestamp = time.GetTimestamp();
 
@@ -41,7 +41,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// <returns>Null if the lock is free.</returns>
     internal async Task<LockValue?> ReadAsync(CancellationToken cancellationToken)
     {
-        var read = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null).WithOldNodeCheck();
+        var read = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null).WithHeaderRejectedByOldNodes();
         using var response = await SendAsync(read, cancellationToken).ConfigureAwait(false);
         return response.IsNotFound ? null : Parse(response);
     }
@@ -52,7 +52,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     internal async Task<(bool IsCreated, LockValue? Value)> CreateAsync(string owner, CancellationToken cancellationToken)
     {
         var value = new RawJson(Encoding.UTF8.GetBytes($"\"{JsonEncodedText.Encode(owner)}\""));
-        var create = KeyRequest.CreateIfAbsent(name, value, MajorityQuorum, ttl);
+        var create = KeyRequest.CreateIfAbsent(name, value, QuorumMeaningMajority, ttl);
         using var response = await SendAsync(create, cancellationToken).ConfigureAwait(false);
         if (response.Status != HttpStatusCode.Created)
         {
@@ -85,7 +85,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
             return null;
         }
 
-        response.ThrowIfRenewalSkipped();
+        response.ThrowIfTtlRenewalSkipped();
 
         // Accept the renewal only if the response has the lock's ETag. Status 200 alone could also be a proxy's sign-in page.
         return tag.Equals(response.Tag) ? term : throw response.ToException();
@@ -94,7 +94,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// <summary>Deletes the key if it still has this ETag.</summary>
     internal async Task ReleaseAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
     {
-        var release = KeyRequest.DeleteIfMatch(name, tag, MajorityQuorum);
+        var release = KeyRequest.DeleteIfMatch(name, tag, QuorumMeaningMajority);
         using var response = await SendAsync(release, cancellationToken).ConfigureAwait(false);
     }
 

@@ -99,7 +99,7 @@ internal sealed class RenewingLease : ILease
                     return;
                 }
 
-                ExtendTermIfHeld(term);
+                ExtendLeaseIfStillHeld(term);
                 failures = 0;
                 delay = term.TimeUntilRenewal(_key.Now);
             }
@@ -119,7 +119,7 @@ internal sealed class RenewingLease : ILease
         }
     }
 
-    private void ExtendTermIfHeld(LeaseTerm renewed)
+    private void ExtendLeaseIfStillHeld(LeaseTerm renewed)
     {
         lock (_lock)
         {

@@ -13,7 +13,7 @@ internal delegate Task<HttpResponseMessage> SendToNode(NodeAddress node, Cancell
 internal readonly record struct SendResult(Verdict Verdict, HttpResponseMessage? Response = null, Exception? Failure = null)
 {
     /// <summary>Whether another attempt of the same request may have been applied.</summary>
-    internal bool FollowsUnknownAttempt { get; init; }
+    internal bool OtherAttemptMayHaveApplied { get; init; }
 
     /// <summary>The node that sent <see cref="Response"/>; null if there is none.</summary>
     internal NodeAddress? Node { get; init; }

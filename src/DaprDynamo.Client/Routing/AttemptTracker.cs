@@ -36,7 +36,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     /// Whether the most recently started attempt is still in flight. Older attempts in flight are already overdue, which is why a newer one
     /// was started.
     /// </summary>
-    internal bool IsNewestInFlight => _inFlight.Exists(attempt => attempt.Node == request.Nodes[StartedCount - 1]);
+    internal bool IsNewestAttemptInFlight => _inFlight.Exists(attempt => attempt.Node == request.Nodes[StartedCount - 1]);
 
     /// <summary>
     /// Whether another attempt may start: an untried node remains, the deadline has not passed, and the attempt does not risk applying a
@@ -124,7 +124,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
         }
 
         _lastResponse = null;
-        return last with { FollowsUnknownAttempt = MayHaveBeenApplied };
+        return last with { OtherAttemptMayHaveApplied = MayHaveBeenApplied };
     }
 
     /// <summary>

@@ -31,7 +31,7 @@ internal sealed class ClusterRouter : INodeObserver
 
         Log = new ClientLog(logger ?? NullLogger.Instance, time);
         Failover = new Failover(TimeSpan.FromMilliseconds(options.TimeoutMs * PerNodeTimeoutFraction), time, this);
-        Streams = new StreamRouting(time);
+        StreamRouting = new StreamRouting(time);
         _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time);
         _guard = new ClusterGuard(KeyApi.NodesPath, time);
         _discovery = new NodeDiscovery(_nodeHealth, http, options, _guard, Log, time);
@@ -41,7 +41,7 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal Failover Failover { get; }
 
-    internal StreamRouting Streams { get; }
+    internal StreamRouting StreamRouting { get; }
 
     public void OnResponse(NodeAddress node, TimeSpan retryAfter) => _nodeHealth.MarkResponsive(node, retryAfter);
 
@@ -73,7 +73,7 @@ internal sealed class ClusterRouter : INodeObserver
         }
         catch (WrongClusterException)
         {
-            _nodeHealth.MarkAsOtherCluster(node);
+            _nodeHealth.MarkAsInOtherCluster(node);
             Log.WarnNodeOfOtherCluster(node);
             throw;
         }

@@ -9,7 +9,7 @@ namespace DaprDynamo.Client.Routing;
 internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySafety Safety, SendToNode Send)
 {
     /// <summary>How long a node may wait for a change before it responds; zero unless the request is a long poll.</summary>
-    internal TimeSpan Wait { get; init; }
+    internal TimeSpan LongPollTimeout { get; init; }
 
     /// <summary>
     /// Whether the request is for one key. Only such requests are hedged (sent to a second node if the first is slower than usual), because
@@ -18,7 +18,7 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
     internal bool IsSingleKey { get; init; }
 
     /// <summary>Whether the request is also sent to a second node (hedged) if the first node responds more slowly than usual.</summary>
-    internal bool IsHedged => Safety == RetrySafety.ReadOnly && IsSingleKey && Wait == TimeSpan.Zero;
+    internal bool IsHedged => Safety == RetrySafety.ReadOnly && IsSingleKey && LongPollTimeout == TimeSpan.Zero;
 }
 
 /// <summary>
@@ -47,7 +47,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     {
         using var attempts = new AttemptTracker(request, MaxAttempts, time, deadline);
         attempts.StartNext();
-        var fullDelay = nodeTimeout + request.Wait;
+        var fullDelay = nodeTimeout + request.LongPollTimeout;
         var delay = DelayBeforeNextAttempt(request, attempts.StartedCount);
         while (attempts.InFlight.Count > 0)
         {
@@ -64,7 +64,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
             if (completed is null)
             {
                 ReportPendingNodesAsSlow(attempts);
-                if (!attempts.CanStartNext && attempts.IsRejectedAndSafeToRetry && (isNewestOverdue || !attempts.IsNewestInFlight))
+                if (!attempts.CanStartNext && attempts.IsRejectedAndSafeToRetry && (isNewestOverdue || !attempts.IsNewestAttemptInFlight))
                 {
                     // Stop waiting, and return the rejection that one node has already sent: the remaining attempts are overdue, and no
                     // other node can be tried. The caller then has time left to retry or fall back.
@@ -107,7 +107,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     {
         if (!request.IsHedged)
         {
-            return nodeTimeout + request.Wait;
+            return nodeTimeout + request.LongPollTimeout;
         }
 
         var delay = _hedgeDelay.Current * Math.Pow(2, started - 1);

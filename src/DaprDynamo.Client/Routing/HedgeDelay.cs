@@ -9,13 +9,13 @@ internal sealed class HedgeDelay
     /// <summary>
     /// The hedge delay before any latency has been measured. It is long, because the first request also has to open a connection.
     /// </summary>
-    internal static readonly TimeSpan Initial = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// The shortest time that a read waits before it is also sent to a second node. It is longer than a typical garbage collection pause,
     /// and than the time a node needs to get around a slow replica itself, so that neither causes an extra request.
     /// </summary>
-    internal static readonly TimeSpan Min = TimeSpan.FromMilliseconds(250);
+    internal static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly object _lock = new();
     private TimeSpan? _smoothedLatency;
@@ -28,8 +28,8 @@ internal sealed class HedgeDelay
         {
             lock (_lock)
             {
-                var estimate = _smoothedLatency + (4 * _latencyVariation) ?? Initial;
-                return estimate > Min ? estimate : Min;
+                var estimate = _smoothedLatency + (4 * _latencyVariation) ?? InitialDelay;
+                return estimate > MinDelay ? estimate : MinDelay;
             }
         }
     }

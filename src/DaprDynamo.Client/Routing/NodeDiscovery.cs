@@ -45,7 +45,7 @@ internal sealed class NodeDiscovery(
         try
         {
             var client = http();
-            if (nodes.IsMapRefreshDue)
+            if (nodes.IsClusterMapRefreshDue)
             {
                 nodes.ApplyMap(await FetchClusterMapAsync(client).ConfigureAwait(false));
             }
@@ -82,7 +82,7 @@ internal sealed class NodeDiscovery(
                 return probe.Map;
             }
 
-            isClusterAlive |= probe.IsEchoed;
+            isClusterAlive |= probe.IsClusterIdConfirmed;
             replacement ??= options.IsConfigured(node) ? probe.Map : null;
         }
 
@@ -103,11 +103,11 @@ internal sealed class NodeDiscovery(
         // Decide whether this address counts as healthy as soon as it is reachable, even without returning a member list. That applies to
         // an address from the client's options, because it may be the portal, which does not serve /nodes. It does not apply if the address
         // was found to lead to another cluster, because a response such as 401 does not show that this has changed.
-        var isTrusted = options.IsConfigured(node) && !probe.IsForeign && !nodes.LeadsToOtherCluster(node);
+        var isTrusted = options.IsConfigured(node) && !probe.IsInOtherCluster && !nodes.LeadsToOtherCluster(node);
         nodes.RecordProbe(node, probe.IsMember || (probe.IsReachable && isTrusted));
-        if (probe.IsForeign)
+        if (probe.IsInOtherCluster)
         {
-            nodes.MarkAsOtherCluster(node);
+            nodes.MarkAsInOtherCluster(node);
             log.WarnNodeOfOtherCluster(node);
         }
 
@@ -141,7 +141,7 @@ internal sealed class NodeDiscovery(
             guard.RecordClusterIdEcho(node, response);
             if (ClusterGuard.IsWrongClusterRejection(response))
             {
-                return new Probe { IsReachable = true, IsForeign = true };
+                return new Probe { IsReachable = true, IsInOtherCluster = true };
             }
 
             if (IsDiscoveryBlocked(response.StatusCode, error))
@@ -160,8 +160,8 @@ internal sealed class NodeDiscovery(
                 // The node is a member if it returned this cluster's member list, or status 304. A 304 is proof too, because the ETag of
                 // /nodes depends on the cluster ID.
                 IsMember = response.StatusCode == HttpStatusCode.NotModified || (map is not null && !isForeign),
-                IsForeign = isForeign,
-                IsEchoed = ClusterGuard.EchoesClusterId(response),
+                IsInOtherCluster = isForeign,
+                IsClusterIdConfirmed = ClusterGuard.EchoesClusterId(response),
                 Map = map,
             };
         }
@@ -176,8 +176,10 @@ internal sealed class NodeDiscovery(
     /// <param name="IsMember">
     /// Whether the node belongs to the client's cluster. Until the client has learned its cluster's ID, any cluster counts.
     /// </param>
-    /// <param name="IsForeign">Whether the node belongs to another cluster.</param>
-    /// <param name="IsEchoed">Whether the response confirmed the expected cluster ID. Even an overloaded member confirms it.</param>
+    /// <param name="IsInOtherCluster">Whether the node belongs to another cluster.</param>
+    /// <param name="IsClusterIdConfirmed">Whether the response confirmed the expected cluster ID. Even an overloaded member confirms
+    /// it.</param>
     /// <param name="Map">The members that the node returned; null if it returned none.</param>
-    private readonly record struct Probe(bool IsReachable, bool IsMember, bool IsForeign, bool IsEchoed, ClusterMap? Map);
+    private readonly record struct Probe(
+        bool IsReachable, bool IsMember, bool IsInOtherCluster, bool IsClusterIdConfirmed, ClusterMap? Map);
 }

@@ -9,9 +9,9 @@ namespace DaprDynamo.Client.Routing;
 internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, TimeProvider time)
 {
     // The health rank of a node that responds normally. Nodes with a lower rank are tried first.
-    private const int ResponsiveRank = 0;
-    private const int BusyRank = 1;
-    private const int FailedRank = 2;
+    private const int ResponsiveNodeRank = 0;
+    private const int BusyNodeRank = 1;
+    private const int FailedNodeRank = 2;
 
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan InitialProbeDelay = TimeSpan.FromMilliseconds(250);
@@ -21,9 +21,9 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     private readonly object _lock = new();
     private readonly long _startedAt = time.GetTimestamp();
     private readonly Dictionary<NodeAddress, NodeHealth> _health =
-        configured.ToDictionary(static node => node, static _ => new NodeHealth(IsConfirmed: true));
+        configured.ToDictionary(static node => node, static _ => new NodeHealth(IsConfirmedMember: true));
     private ClusterMap _map = ClusterMap.Unknown;
-    private TimeSpan _nextMapRefreshAt;
+    private TimeSpan _nextClusterMapRefreshAt;
     private volatile RoutingTable _routingTable = new(ClusterMap.Unknown, configured, TimeSpan.MaxValue);
 
     // When the next refresh of the cluster map or the next health probe is due. It is read without the lock, because a stale value only
@@ -37,7 +37,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     internal bool IsDiscoveryDue => Now >= _nextDiscoveryAt;
 
     /// <summary>Whether a refresh of the cluster map is due.</summary>
-    internal bool IsMapRefreshDue => Now >= _nextMapRefreshAt;
+    internal bool IsClusterMapRefreshDue => Now >= _nextClusterMapRefreshAt;
 
     private TimeSpan Now => time.GetElapsedTime(_startedAt);
 
@@ -65,7 +65,8 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
             // Mark the node as healthy, unless a node of another cluster is known to have taken over its address. Such an address is used
             // again only after a probe (GET /nodes) shows that it belongs to this cluster.
             UpdateHealth(
-                node, health => health.BelongsToOtherCluster ? health : new NodeHealth(IsConfirmed: true) { BusyUntil = Now + retryAfter });
+                node, health =>
+                    health.BelongsToOtherCluster ? health : new NodeHealth(IsConfirmedMember: true) { BusyUntil = Now + retryAfter });
         }
     }
 
@@ -81,7 +82,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     internal void MarkSlow(NodeAddress node) => UpdateHealth(node, static health => health with { IsSuspect = true });
 
     /// <summary>Stops using an address that leads to another cluster, until a probe finds this cluster there again.</summary>
-    internal void MarkAsOtherCluster(NodeAddress node)
+    internal void MarkAsInOtherCluster(NodeAddress node)
     {
         lock (_lock)
         {
@@ -97,7 +98,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
             }
 
             // Refresh the cluster map immediately, because the whole cluster may have been recreated with a new ID.
-            _nextMapRefreshAt = Now;
+            _nextClusterMapRefreshAt = Now;
             RebuildRoutingTable();
         }
     }
@@ -123,14 +124,15 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     /// <summary>Records the result of a probe: whether the node is reachable and belongs to the cluster.</summary>
     internal void RecordProbe(NodeAddress node, bool isHealthy) =>
         UpdateHealth(
-            node, health => isHealthy ? new NodeHealth(IsConfirmed: true) { NextProbeAt = Now + MinProbeInterval } : WithFailure(health));
+            node, health =>
+                isHealthy ? new NodeHealth(IsConfirmedMember: true) { NextProbeAt = Now + MinProbeInterval } : WithFailure(health));
 
     /// <summary>Applies a newly discovered cluster map, if there is one, and schedules the next refresh.</summary>
     internal void ApplyMap(ClusterMap? map)
     {
         lock (_lock)
         {
-            _nextMapRefreshAt = Now + RefreshInterval;
+            _nextClusterMapRefreshAt = Now + RefreshInterval;
             if (map is not null)
             {
                 // Forget the discovered nodes that are not in the new map. A NodeAddress includes the cluster ID, so this also removes all
@@ -142,12 +144,12 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
 
                 foreach (var node in configured.Where(node => map.ClusterId != _map.ClusterId && _health[node].BelongsToOtherCluster))
                 {
-                    _health[node] = new NodeHealth(IsConfirmed: true);
+                    _health[node] = new NodeHealth(IsConfirmedMember: true);
                 }
 
                 foreach (var node in map.Nodes)
                 {
-                    _health.TryAdd(node, new NodeHealth(IsConfirmed: false));
+                    _health.TryAdd(node, new NodeHealth(IsConfirmedMember: false));
                 }
 
                 _map = map;
@@ -195,27 +197,27 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
         var now = Now;
         var usable = FindUsableNodes();
         var ranks = usable.ToDictionary(static node => node.Key, node => RankOf(node.Value, now));
-        var busy = usable.Where(node => ranks[node.Key] == BusyRank).Select(static node => node.Value.BusyUntil)
+        var busy = usable.Where(node => ranks[node.Key] == BusyNodeRank).Select(static node => node.Value.BusyUntil)
             .DefaultIfEmpty(TimeSpan.MaxValue).Min();
         var checks = _health.Values.Where(static node => node.NeedsProbe).Select(static node => node.NextProbeAt)
             .DefaultIfEmpty(TimeSpan.MaxValue).Min();
-        _nextDiscoveryAt = checks < _nextMapRefreshAt ? checks : _nextMapRefreshAt;
+        _nextDiscoveryAt = checks < _nextClusterMapRefreshAt ? checks : _nextClusterMapRefreshAt;
         _routingTable = new RoutingTable(_map, [.. usable.Select(static node => node.Key)], busy) { HealthRanks = ranks };
         return _routingTable;
     }
 
     private static int RankOf(NodeHealth health, TimeSpan now) => health switch
     {
-        { ConsecutiveFailures: > 0 } => FailedRank,
-        _ when health.BusyUntil > now => BusyRank,
-        _ => ResponsiveRank,
+        { ConsecutiveFailures: > 0 } => FailedNodeRank,
+        _ when health.BusyUntil > now => BusyNodeRank,
+        _ => ResponsiveNodeRank,
     };
 
     private List<KeyValuePair<NodeAddress, NodeHealth>> FindUsableNodes()
     {
         // Select the usable nodes, with discovered members before configured addresses, which may lead to a proxy. If a configured address
         // is also a member's address, list it only once, so that a slow read is not sent to the same node twice.
-        var usable = _health.Where(static node => node.Value is { IsConfirmed: true, BelongsToOtherCluster: false })
+        var usable = _health.Where(static node => node.Value is { IsConfirmedMember: true, BelongsToOtherCluster: false })
             .OrderBy(node => _map.Nodes.Contains(node.Key) ? 0 : 1)
             .DistinctBy(static node => node.Key.Uri)
             .ToList();
@@ -231,8 +233,8 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     }
 
     /// <summary>What the client knows about the health of one node.</summary>
-    /// <param name="IsConfirmed">Whether the node is configured, or has responded as a member of the cluster.</param>
-    private readonly record struct NodeHealth(bool IsConfirmed)
+    /// <param name="IsConfirmedMember">Whether the node is configured, or has responded as a member of the cluster.</param>
+    private readonly record struct NodeHealth(bool IsConfirmedMember)
     {
         /// <summary>The number of consecutive failures.</summary>
         internal int ConsecutiveFailures { get; init; }
@@ -243,7 +245,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
         /// <summary>Whether the node's address leads to another cluster. This also counts as a failure.</summary>
         internal bool BelongsToOtherCluster { get; init; }
 
-        internal bool NeedsProbe => !IsConfirmed || ConsecutiveFailures > 0 || IsSuspect;
+        internal bool NeedsProbe => !IsConfirmedMember || ConsecutiveFailures > 0 || IsSuspect;
 
         /// <summary>When the next probe is due.</summary>
         internal TimeSpan NextProbeAt { get; init; }
@@ -270,13 +272,13 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
 
         internal IReadOnlyList<NodeAddress> Nodes => _nodes ??= NodeOrder.Of([], nodes, HealthRankOf);
 
-        internal bool IsResponsive(NodeAddress node) => HealthRankOf(node) == ResponsiveRank;
+        internal bool IsResponsive(NodeAddress node) => HealthRankOf(node) == ResponsiveNodeRank;
 
         internal IReadOnlyList<NodeAddress> NodeOrderForPartition(int partition) => _nodeOrderByPartition[partition] ??= NodeOrder.Of(
             map.Replicas.Length == 0 ? [] : map.Replicas[partition].Select(index => map.Nodes[index]).Where(nodes.Contains),
             nodes,
             HealthRankOf);
 
-        private int HealthRankOf(NodeAddress node) => HealthRanks?.GetValueOrDefault(node, FailedRank) ?? ResponsiveRank;
+        private int HealthRankOf(NodeAddress node) => HealthRanks?.GetValueOrDefault(node, FailedNodeRank) ?? ResponsiveNodeRank;
     }
 }

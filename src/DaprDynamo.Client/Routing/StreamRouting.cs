@@ -11,22 +11,24 @@ internal sealed class StreamRouting(TimeProvider time)
 {
     private static readonly TimeSpan AvoidNodeDuration = TimeSpan.FromMinutes(2);
 
-    private readonly ConcurrentDictionary<Uri, long> _lastStreamEndByNode = [];
+    private readonly ConcurrentDictionary<Uri, long> _lastDisconnectTimeByNode = [];
 
     /// <summary>Records that a node ended a stream, or that the connection was lost.</summary>
     internal void RecordStreamEnded(NodeAddress node)
     {
-        _lastStreamEndByNode[node.Uri] = time.GetTimestamp();
-        foreach (var old in _lastStreamEndByNode.Where(entry => !IsRecent(entry.Value)))
+        _lastDisconnectTimeByNode[node.Uri] = time.GetTimestamp();
+        foreach (var old in _lastDisconnectTimeByNode.Where(entry => !IsWithinAvoidNodeDuration(entry.Value)))
         {
-            _lastStreamEndByNode.TryRemove(old);
+            _lastDisconnectTimeByNode.TryRemove(old);
         }
     }
 
     /// <summary>Moves the nodes that recently ended a stream to the back, the most recent one last.</summary>
     internal IReadOnlyList<NodeAddress> OrderNodesForReconnect(IEnumerable<NodeAddress> nodes) =>
         [.. nodes.OrderBy(
-            node => _lastStreamEndByNode.TryGetValue(node.Uri, out var endedAt) && IsRecent(endedAt) ? endedAt : long.MinValue)];
+            node => _lastDisconnectTimeByNode.TryGetValue(node.Uri, out var endedAt) && IsWithinAvoidNodeDuration(endedAt)
+                ? endedAt
+                : long.MinValue)];
 
-    private bool IsRecent(long timestamp) => time.GetElapsedTime(timestamp) < AvoidNodeDuration;
+    private bool IsWithinAvoidNodeDuration(long timestamp) => time.GetElapsedTime(timestamp) < AvoidNodeDuration;
 }

@@ -28,7 +28,7 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
             // winning write. If the update must be atomic, the first read is strong too. Release 0.1.0 has no compare-and-swap, and a
             // strong read fails while any node runs that release, so a successful one proves that all nodes support compare-and-swap.
             var consistency = tries == 1 && mayFallBack ? ReadConsistency.Eventual : ReadConsistency.Strong;
-            var request = KeyRequest.Read(update.Key, consistency, update.Quorum).WithOldNodeCheck();
+            var request = KeyRequest.Read(update.Key, consistency, update.Quorum).WithHeaderRejectedByOldNodes();
             using var read = await SendAsync(request, cancellationToken).ConfigureAwait(false);
             var current = read?.ToGetResult<T>(update.Json);
             if (current is null or { Exists: true, ETag: null })

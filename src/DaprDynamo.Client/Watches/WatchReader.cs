@@ -195,7 +195,7 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
             };
         }
 
-        store.Streams.RecordStreamEnded(opened.Node);
+        store.StreamRouting.RecordStreamEnded(opened.Node);
     }
 
     private HttpRequestMessage CreateWatchRequest(Uri node, string prefix, string? from)

@@ -53,7 +53,7 @@ internal sealed class AntiEntropyExchange(
         var next = 0;
         while (!_isAborted)
         {
-            var roots = GetLocalRoots(next);
+            var roots = GetLocalMerkleRoots(next);
             if (roots.IsEmpty)
             {
                 break;
@@ -99,13 +99,13 @@ internal sealed class AntiEntropyExchange(
     /// Returns the Merkle tree roots of the next batch of partitions that this node shares with the peer. Skips partitions that have no
     /// tree yet, and partitions that this node has not yet copied again after losing its disk.
     /// </summary>
-    private ImmutableArray<PartitionRoot> GetLocalRoots(int first)
+    private ImmutableArray<PartitionRoot> GetLocalMerkleRoots(int first)
     {
         var roots = ImmutableArray.CreateBuilder<PartitionRoot>();
         var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
-        foreach (var partition in shared.TakeWhile(_ => roots.Count < node.Options.Capacity.ComparedPartitions))
+        foreach (var partition in shared.TakeWhile(_ => roots.Count < node.Options.Capacity.MaxPartitionsPerComparison))
         {
-            if (!ledger.NeedsRefill(partition) && trees.TreeOf(partition) is { } tree)
+            if (!ledger.NeedsRefillAfterDataLoss(partition) && trees.TreeOf(partition) is { } tree)
             {
                 roots.Add(new PartitionRoot(partition, tree.Root));
             }
@@ -130,7 +130,7 @@ internal sealed class AntiEntropyExchange(
         }
 
         var leaves = HashTree.DifferingLeavesMask(tree, HashTree.FromLeaves(theirs.Leaves));
-        var pageRecords = node.Options.Capacity.PageRecords;
+        var pageRecords = node.Options.Capacity.MaxRecordsPerPage;
         Key? after = null;
         var found = 0;
         while (leaves != 0 && !_isAborted)
@@ -143,7 +143,7 @@ internal sealed class AntiEntropyExchange(
             if (response is not null)
             {
                 found += response.Different.Length;
-                foreach (var batch in response.Different.Chunk(node.Options.Capacity.ConcurrentRepairs))
+                foreach (var batch in response.Different.Chunk(node.Options.Capacity.MaxConcurrentAntiEntropyRepairs))
                 {
                     await Task.WhenAll(batch.Select(key => RepairKeyAsync(key, stopping)));
                     await throttle.PauseAfterStepAsync(started, stopping);
@@ -163,7 +163,7 @@ internal sealed class AntiEntropyExchange(
 
         if (found == 0 && !_isAborted)
         {
-            HandlePhantomDifference(theirs, tree);
+            HandleTreeMismatchWithEqualKeys(theirs, tree);
         }
 
         return !_isAborted;
@@ -174,7 +174,7 @@ internal sealed class AntiEntropyExchange(
     /// one of the trees is wrong, so this node rebuilds its own. If the peer's tree is the wrong one, the peer detects that in its own
     /// exchange.
     /// </summary>
-    private void HandlePhantomDifference(PartitionLeaves theirs, HashTree tree)
+    private void HandleTreeMismatchWithEqualKeys(PartitionLeaves theirs, HashTree tree)
     {
         var isRepeated = phantoms.RecordDifferenceAndCheckRepeated(peerId, theirs, tree);
         if (isRepeated)
@@ -232,7 +232,7 @@ internal sealed class AntiEntropyExchange(
             if (response is ReplicaMerged)
             {
                 Interlocked.Increment(ref _repairedRecordCount);
-                node.Statistics.CountExchangeRepair();
+                node.Statistics.CountAntiEntropyRepair();
             }
         }
     }

@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <param name="StartedAt">When the exchange began, as a timestamp.</param>
 /// <param name="IsTwoWay">Whether the peer also holds all of this node's records. That is so if none of them was corrupt, and the peer
 /// rejected no repair.</param>
-internal readonly record struct PartitionPass(long StartedAt, bool IsTwoWay);
+internal readonly record struct PartitionComparison(long StartedAt, bool IsTwoWay);
 
 /// <summary>
 /// Records, for each peer and partition, the latest completed anti-entropy comparison since this process started. It is kept per partition
@@ -17,10 +17,11 @@ internal readonly record struct PartitionPass(long StartedAt, bool IsTwoWay);
 /// </summary>
 internal sealed class ComparedPartitions
 {
-    private readonly ConcurrentDictionary<(string PeerId, int Partition), PartitionPass> _passes = new();
+    private readonly ConcurrentDictionary<(string PeerId, int Partition), PartitionComparison> _latestComparisons = new();
 
     /// <summary>Returns the latest completed anti-entropy comparison of a partition with a peer; null if there is none.</summary>
-    internal PartitionPass? Find(string peerId, int partition) => _passes.TryGetValue((peerId, partition), out var pass) ? pass : null;
+    internal PartitionComparison? FindLatestComparison(string peerId, int partition) =>
+        _latestComparisons.TryGetValue((peerId, partition), out var pass) ? pass : null;
 
-    internal void Add(string peerId, int partition, PartitionPass pass) => _passes[(peerId, partition)] = pass;
+    internal void Add(string peerId, int partition, PartitionComparison pass) => _latestComparisons[(peerId, partition)] = pass;
 }

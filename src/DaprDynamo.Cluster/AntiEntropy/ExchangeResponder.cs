@@ -29,7 +29,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
             {
                 notReady.Add(partition);
             }
-            else if (different.Count < _limits.DifferingPartitions && tree.Root != root)
+            else if (different.Count < _limits.MaxDifferingPartitionsPerResponse && tree.Root != root)
             {
                 different.Add(new PartitionLeaves(partition, tree.Leaves));
             }
@@ -51,7 +51,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
         await foreach (var key in FindDifferingKeysAsync(request, cancellationToken))
         {
             different.Add(key);
-            if (different.Count >= _limits.DifferingKeys)
+            if (different.Count >= _limits.MaxDifferingKeysPerResponse)
             {
                 return new KeysCompared(different.ToImmutable(), ComparedUpTo: key);
             }
@@ -97,7 +97,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
         var after = request.After;
         while (true)
         {
-            var page = await records.ReadPageAsync(request.Partition, after, _limits.PageRecords, cancellationToken);
+            var page = await records.ReadPageAsync(request.Partition, after, _limits.MaxRecordsPerPage, cancellationToken);
             foreach (var pair in page)
             {
                 if (request.UpTo is { } last && pair.Key > last)
@@ -111,7 +111,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
                 }
             }
 
-            if (page.Count < _limits.PageRecords)
+            if (page.Count < _limits.MaxRecordsPerPage)
             {
                 yield break;
             }

@@ -18,8 +18,8 @@ internal sealed class ExchangeScheduler(
     private static readonly TimeSpan MinPauseBetweenExchanges = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<string, ExchangeReport> _latestReports = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, long> _expeditedAt = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, Schedule> _schedules = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _expediteRequestedAtByPeer = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Schedule> _scheduleByPeer = new(StringComparer.Ordinal);
     private readonly AsyncPulse _expediteSignal = new(node.Time);
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private readonly PhantomDifferenceTracker _unexplainedTreeDifferences = new();
@@ -34,9 +34,9 @@ internal sealed class ExchangeScheduler(
     /// Requests that the next anti-entropy exchange with a peer start as soon as possible. The request applies to one exchange only, so a
     /// caller repeats it for as long as it waits for a result.
     /// </summary>
-    internal void Expedite(string peerId)
+    internal void ExpediteExchangeWith(string peerId)
     {
-        _expeditedAt[peerId] = node.Time.GetTimestamp();
+        _expediteRequestedAtByPeer[peerId] = node.Time.GetTimestamp();
         _expediteSignal.PulseAll();
     }
 
@@ -56,7 +56,7 @@ internal sealed class ExchangeScheduler(
                 // Pause after this anti-entropy exchange for at least as long as it took, even if the next one is requested early. The node
                 // then spends at most half of its time on exchanges with one peer.
                 var pause = Math.Max(endedAt - startedAt, MsToTimestampTicks(MinPauseBetweenExchanges.TotalMilliseconds));
-                _schedules[peerId] = new(endedAt, EarliestAt: endedAt + pause, DueAt: endedAt + interval);
+                _scheduleByPeer[peerId] = new(endedAt, EarliestAt: endedAt + pause, DueAt: endedAt + interval);
             }
 
             await _expediteSignal.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0)), stopping);
@@ -65,7 +65,7 @@ internal sealed class ExchangeScheduler(
 
     private bool IsExchangeDue(string peerId)
     {
-        if (!_schedules.TryGetValue(peerId, out var schedule))
+        if (!_scheduleByPeer.TryGetValue(peerId, out var schedule))
         {
             return true;
         }
@@ -74,8 +74,8 @@ internal sealed class ExchangeScheduler(
         return now >= schedule.DueAt || (IsExpedited(peerId) && now >= schedule.EarliestAt);
     }
 
-    private bool IsExpedited(string peerId) => _expeditedAt.TryGetValue(peerId, out var expeditedAt)
-        && (!_schedules.TryGetValue(peerId, out var last) || expeditedAt > last.EndedAt);
+    private bool IsExpedited(string peerId) => _expediteRequestedAtByPeer.TryGetValue(peerId, out var expeditedAt)
+        && (!_scheduleByPeer.TryGetValue(peerId, out var last) || expeditedAt > last.EndedAt);
 
     private async Task<bool> ExchangeAsync(ClusterView view, string peerId, CancellationToken stopping)
     {
@@ -89,7 +89,7 @@ internal sealed class ExchangeScheduler(
             var report = await exchange.RunAsync(stopping);
             _latestReports[peerId] = report;
             node.Alerts.Resolve($"exchange with {peerId}");
-            node.Statistics.CountExchange(report.Compared, report.Different);
+            node.Statistics.CountAntiEntropyExchange(report.Compared, report.Different);
             if (report.Repaired > 0)
             {
                 node.Logger.LogInformation(
@@ -111,7 +111,7 @@ internal sealed class ExchangeScheduler(
 
     /// <summary>
     /// The schedule of anti-entropy exchanges with one peer, as three timestamps: when the last exchange ended, how soon
-    /// <see cref="Expedite"/> may start the next one, and when the next regular one is due.
+    /// <see cref="ExpediteExchangeWith"/> may start the next one, and when the next regular one is due.
     /// </summary>
     private readonly record struct Schedule(long EndedAt, long EarliestAt, long DueAt);
 }

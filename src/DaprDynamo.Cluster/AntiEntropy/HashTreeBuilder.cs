@@ -69,7 +69,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records, Ha
         }
         finally
         {
-            trees.EndBuilding(partition, found);
+            trees.FinishTreeBuild(partition, found);
         }
 
         return found is not null;
@@ -97,7 +97,7 @@ internal sealed class HashTreeBuilder(NodeContext node, LocalRecords records, Ha
             foreach (var (key, record) in page)
             {
                 summaries[key] = RecordSummary.Of(key, record);
-                expiries.Load(key, record.Versions);
+                expiries.EnqueueExpiriesOf(key, record.Versions);
                 if (record.NeedsReaping)
                 {
                     records.Tombstones.Add(key, record);

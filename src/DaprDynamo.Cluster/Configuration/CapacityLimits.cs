@@ -7,77 +7,77 @@ namespace DaprDynamo.Cluster.Configuration;
 public sealed record CapacityLimits
 {
     /// <summary>The maximum number of stored records that are read, compared, sent or removed as one page.</summary>
-    public int PageRecords { get; init; } = 64;
+    public int MaxRecordsPerPage { get; init; } = 64;
 
     /// <summary>How many partitions one anti-entropy request compares. The rest follow in further requests.</summary>
-    public int ComparedPartitions { get; init; } = 4096;
+    public int MaxPartitionsPerComparison { get; init; } = 4096;
 
     /// <summary>How many differing partitions one anti-entropy response lists. The next request resumes after the last one.</summary>
-    public int DifferingPartitions { get; init; } = 64;
+    public int MaxDifferingPartitionsPerResponse { get; init; } = 64;
 
     /// <summary>How many differing keys one anti-entropy response lists. The next request resumes after the last one.</summary>
-    public int DifferingKeys { get; init; } = 512;
+    public int MaxDifferingKeysPerResponse { get; init; } = 512;
 
     /// <summary>How many keys one anti-entropy exchange repairs concurrently. The others wait.</summary>
-    public int ConcurrentRepairs { get; init; } = 8;
+    public int MaxConcurrentAntiEntropyRepairs { get; init; } = 8;
 
     /// <summary>How many corrupt keys are queued for repair. Further ones are found again when they are next read.</summary>
-    public int CorruptKeys { get; init; } = 10_000;
+    public int MaxCorruptKeysAwaitingRepair { get; init; } = 10_000;
 
     /// <summary>How many hints are read as one page for delivery. The rest follow in further pages.</summary>
-    public int PageHints { get; init; } = 64;
+    public int MaxHintsPerPage { get; init; } = 64;
 
     /// <summary>
     /// The maximum number of corrupt hints that are deleted while one page of hints is read. If there are more, the read fails, and the
     /// next read continues the cleanup.
     /// </summary>
-    public int CorruptHintsPerRead { get; init; } = 64;
+    public int MaxCorruptHintsDeletedPerRead { get; init; } = 64;
 
     /// <summary>How many tombstones one message of the reaping protocol lists. The rest follow in further messages.</summary>
-    public int Tombstones { get; init; } = 128;
+    public int MaxTombstonesPerMessage { get; init; } = 128;
 
     /// <summary>How many tombstones are queued for reaping. Further ones are found by scanning their partitions.</summary>
-    public int WaitingTombstones { get; init; } = 1_000_000;
+    public int MaxQueuedTombstones { get; init; } = 1_000_000;
 
     /// <summary>
     /// How many bytes the keys of the queued tombstones may take. Further tombstones are found by scanning their partitions.
     /// </summary>
-    public long WaitingTombstonesSizeBytes { get; init; } = 64 * 1024 * 1024;
+    public long MaxTombstoneQueueSizeBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
     /// The maximum number of tombstones that a node holds in memory while they are being reaped, in order to block delayed older records of
     /// their keys. At the limit, the reaping of further tombstones is postponed.
     /// </summary>
-    public int TombstoneFences { get; init; } = 500_000;
+    public int MaxTombstoneFences { get; init; } = 500_000;
 
     /// <summary>
     /// The maximum number of keys that a node remembers from one cleanup scan to the next, among the keys that have Paxos state (a
     /// register) but no stored value. The node keeps a remembered key's Paxos state if it changed between the scans. Beyond this limit,
     /// Paxos state is deleted without checking for recent use.
     /// </summary>
-    public int UnusedRegisters { get; init; } = 1_000_000;
+    public int MaxTrackedUnusedRegisters { get; init; } = 1_000_000;
 
     /// <summary>
     /// The number of records or Paxos registers to fetch in the first read from the store when building a page of a partition transfer. The
     /// number is small, because their size is not known yet, and one large record may fill the page.
     /// </summary>
-    public int TransferReadRecords { get; init; } = 8;
+    public int RecordsInFirstTransferRead { get; init; } = 8;
 
     /// <summary>How many records of a transferred page are merged concurrently. The others wait.</summary>
     public int ConcurrentTransferMerges { get; init; } = 64;
 
     /// <summary>How many times a transfer retries after overload. The copy then fails, and is attempted again later.</summary>
-    public int TransferRetries { get; init; } = 50;
+    public int MaxTransferOverloadRetries { get; init; } = 50;
 
     /// <summary>
     /// The maximum number of attempts to send a record to an overloaded owner of its partition. The sender then leaves the record for its
     /// next pass over the partition. The owner merges only <see cref="StorageNodeOptions.MaxBackgroundMerges"/> records at a time, so the
     /// attempts must suffice for it to work through all records that are sent concurrently.
     /// </summary>
-    public int HandoffAttempts { get; init; } = 20;
+    public int MaxHandoffAttemptsPerRecord { get; init; } = 20;
 
     /// <summary>How many seeds are contacted concurrently. The others are contacted in later rounds.</summary>
-    public int ConcurrentSeeds { get; init; } = 16;
+    public int MaxConcurrentSeedRequests { get; init; } = 16;
 
     /// <summary>How many operations of a client's batch run concurrently. The others wait.</summary>
     public int ConcurrentBatchOperations { get; init; } = 128;
@@ -86,28 +86,28 @@ public sealed record CapacityLimits
     /// The memory limit, in bytes, for the records held by all batches, listings and prefix deletes that a node coordinates. At the limit,
     /// operations wait, and fail as overloaded shortly before their deadline. A host with little memory lowers this limit.
     /// </summary>
-    public long BulkOperationsSizeBytes { get; init; } = 256 * 1024 * 1024;
+    public long BulkOperationMemoryBudgetBytes { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>
     /// How many bytes a node reserves for reading its store on behalf of batches, listings and prefix deletes, including those that its
     /// peers coordinate. A read counts as 1 MiB until its size is known. Further reads wait. A host with little memory lowers this limit.
     /// </summary>
-    public long BulkReadsSizeBytes { get; init; } = 256 * 1024 * 1024;
+    public long BulkReadMemoryBudgetBytes { get; init; } = 256 * 1024 * 1024;
 
-    /// <summary>Records with at most this many bytes of values do not count against <see cref="BulkOperationsSizeBytes"/>.</summary>
-    public long UnreservedRecordSizeBytes { get; init; } = 4 * 1024;
+    /// <summary>Records with at most this many bytes of values do not count against <see cref="BulkOperationMemoryBudgetBytes"/>.</summary>
+    public long MaxRecordBytesWithoutReservation { get; init; } = 4 * 1024;
 
     /// <summary>
     /// The size limit of a bundle (several peer requests in one message), in bytes of values. The sender splits a larger bundle. The
     /// receiver starts no further reads once their results reach this size, and the sender requests the remaining ones again.
     /// </summary>
-    public long BundleSizeBytes { get; init; } = 1024 * 1024;
+    public long MaxRequestBundleSizeBytes { get; init; } = 1024 * 1024;
 
     /// <summary>
     /// How many bytes of values the response to a bundle (several peer requests in one message) holds, unless a single result is larger.
     /// The sender requests omitted results again. The limit is far below the largest message that a link allows.
     /// </summary>
-    public long BundleResponseSizeBytes { get; init; } = 4 * 1024 * 1024;
+    public long MaxBundleResponseSizeBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
     /// How many reads of one bundle (several peer requests in one message) may wait for the disk concurrently, while their size is still
@@ -119,40 +119,41 @@ public sealed record CapacityLimits
     /// How long the result of a forwarded operation is retained to answer duplicate requests, in milliseconds. It is longer than a client's
     /// usual timeout. Requests that are older than this are rejected.
     /// </summary>
-    public long ForwardedRetentionMs { get; init; } = 30_000;
+    public long ForwardedResultRetentionMs { get; init; } = 30_000;
 
     /// <summary>
     /// The memory limit, in bytes, for the results of forwarded operations that are retained to answer duplicate requests. At the limit,
     /// the oldest results are evicted. A request that is old enough to be a duplicate of an evicted one then fails with an unknown outcome.
     /// </summary>
-    public long ForwardedSizeBytes { get; init; } = 32 * 1024 * 1024;
+    public long MaxForwardedResultsSizeBytes { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>
     /// A node remembers the result of each operation that a peer forwards to it, in order to answer duplicates of the message. This is the
     /// maximum size of the values in one remembered result, in bytes. If they are larger, a duplicate of an unconditional put or create
     /// gets the result without its values, and any other duplicate gets an unknown outcome.
     /// </summary>
-    public int ForwardedValuesSizeBytes { get; init; } = 128;
+    public int MaxDeduplicationValuesSizeBytes { get; init; } = 128;
 
     /// <summary>How many keys a listing scans in one read of a partition. The rest follow in further reads.</summary>
-    public int ListScanKeys { get; init; } = 512;
+    public int MaxKeysPerListScan { get; init; } = 512;
 
     /// <summary>
     /// The maximum number of tombstones that a key listing skips while it fills one page. At the limit, it returns a short page.
     /// </summary>
-    public int ListSkippedKeys { get; init; } = 20_000;
+    public int MaxTombstonesSkippedPerPage { get; init; } = 20_000;
 
     /// <summary>How many keys a listing reads concurrently when replicas disagree about them. The others wait.</summary>
     public int ConcurrentListReads { get; init; } = 32;
 
     /// <summary>
-    /// How many actor epochs (numbers that keep this node's dots unique) one disk write reserves. It must exceed <see cref="SpareEpochs"/>.
+    /// How many actor epochs (numbers that keep this node's dots unique) one disk write reserves. It must exceed
+    /// <see cref="MinSpareActorEpochs"/>.
     /// </summary>
-    public ulong EpochsPerBlock { get; init; } = 1 << 20;
+    public ulong ActorEpochsPerBlock { get; init; } = 1 << 20;
 
     /// <summary>
     /// The minimum reserve of actor epochs (numbers that keep this node's dots unique), which the node reserves on disk in blocks. When
     /// only this many are left, writes wait until the next block is reserved. It must exceed the number of concurrent writes.
     /// </summary>
-    public ulong SpareEpochs { get; init; } = 1 << 16;
+    public ulong MinSpareActorEpochs { get; init; } = 1 << 16;
 }

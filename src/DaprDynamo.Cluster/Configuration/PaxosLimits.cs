@@ -6,10 +6,10 @@ namespace DaprDynamo.Cluster.Configuration;
 public sealed record PaxosLimits
 {
     /// <summary>The maximum number of operations on one key that share a proposal.</summary>
-    public int MaxBatch { get; init; } = 64;
+    public int MaxOperationsPerProposal { get; init; } = 64;
 
     /// <summary>The maximum number of operations that are queued for one key. Further ones are rejected as overloaded.</summary>
-    public int MaxQueued { get; init; } = 10_000;
+    public int MaxQueuedOperationsPerKey { get; init; } = 10_000;
 
     /// <summary>
     /// The maximum number of idle keys for which a Paxos proposer keeps its prepared ballot. The next operation on any other key must run
@@ -21,8 +21,8 @@ public sealed record PaxosLimits
     public int MaxConcurrentRecoveries { get; init; } = 256;
 
     /// <summary>
-    /// How many dots (write IDs) a Paxos proposer may assign under one ballot. It must exceed <see cref="MaxBatch"/>. A ballot's dot
-    /// counters are computed from this number, so changing it for an existing data directory could reuse a dot.
+    /// How many dots (write IDs) a Paxos proposer may assign under one ballot. It must exceed <see cref="MaxOperationsPerProposal"/>. A
+    /// ballot's dot counters are computed from this number, so changing it for an existing data directory could reuse a dot.
     /// </summary>
     public ulong DotsPerBallot { get; init; } = 1_000_000;
 

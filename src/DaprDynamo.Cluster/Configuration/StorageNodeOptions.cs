@@ -89,7 +89,7 @@ public sealed record StorageNodeOptions
     public int MembershipSyncTimeoutMs { get; init; } = 5_000;
 
     /// <summary>The upper bound of the random backoff before a ring change is retried.</summary>
-    public int MaxChangeRetryMs { get; init; } = 500;
+    public int MaxRingChangeBackoffMs { get; init; } = 500;
 
     /// <summary>How many partitions are copied concurrently.</summary>
     public int MaxTransfers { get; init; } = 4;

@@ -19,7 +19,7 @@ public sealed record WatchLimits
     public int LogRetentionMs { get; init; } = 15 * 60_000;
 
     /// <summary>How many bytes of the newest log entries survive a graceful restart.</summary>
-    public int SavedLogSizeBytes { get; init; } = 4 * 1024 * 1024;
+    public int MaxSavedChangeLogSizeBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>How many bytes of log entries one response carries.</summary>
     public int PageSizeBytes { get; init; } = 64 * 1024;
@@ -33,20 +33,20 @@ public sealed record WatchLimits
     /// <summary>
     /// How many changed keys may be queued for one watch stream. A stream that falls further behind catches up from the change logs.
     /// </summary>
-    public int PendingKeys { get; init; } = 1000;
+    public int MaxPendingKeysPerStream { get; init; } = 1000;
 
     /// <summary>
     /// How many recently emitted keys a watch stream remembers, to suppress duplicate events. Events for keys that it has forgotten may be
     /// repeated.
     /// </summary>
-    public int EmittedKeys { get; init; } = 1024;
+    public int MaxDeduplicatedKeysPerStream { get; init; } = 1024;
 
     /// <summary>
     /// The maximum number of keys whose last event a node's watch streams remember in total, to suppress duplicate events. Each key takes
     /// about 600 bytes. The limit may be exceeded for a few seconds.
     /// </summary>
-    public int RetainedKeys { get; init; } = 32 * 1024;
+    public int MaxKeysForEventDeduplication { get; init; } = 32 * 1024;
 
     /// <summary>How many changed keys one stream reads concurrently.</summary>
-    public int ConcurrentReads { get; init; } = 64;
+    public int MaxConcurrentReadsPerStream { get; init; } = 64;
 }

@@ -18,7 +18,7 @@ public sealed class AlertLog(TimeProvider time, ILogger logger)
 
     // The minimum delay before an active alert is logged again with a different text. The delay doubles with each new text, so that an
     // alert whose text varies every time cannot flood the log.
-    private static readonly TimeSpan MinDelayBeforeChangedMessage = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinDelayBeforeLoggingNewText = TimeSpan.FromSeconds(10);
 
     // For this long after startup, messages about what the node is waiting for are logged as information, not as warnings. Nodes that are
     // started together normally discover each other within this time.
@@ -113,7 +113,7 @@ public sealed class AlertLog(TimeProvider time, ILogger logger)
 
             var isRepeat = _loggedAt.ContainsKey((message, level));
             var isTooSoon = _loggedAt.Count > 0
-                && time.GetElapsedTime(_lastLoggedAt) < MinDelayBeforeChangedMessage * Math.Pow(2, _loggedAt.Count - 1);
+                && time.GetElapsedTime(_lastLoggedAt) < MinDelayBeforeLoggingNewText * Math.Pow(2, _loggedAt.Count - 1);
             if (isRepeat || isTooSoon)
             {
                 return false;

@@ -6,30 +6,30 @@ namespace DaprDynamo.Cluster.Diagnostics;
 /// </summary>
 internal sealed class ForegroundLatency(TimeProvider time)
 {
-    private readonly Series _reads = new(time);
-    private readonly Series _writes = new(time);
+    private readonly SlowdownTracker _readLatencies = new(time);
+    private readonly SlowdownTracker _writeLatencies = new(time);
 
     /// <summary>
     /// The factor, from 1 to 8, by which background work lengthens its pauses while client latency is elevated. It is 1 if latency is
     /// normal, or there are no client requests.
     /// </summary>
-    internal double BackgroundSlowdownFactor => Math.Max(_reads.BackgroundSlowdownFactor, _writes.BackgroundSlowdownFactor);
+    internal double BackgroundSlowdownFactor => Math.Max(_readLatencies.BackgroundSlowdownFactor, _writeLatencies.BackgroundSlowdownFactor);
 
     /// <summary>The moving average duration of local reads for clients, in milliseconds; 0 if there was no such read recently.</summary>
-    internal double AverageReadMs => _reads.RecentAverageMs;
+    internal double AverageReadMs => _readLatencies.RecentAverageMs;
 
     /// <summary>The moving average of the time to make a client's write durable, in milliseconds; 0 if there was none recently.</summary>
-    internal double AverageWriteMs => _writes.RecentAverageMs;
+    internal double AverageWriteMs => _writeLatencies.RecentAverageMs;
 
     /// <summary>Records the duration of a local read for a client.</summary>
-    internal void AddRead(TimeSpan duration) => _reads.Add(duration);
+    internal void AddRead(TimeSpan duration) => _readLatencies.Add(duration);
 
     /// <summary>Records the duration of a local write for a client.</summary>
-    internal void AddWrite(TimeSpan duration) => _writes.Add(duration);
+    internal void AddWrite(TimeSpan duration) => _writeLatencies.Add(duration);
 
-    private sealed class Series(TimeProvider time)
+    private sealed class SlowdownTracker(TimeProvider time)
     {
-        private const double MaxSlowdown = 8;
+        private const double MaxBackgroundSlowdownFactor = 8;
 
         /// <summary>Latency counts as elevated when it exceeds the best recent latency by this factor.</summary>
         private const double ElevatedLatencyFactor = 4;
@@ -50,7 +50,9 @@ internal sealed class ForegroundLatency(TimeProvider time)
             {
                 lock (_lock)
                 {
-                    return IsIdle ? 1 : Math.Clamp(_recentAverageMs / (ElevatedLatencyFactor * _baselineMs), 1, MaxSlowdown);
+                    return IsIdle
+                        ? 1
+                        : Math.Clamp(_recentAverageMs / (ElevatedLatencyFactor * _baselineMs), 1, MaxBackgroundSlowdownFactor);
                 }
             }
         }

@@ -10,9 +10,9 @@ public sealed class LatencyHistogram
 {
     private const int BucketsPerDoublingLog2 = 4;
     private const int BucketsPerDoubling = 1 << BucketsPerDoublingLog2;
-    private const int MaxDoublings = 32;
+    private const int MaxPowerOfTwoRangeIndex = 32;
 
-    private readonly long[] _buckets = new long[(MaxDoublings + 1) * BucketsPerDoubling];
+    private readonly long[] _buckets = new long[(MaxPowerOfTwoRangeIndex + 1) * BucketsPerDoubling];
     private long _count;
 
     /// <summary>How many durations were counted.</summary>
@@ -67,7 +67,7 @@ public sealed class LatencyHistogram
 
         var doubling = BitOperations.Log2(microseconds) - BucketsPerDoublingLog2;
         var within = (int)(microseconds >> doubling) - BucketsPerDoubling;
-        return Math.Min(((doubling + 1) * BucketsPerDoubling) + within, ((MaxDoublings + 1) * BucketsPerDoubling) - 1);
+        return Math.Min(((doubling + 1) * BucketsPerDoubling) + within, ((MaxPowerOfTwoRangeIndex + 1) * BucketsPerDoubling) - 1);
     }
 
     private static double UpperBoundMicroseconds(int bucket)

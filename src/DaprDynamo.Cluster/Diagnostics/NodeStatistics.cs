@@ -5,19 +5,19 @@ public sealed class NodeStatistics
 {
     private long _readRepairs;
     private long _readRepairsSkipped;
-    private long _exchangeRepairs;
-    private long _hedges;
-    private long _forwards;
+    private long _antiEntropyRepairs;
+    private long _hedgedRequests;
+    private long _forwardedWrites;
     private long _fallbackWrites;
     private long _fallbackCoordinations;
     private long _hintsDelivered;
     private long _hintsRedirected;
     private long _hintDeliveriesFailed;
-    private long _exchanges;
+    private long _antiEntropyExchanges;
     private long _partitionsCompared;
-    private long _partitionsDifferent;
+    private long _partitionsFoundOutOfSync;
     private long _tombstonesReaped;
-    private long _orphansTransferred;
+    private long _orphanedRecordsTransferred;
     private long _readsWithSiblings;
     private long _recordsLost;
 
@@ -28,13 +28,13 @@ public sealed class NodeStatistics
     public long ReadRepairsSkipped => Interlocked.Read(ref _readRepairsSkipped);
 
     /// <summary>The number of stored records that anti-entropy has repaired, on this node or on its peer.</summary>
-    public long ExchangeRepairs => Interlocked.Read(ref _exchangeRepairs);
+    public long AntiEntropyRepairs => Interlocked.Read(ref _antiEntropyRepairs);
 
     /// <summary>The number of hedged requests: extra requests that were sent to another member because the first one was slow.</summary>
-    public long Hedges => Interlocked.Read(ref _hedges);
+    public long HedgedRequests => Interlocked.Read(ref _hedgedRequests);
 
     /// <summary>The number of times that this node has tried to forward a write to one of the key's replicas for coordination.</summary>
-    public long Forwards => Interlocked.Read(ref _forwards);
+    public long ForwardedWrites => Interlocked.Read(ref _forwardedWrites);
 
     /// <summary>Records sent to a fallback in place of a replica.</summary>
     public long FallbackWrites => Interlocked.Read(ref _fallbackWrites);
@@ -55,19 +55,19 @@ public sealed class NodeStatistics
     public long HintDeliveriesFailed => Interlocked.Read(ref _hintDeliveriesFailed);
 
     /// <summary>The number of anti-entropy exchanges that this node has initiated.</summary>
-    public long Exchanges => Interlocked.Read(ref _exchanges);
+    public long AntiEntropyExchanges => Interlocked.Read(ref _antiEntropyExchanges);
 
     /// <summary>Partitions compared in the anti-entropy exchanges that this node initiated.</summary>
     public long PartitionsCompared => Interlocked.Read(ref _partitionsCompared);
 
     /// <summary>Compared partitions whose hash trees differed.</summary>
-    public long PartitionsDifferent => Interlocked.Read(ref _partitionsDifferent);
+    public long PartitionsFoundOutOfSync => Interlocked.Read(ref _partitionsFoundOutOfSync);
 
     /// <summary>
     /// The number of records that this node sent to the current owners of partitions that it no longer owns, because those owners lacked
     /// them.
     /// </summary>
-    public long OrphansTransferred => Interlocked.Read(ref _orphansTransferred);
+    public long OrphanedRecordsTransferred => Interlocked.Read(ref _orphanedRecordsTransferred);
 
     /// <summary>Tombstones reaped. Each is counted only by the node that coordinated its removal from all replicas.</summary>
     public long TombstonesReaped => Interlocked.Read(ref _tombstonesReaped);
@@ -84,11 +84,11 @@ public sealed class NodeStatistics
 
     internal void CountReadRepairSkipped() => Interlocked.Increment(ref _readRepairsSkipped);
 
-    internal void CountExchangeRepair() => Interlocked.Increment(ref _exchangeRepairs);
+    internal void CountAntiEntropyRepair() => Interlocked.Increment(ref _antiEntropyRepairs);
 
-    internal void CountHedge() => Interlocked.Increment(ref _hedges);
+    internal void CountHedge() => Interlocked.Increment(ref _hedgedRequests);
 
-    internal void CountForward() => Interlocked.Increment(ref _forwards);
+    internal void CountForwardedWrite() => Interlocked.Increment(ref _forwardedWrites);
 
     internal void CountFallbackWrite() => Interlocked.Increment(ref _fallbackWrites);
 
@@ -98,14 +98,14 @@ public sealed class NodeStatistics
 
     internal void CountHintDeliveryFailed() => Interlocked.Increment(ref _hintDeliveriesFailed);
 
-    internal void CountExchange(int compared, int different)
+    internal void CountAntiEntropyExchange(int compared, int different)
     {
-        Interlocked.Increment(ref _exchanges);
+        Interlocked.Increment(ref _antiEntropyExchanges);
         Interlocked.Add(ref _partitionsCompared, compared);
-        Interlocked.Add(ref _partitionsDifferent, different);
+        Interlocked.Add(ref _partitionsFoundOutOfSync, different);
     }
 
-    internal void CountOrphanTransferred() => Interlocked.Increment(ref _orphansTransferred);
+    internal void CountOrphanedRecordTransferred() => Interlocked.Increment(ref _orphanedRecordsTransferred);
 
     internal void CountRecordLost() => Interlocked.Increment(ref _recordsLost);
 

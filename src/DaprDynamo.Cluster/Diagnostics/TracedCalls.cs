@@ -13,7 +13,7 @@ public sealed class TracedCalls
     private readonly TimeProvider _time;
     private readonly long _startedAt;
     private readonly List<TracedCall> _calls;
-    private int _inFlight;
+    private int _inFlightCallCount;
 
     internal TracedCalls(TimeProvider time, long startedAt, bool isRecording)
     {
@@ -45,7 +45,7 @@ public sealed class TracedCalls
         {
             lock (_lock)
             {
-                return _inFlight > 0;
+                return _inFlightCallCount > 0;
             }
         }
     }
@@ -60,7 +60,7 @@ public sealed class TracedCalls
         lock (_lock)
         {
             _calls.Add(new TracedCall(nodeId, kind, fallbackForId, isHedge, _time.GetElapsedTime(_startedAt)));
-            _inFlight++;
+            _inFlightCallCount++;
             return new OperationTrace.InFlightCall(this, _calls.Count - 1);
         }
     }
@@ -76,10 +76,10 @@ public sealed class TracedCalls
                 Duration = _time.GetElapsedTime(_startedAt) - begun.Start,
                 HasResponse = response is not null,
                 Failure = (response as PeerFailure)?.Kind,
-                Siblings = read?.Siblings.Length,
+                SiblingCount = read?.Siblings.Length,
                 CausalContext = read?.Context,
             };
-            _inFlight--;
+            _inFlightCallCount--;
         }
     }
 }
@@ -102,7 +102,7 @@ public sealed record TracedCall(string NodeId, CallKind Kind, string? FallbackFo
     public PeerFailureKind? Failure { get; init; }
 
     /// <summary>How many siblings the member returned; null unless the call is a successful read.</summary>
-    public int? Siblings { get; init; }
+    public int? SiblingCount { get; init; }
 
     /// <summary>The causal context of the member's record; null unless the call is a successful read.</summary>
     public VersionVector? CausalContext { get; init; }

@@ -19,7 +19,7 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
     /// The number of rounds in which a node must have asked its seeds for an existing cluster before it stands or votes in the bootstrap
     /// election.
     /// </summary>
-    internal const int MinSearchRounds = 3;
+    internal const int MinSeedQueryRoundsBeforeVoting = 3;
 
     /// <summary>How long to wait for an unresponsive node, which might belong to an existing cluster.</summary>
     internal static readonly TimeSpan UnresponsiveTimeout = TimeSpan.FromSeconds(10);
@@ -100,13 +100,13 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
                     : new PeerFailure(PeerFailureKind.Refused, $"Both nodes have the ID {table.SelfId}. Node IDs must be unique.");
             }
 
-            RecordContact(request.Self, request.Others, hasResponded: false);
+            RecordUnjoinedNodeSeen(request.Self, request.Others, hasResponded: false);
             if (!request.Self.IsCreatingCluster)
             {
                 return new ClusterNotFound(Self, ResponsiveNodes, Reason: null);
             }
 
-            var vote = CheckCandidate(request.Self);
+            var vote = CheckWouldVoteFor(request.Self);
             if (!vote.IsDenied)
             {
                 _votedFor = (request.Self.NodeId, time.GetTimestamp());
@@ -123,7 +123,7 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
     {
         lock (_lock)
         {
-            RecordContact(response.Self, response.Others, hasResponded: true);
+            RecordUnjoinedNodeSeen(response.Self, response.Others, hasResponded: true);
             if (!response.Self.IsCreatingCluster && _votedFor is { } vote && vote.NodeId == response.Self.NodeId && vote.At < sentAt)
             {
                 // Release this node's vote, because the candidate that received it has given up: in its response to a request sent after
@@ -134,15 +134,15 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
     }
 
     /// <summary>Records the outcome of one round of asking all seeds for an existing cluster.</summary>
-    /// <param name="isFirst">Whether this node turned out to be the first entry of its seed list.</param>
+    /// <param name="isFirstSeed">Whether this node turned out to be the first entry of its seed list.</param>
     /// <param name="hasUnconfirmedSeeds">Whether any seed may still belong to a cluster, because it has not recently said
     /// otherwise.</param>
-    internal void EndSearchRound(bool isFirst, bool hasUnconfirmedSeeds)
+    internal void EndSearchRound(bool isFirstSeed, bool hasUnconfirmedSeeds)
     {
         lock (_lock)
         {
             _completedSearchRounds++;
-            _isFirstSeed |= isFirst;
+            _isFirstSeed |= isFirstSeed;
             _hasUnconfirmedSeeds = hasUnconfirmedSeeds;
         }
     }
@@ -188,7 +188,7 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
 
     private Approval CheckOwnCandidacy()
     {
-        var ownVote = CheckCandidate(Self);
+        var ownVote = CheckWouldVoteFor(Self);
         if (ownVote.IsDenied)
         {
             return ownVote;
@@ -203,7 +203,7 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
     }
 
     /// <summary>Decides whether this node would vote for a candidate. Does not record the vote.</summary>
-    private Approval CheckCandidate(UnjoinedNode candidate)
+    private Approval CheckWouldVoteFor(UnjoinedNode candidate)
     {
         if (_votedFor is { } vote && vote.NodeId != candidate.NodeId && time.GetElapsedTime(vote.At) < VoteLifetime)
         {
@@ -215,7 +215,7 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
             return Approval.Denied($"{table.SelfId} is about to create the cluster itself.");
         }
 
-        if (_completedSearchRounds < MinSearchRounds)
+        if (_completedSearchRounds < MinSeedQueryRoundsBeforeVoting)
         {
             return Approval.Denied($"{table.SelfId} has just started and is still searching for an existing cluster.");
         }
@@ -224,18 +224,18 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
         return preferredId == candidate.NodeId ? Approval.Granted : Approval.Denied($"{preferredId} will create the cluster.");
     }
 
-    private void RecordContact(UnjoinedNode node, ImmutableArray<UnjoinedNode> others, bool hasResponded)
+    private void RecordUnjoinedNodeSeen(UnjoinedNode node, ImmutableArray<UnjoinedNode> others, bool hasResponded)
     {
         var now = time.GetTimestamp();
         var resetsResponseTime = hasResponded || !_knownNodes.TryGetValue(node.NodeId, out var known) || known.Node.Session != node.Session;
-        StoreNode(node, now, resetsResponseTime ? now : _knownNodes[node.NodeId].RespondedAt);
+        RememberUnjoinedNode(node, now, resetsResponseTime ? now : _knownNodes[node.NodeId].RespondedAt);
         foreach (var other in others.Where(other => other.NodeId != table.SelfId && !_knownNodes.ContainsKey(other.NodeId)))
         {
-            StoreNode(other, now, now);
+            RememberUnjoinedNode(other, now, now);
         }
     }
 
-    private void StoreNode(UnjoinedNode node, long lastContactAt, long respondedAt)
+    private void RememberUnjoinedNode(UnjoinedNode node, long lastContactAt, long respondedAt)
     {
         if (_knownNodes.Count < MemberGossip.MaxMembers || _knownNodes.ContainsKey(node.NodeId))
         {

@@ -19,7 +19,7 @@ internal sealed class ClusterBootstrapper(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan UnresponsiveSeedContactTimeout = TimeSpan.FromMilliseconds(500);
 
-    private readonly BootstrapElection _election = new(node.Members, node.Clock.Session, node.Time);
+    private readonly BootstrapElection _election = new(node.Members, node.Clock.ProcessRunId, node.Time);
 
     // The seeds that reported having no cluster either, each with its node ID and the timestamp of that request.
     private readonly Dictionary<Seed, (string NodeId, long QueriedAt)> _unjoinedSeeds = [];
@@ -59,14 +59,15 @@ internal sealed class ClusterBootstrapper(
 
         var isFirstSeedSelf = seeds is [{ Response: ClusterNotFound first }, ..] && _election.IsSelf(first.Self);
         _election.EndSearchRound(
-            isFirst: discovered.IsSelfFirst || isFirstSeedSelf, hasUnconfirmedSeeds: !discovered.Seeds.All(WasRecentlyUnjoined));
+            isFirstSeed: discovered.IsSelfFirstSeed || isFirstSeedSelf,
+            hasUnconfirmedSeeds: !discovered.Seeds.All(RecentlyReportedNoCluster));
         if (discovered.Error is { } lookupError)
         {
             return ReportWaiting(lookupError);
         }
 
         var reasons = seeds.Where(pair => pair.Response is not ClusterNotFound).Select(DescribeFailure).ToList();
-        var unresponsive = seeds.Where(pair => MayHaveCluster(pair.Response)).Select(pair => pair.Seed).ToList();
+        var unresponsive = seeds.Where(pair => SeedMayBelongToCluster(pair.Response)).Select(pair => pair.Seed).ToList();
         if (HasSearchedLongEnough(round, discovered, unresponsive))
         {
             try
@@ -97,18 +98,18 @@ internal sealed class ClusterBootstrapper(
     /// Returns whether a seed may belong to the cluster that this node is looking for: it has not said that it has no cluster, has not
     /// rejected this node, and is not some other service.
     /// </summary>
-    private static bool MayHaveCluster(PeerResponse response) =>
-        response is not (ClusterNotFound or PeerFailure { Kind: PeerFailureKind.Refused } or PeerFailure { IsFromOtherService: true });
+    private static bool SeedMayBelongToCluster(PeerResponse response) =>
+        response is not (ClusterNotFound or PeerFailure { Kind: PeerFailureKind.Refused } or PeerFailure { IsFromNonNodeService: true });
 
     /// <summary>Returns whether the node may stop waiting for an existing cluster and try to create one.</summary>
     private bool HasSearchedLongEnough(int round, DiscoveryResult discovered, List<Seed> unresponsive)
     {
-        if (round < BootstrapElection.MinSearchRounds || unresponsive.Exists(seed => seed.MustRespondBeforeBootstrap))
+        if (round < BootstrapElection.MinSeedQueryRoundsBeforeVoting || unresponsive.Exists(seed => seed.MustRespondBeforeBootstrap))
         {
             return false;
         }
 
-        var mayFindMoreNodes = unresponsive.Count > 0 || (discovered.MayGrow && _election.KnownNodes.IsEmpty);
+        var mayFindMoreNodes = unresponsive.Count > 0 || (discovered.MayResolveMoreSeeds && _election.KnownNodes.IsEmpty);
         return !mayFindMoreNodes || node.Time.GetElapsedTime(_searchingSince!.Value) >= BootstrapElection.UnresponsiveTimeout;
     }
 
@@ -120,12 +121,13 @@ internal sealed class ClusterBootstrapper(
     {
         if (_unresponsiveSeeds.Count > 0)
         {
-            var responses = await Task.WhenAll(_unresponsiveSeeds.Take(node.Options.Capacity.ConcurrentSeeds).Select(async seed =>
+            var responses = await Task.WhenAll(_unresponsiveSeeds.Take(node.Options.Capacity.MaxConcurrentSeedRequests).Select(async seed =>
                 (seed, await QueryAsync(
                     seed, _election.FindClusterRequest, Deadline.After(UnresponsiveSeedContactTimeout, node.Time), stopping))));
 
             // Seeds that are still unresponsive move to the end of the queue.
-            _unresponsiveSeeds = [.. _unresponsiveSeeds.Skip(node.Options.Capacity.ConcurrentSeeds), .. SelectUnresponsive(responses)];
+            _unresponsiveSeeds =
+                [.. _unresponsiveSeeds.Skip(node.Options.Capacity.MaxConcurrentSeedRequests), .. SelectUnresponsive(responses)];
         }
     }
 
@@ -146,7 +148,7 @@ internal sealed class ClusterBootstrapper(
     private async Task<List<(Seed Seed, PeerResponse Response)>> QueryAsync(IReadOnlyList<Seed> seeds, CancellationToken stopping)
     {
         var responses = new List<(Seed Seed, PeerResponse Response)>();
-        foreach (var batch in seeds.Chunk(node.Options.Capacity.ConcurrentSeeds))
+        foreach (var batch in seeds.Chunk(node.Options.Capacity.MaxConcurrentSeedRequests))
         {
             var sentAt = node.Time.GetTimestamp();
             var batchResponses = await Task.WhenAll(batch.Select(async seed =>
@@ -207,7 +209,7 @@ internal sealed class ClusterBootstrapper(
     /// Returns whether a seed recently reported that it has no cluster either. The report may be outdated, but the election asks the seed
     /// again before the cluster is created.
     /// </summary>
-    private bool WasRecentlyUnjoined(Seed seed) =>
+    private bool RecentlyReportedNoCluster(Seed seed) =>
         _unjoinedSeeds.TryGetValue(seed, out var unjoined)
             && node.Time.GetElapsedTime(unjoined.QueriedAt) < BootstrapElection.UnresponsiveTimeout;
 
@@ -240,7 +242,7 @@ internal sealed class ClusterBootstrapper(
             var isIdInUse = await IsRespondingAsync(earlier);
             if (isIdInUse)
             {
-                return WarnAndBlock(
+                return WarnAndReportJoinBlocked(
                     $"Another node named {node.SelfId} is already running at {earlier.Address}. "
                     + "Stop that node, or give this node a different Dynamo:NodeId.");
             }
@@ -248,7 +250,7 @@ internal sealed class ClusterBootstrapper(
 
         if (view.MemberIds.Length >= MemberGossip.MaxMembers && earlier is null)
         {
-            return WarnAndBlock($"The cluster already has the maximum of {MemberGossip.MaxMembers} members.");
+            return WarnAndReportJoinBlocked($"The cluster already has the maximum of {MemberGossip.MaxMembers} members.");
         }
 
         if (earlier is not null)
@@ -320,7 +322,7 @@ internal sealed class ClusterBootstrapper(
     /// <summary>
     /// Logs a warning about a problem that needs an operator, and returns a result that marks joining the cluster as blocked.
     /// </summary>
-    private StepResult WarnAndBlock(string message)
+    private StepResult WarnAndReportJoinBlocked(string message)
     {
         node.Alerts.Warn("join", message);
         return StepResult.Blocked(message);

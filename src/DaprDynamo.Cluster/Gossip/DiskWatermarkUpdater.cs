@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.Gossip;
 internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords records, HintStore hints, PeerStatusTable statuses)
 {
     private Task _pendingUpdate = Task.CompletedTask;
-    private long _updatedAt = node.Time.GetTimestamp();
+    private long _watermarkUpdatedAt = node.Time.GetTimestamp();
     private long _changeCountAtLastUpdate;
 
     /// <summary>Whether a peer remembers a higher watermark than this disk has, which means that the disk was rolled back.</summary>
@@ -46,9 +46,10 @@ internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords record
     /// </summary>
     internal void StartUpdateIfDue()
     {
-        if (_pendingUpdate.IsCompleted && node.Time.GetElapsedTime(_updatedAt).TotalMilliseconds >= node.Options.HeartbeatIntervalMs)
+        if (_pendingUpdate.IsCompleted
+            && node.Time.GetElapsedTime(_watermarkUpdatedAt).TotalMilliseconds >= node.Options.HeartbeatIntervalMs)
         {
-            _updatedAt = node.Time.GetTimestamp();
+            _watermarkUpdatedAt = node.Time.GetTimestamp();
             _pendingUpdate = UpdateAsync();
         }
     }
@@ -58,7 +59,8 @@ internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords record
     /// from a backup is not detected again after it has been handled.
     /// </summary>
     /// <exception cref="StoreException">The watermark could not be persisted.</exception>
-    internal Task RaiseAbovePeersAsync() => IsRolledBack ? Watermarks.RaiseAsync(above: WatermarkKnownToPeers) : Task.CompletedTask;
+    internal Task RaiseAbovePeersAsync() =>
+        IsRolledBack ? Watermarks.RaiseOwnWatermarkAsync(above: WatermarkKnownToPeers) : Task.CompletedTask;
 
     private async Task UpdateAsync()
     {
@@ -70,7 +72,7 @@ internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords record
         try
         {
             var changes = records.ChangeCount + hints.ChangeCount;
-            await (changes == _changeCountAtLastUpdate ? Watermarks.FlushAsync() : Watermarks.RaiseAsync(above: OwnWatermark));
+            await (changes == _changeCountAtLastUpdate ? Watermarks.FlushAsync() : Watermarks.RaiseOwnWatermarkAsync(above: OwnWatermark));
             _changeCountAtLastUpdate = changes;
         }
         catch (StoreException)

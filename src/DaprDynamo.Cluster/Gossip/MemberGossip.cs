@@ -29,12 +29,12 @@ internal sealed class MemberGossip(
     private long _initialSyncStartedAt = node.Time.GetTimestamp();
 
     /// <summary>Asks the seed nodes for the new addresses of members whose addresses have changed.</summary>
-    internal SeedSync Seeds { get; } = new(node, statuses, bootstrapper, sync);
+    internal SeedSync SeedSync { get; } = new(node, statuses, bootstrapper, sync);
 
     /// <summary>
     /// Whether the node has completed its initial membership sync, and so may serve clients. See <see cref="UpdateServingStateAsync"/>.
     /// </summary>
-    internal bool IsSynced { get; private set; }
+    internal bool HasCompletedInitialSync { get; private set; }
 
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
     internal string? NotServingReason { get; private set; } = "The node has just started.";
@@ -43,7 +43,7 @@ internal sealed class MemberGossip(
     /// Runs the startup steps that need no peer. A node without seeds creates its cluster here, and the only member of a cluster can serve
     /// as soon as this completes.
     /// </summary>
-    internal async Task BeginAsync()
+    internal async Task RunLocalStartupStepsAsync()
     {
         await backupCheck.BeginAsync();
         if (node.Members is { ClusterId: null, Options.Discovery.IsStandalone: true })
@@ -104,7 +104,7 @@ internal sealed class MemberGossip(
             else
             {
                 await FlushMembershipAsync();
-                await backupCheck.HandleLateRollbackAsync();
+                await backupCheck.HandleLateRestoreDetectionAsync();
                 backupCheck.WatermarkUpdater.StartUpdateIfDue();
                 await SyncWithDivergedMembersAsync(stopping);
                 await bootstrapper.ContactUnresponsiveSeedsAsync(stopping);
@@ -156,11 +156,11 @@ internal sealed class MemberGossip(
         var view = node.Members.Current;
         var others = view.MemberIds.Where(nodeId => nodeId != node.SelfId).ToList();
         await Task.WhenAll(others.Where(nodeId => NeedsSync(view, nodeId)).Select(nodeId => sync.SyncAsync(view, nodeId, stopping)));
-        if (!IsSynced && others.Count > 0 && !others.Exists(sync.HasSyncedWith))
+        if (!HasCompletedInitialSync && others.Count > 0 && !others.Exists(sync.HasSyncedWith))
         {
             // No member has responded, and all may have new addresses. Sync through the seeds, whose addresses are the only ones that stay
             // valid.
-            await Seeds.SyncAsync(stopping);
+            await SeedSync.SyncAsync(stopping);
         }
     }
 
@@ -170,8 +170,8 @@ internal sealed class MemberGossip(
     /// </summary>
     private bool NeedsSync(ClusterView view, string nodeId)
     {
-        var hasDifferentDigest = statuses[nodeId] is { } status && status.ViewDigest != view.Digest;
-        return hasDifferentDigest ? !detector.IsSuspect(nodeId) : !IsSynced && !sync.HasSyncedWith(nodeId);
+        var hasDifferentDigest = statuses[nodeId] is { } status && status.ViewDigest != view.MembershipDigest;
+        return hasDifferentDigest ? !detector.IsSuspect(nodeId) : !HasCompletedInitialSync && !sync.HasSyncedWith(nodeId);
     }
 
     /// <summary>
@@ -181,9 +181,9 @@ internal sealed class MemberGossip(
     private async Task RejoinIfAllowedAsync()
     {
         if (node.Members.MayRejoin && node.Members.OwnRecord is { State: MemberState.Left } departed
-            && node.Members.Current.MemberIds.Any(sync.HasSyncedWith) && FindDependentMember(departed) is null)
+            && node.Members.Current.MemberIds.Any(sync.HasSyncedWith) && FindMemberNeedingDepartedEntry(departed) is null)
         {
-            await node.Members.ChangeAsync(view =>
+            await node.Members.UpdateMembersAsync(view =>
                 view.Members[node.SelfId].State == MemberState.Left ? [node.Members.CreateNewMemberRecord(view)] : []);
             node.Members.MayRejoin = false;
         }
@@ -195,12 +195,12 @@ internal sealed class MemberGossip(
     /// must copy them.
     /// </summary>
     /// <returns>That member's ID; null if no member needs the entry, so that it may be replaced.</returns>
-    private string? FindDependentMember(MemberRecord departed)
+    private string? FindMemberNeedingDepartedEntry(MemberRecord departed)
     {
         var view = node.Members.Current;
         return RingPlans.FindSuccessorWithUnadoptedTokens([.. view.Members.Values], departed)
             ?? departed.OwnersThatMissedTransfer.FirstOrDefault(nodeId => view.Members.GetValueOrDefault(nodeId) is { IsInCluster: true }
-                && statuses[nodeId]?.ViewDigest != view.Digest);
+                && statuses[nodeId]?.ViewDigest != view.MembershipDigest);
     }
 
     /// <summary>
@@ -214,12 +214,12 @@ internal sealed class MemberGossip(
         var own = view.Members.GetValueOrDefault(node.SelfId);
         if (own is null or { State: MemberState.Left })
         {
-            IsSynced = false;
+            HasCompletedInitialSync = false;
             NotServingReason = DescribeWhyNotMember(own);
             return;
         }
 
-        if (IsSynced)
+        if (HasCompletedInitialSync)
         {
             NotServingReason = null;
             return;
@@ -230,19 +230,20 @@ internal sealed class MemberGossip(
         node.UpdateClusterTime();
         var synced = view.MemberIds.Where(nodeId => nodeId == node.SelfId || sync.HasSyncedWith(nodeId)).ToList();
         var isKnownToPeers = own.State != MemberState.New || view.MemberIds.Except(synced).All(detector.IsSuspect);
-        IsSynced = synced.Count * 2 > view.MemberIds.Length && isKnownToPeers;
-        if (!IsSynced && node.Time.GetElapsedTime(_initialSyncStartedAt).TotalMilliseconds > node.Options.MembershipSyncTimeoutMs)
+        HasCompletedInitialSync = synced.Count * 2 > view.MemberIds.Length && isKnownToPeers;
+        if (!HasCompletedInitialSync
+            && node.Time.GetElapsedTime(_initialSyncStartedAt).TotalMilliseconds > node.Options.MembershipSyncTimeoutMs)
         {
             await backupCheck.PrepareToServeWithoutMajorityAsync();
-            IsSynced = true;
+            HasCompletedInitialSync = true;
         }
 
-        NotServingReason = IsSynced ? null : "The node is waiting for the current member list from the other members.";
+        NotServingReason = HasCompletedInitialSync ? null : "The node is waiting for the current member list from the other members.";
     }
 
     private string DescribeWhyNotMember(MemberRecord? own)
     {
-        if (node.Members.MayRejoin && own is not null && FindDependentMember(own) is { } dependentId)
+        if (node.Members.MayRejoin && own is not null && FindMemberNeedingDepartedEntry(own) is { } dependentId)
         {
             return $"{node.SelfId} cannot rejoin until {dependentId} learns that {node.SelfId} is no longer a member. "
                 + $"If {dependentId} is down, start or remove it.";

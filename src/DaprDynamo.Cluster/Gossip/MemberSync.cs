@@ -99,8 +99,8 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
         // If the peer's records have just made this node abort its ring change, do not push the member record that still announces that
         // change. The next sync sends the updated record.
-        var isWithdrawn = advertised.Members.GetValueOrDefault(node.SelfId) is { Phase: not ChangePhase.None }
-            && node.Members.OwnRecord is { Phase: ChangePhase.None };
+        var isWithdrawn = advertised.Members.GetValueOrDefault(node.SelfId) is { RingChangePhase: not ChangePhase.None }
+            && node.Members.OwnRecord is { RingChangePhase: ChangePhase.None };
         if (!isWithdrawn)
         {
             // Send the member records that the peer asked for, in the versions that this node listed at the start of the sync. A version
@@ -158,7 +158,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         {
             node.Logger.LogInformation(
                 "{NodeId} cancelled its ring change (a join, leave or rebalance), because another ring change started first", node.SelfId);
-            await node.Members.ChangeAsync(latest =>
+            await node.Members.UpdateMembersAsync(latest =>
                 MustAbortOwnRingChange(latest, records) ? [.. records, RingPlans.AbortRingChange(latest.Members[node.SelfId])] : records);
         }
         else
@@ -178,8 +178,8 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
     /// but before announcing it, so that the members approved the other change without knowing of this one.
     /// </summary>
     private bool MustAbortOwnRingChange(ClusterView view, ImmutableArray<MemberRecord> records) =>
-        view.Members.GetValueOrDefault(node.SelfId) is { Phase: ChangePhase.Copying, IsRemoved: false }
-        && records.Any(record => record.NodeId != node.SelfId && record is { IsRemoved: false, Phase: not ChangePhase.None }
+        view.Members.GetValueOrDefault(node.SelfId) is { RingChangePhase: ChangePhase.Copying, IsRemoved: false }
+        && records.Any(record => record.NodeId != node.SelfId && record is { IsRemoved: false, RingChangePhase: not ChangePhase.None }
             && record.Supersedes(view.Members.GetValueOrDefault(record.NodeId)));
 
     /// <summary>

@@ -36,10 +36,10 @@ internal sealed class RestoredBackupCheck(
 
     private readonly RestoredDataPurger _purger = new(node, records, registers, hints, replicas);
     private readonly RollbackProbe _probe = new(node, replicas);
-    private readonly AsyncPulse _completed = new(node.Time);
+    private readonly AsyncPulse _checkCompletedSignal = new(node.Time);
     private volatile MemberRecord? _newerOwnRecordFromPeers;
     private bool _hasRenewedStorageGeneration;
-    private bool _hasStartedRecopyAfterLateRollback;
+    private bool _hasStartedRefillAfterLateDetection;
 
     /// <summary>Whether the startup check for a restored backup has completed, so that peers may read this node's stored records.</summary>
     internal bool IsCompleted => !node.Members.IsBackupCheckPending;
@@ -47,7 +47,7 @@ internal sealed class RestoredBackupCheck(
     /// <summary>
     /// The failure that a peer gets if it requests stored records before the startup check for a restored backup has completed.
     /// </summary>
-    internal PeerFailure CheckPendingFailure => ledger.IsRefilling
+    internal PeerFailure FailureWhileCheckIsPending => ledger.IsRefillingAfterDataLoss
         ? new PeerFailure(PeerFailureKind.NotCopied, $"{node.SelfId} cannot respond until it has copied its data from other replicas.")
         : new PeerFailure(PeerFailureKind.StaleView, $"{node.SelfId} has just started and is checking whether its data is up to date.");
 
@@ -119,7 +119,7 @@ internal sealed class RestoredBackupCheck(
     {
         while (!IsCompleted)
         {
-            await _completed.WaitAsync(RetryDelay, stopping);
+            await _checkCompletedSignal.WaitAsync(RetryDelay, stopping);
         }
 
         await work(stopping);
@@ -176,7 +176,7 @@ internal sealed class RestoredBackupCheck(
                 }
 
                 node.Members.IsBackupCheckPending = false;
-                _completed.PulseAll();
+                _checkCompletedSignal.PulseAll();
             }
             catch (StoreException failure)
             {
@@ -216,7 +216,7 @@ internal sealed class RestoredBackupCheck(
     /// Handles evidence that this node's disk was restored from a backup, if it arrives after the startup check, from a member that was
     /// unreachable at startup.
     /// </summary>
-    internal async Task HandleLateRollbackAsync()
+    internal async Task HandleLateRestoreDetectionAsync()
     {
         if (!IsRolledBack)
         {
@@ -224,12 +224,12 @@ internal sealed class RestoredBackupCheck(
         }
 
         var newer = _newerOwnRecordFromPeers;
-        if ((newer is null || newer.Supersedes(node.Members.OwnRecord)) && !_hasStartedRecopyAfterLateRollback)
+        if ((newer is null || newer.Supersedes(node.Members.OwnRecord)) && !_hasStartedRefillAfterLateDetection)
         {
             // The disk rollback was detected after startup. Copy all partitions again, but do not purge the local data, because clients
             // have written to this node since it started. Do this at most once until the next restart, because another node that runs with
             // the same ID could make the check report a rollback again and again.
-            _hasStartedRecopyAfterLateRollback = true;
+            _hasStartedRefillAfterLateDetection = true;
             LogRollback();
             await ledger.RestartRefillAsync();
             await RenewStorageGenerationOnceAsync();
@@ -247,7 +247,7 @@ internal sealed class RestoredBackupCheck(
     {
         if (newer is not null)
         {
-            await node.Members.ChangeAsync(_ => [newer]);
+            await node.Members.UpdateMembersAsync(_ => [newer]);
         }
 
         await WatermarkUpdater.RaiseAbovePeersAsync();

@@ -79,7 +79,7 @@ internal sealed class RestoredDataPurger(
         Key? after = null;
         while (true)
         {
-            var page = await records.ReadPageAsync(partition, after, node.Options.Capacity.PageRecords, stopping);
+            var page = await records.ReadPageAsync(partition, after, node.Options.Capacity.MaxRecordsPerPage, stopping);
             if (page.Count == 0 || !await mayPurgeAsync(partition))
             {
                 return;
@@ -94,7 +94,7 @@ internal sealed class RestoredDataPurger(
     {
         while (true)
         {
-            var page = await registers.ReadPageAsync(partition, after: null, node.Options.Capacity.PageRecords, stopping);
+            var page = await registers.ReadPageAsync(partition, after: null, node.Options.Capacity.MaxRecordsPerPage, stopping);
             if (page.Count == 0 || !await mayPurgeAsync(partition))
             {
                 return;
@@ -112,7 +112,7 @@ internal sealed class RestoredDataPurger(
         while (true)
         {
             // Corrupt hints are dropped as they are read, because they cannot be delivered.
-            var (page, _) = await hints.ReadPageDroppingCorruptAsync(ownerId, after, node.Options.Capacity.PageRecords, stopping);
+            var (page, _) = await hints.ReadPageDroppingCorruptAsync(ownerId, after, node.Options.Capacity.MaxRecordsPerPage, stopping);
             if (page.Count == 0)
             {
                 return;
@@ -122,7 +122,7 @@ internal sealed class RestoredDataPurger(
             {
                 if (await mayPurgeAsync(node.Space.PartitionOf(hint.Key)))
                 {
-                    await hints.ChangeAsync(ownerId, hint.Key, _ => null);
+                    await hints.UpdateHintAsync(ownerId, hint.Key, _ => null);
                 }
             }
 
@@ -142,14 +142,14 @@ internal sealed class RestoredDataPurger(
     /// </summary>
     private async Task<bool> HasCompleteCopyElsewhereAsync(ClusterView view, int partition, Deadline deadline, CancellationToken stopping)
     {
-        var candidates = view.Placement.PreferenceListOf(partition).ReplicaIds.Remove(node.SelfId).ToList();
+        var candidates = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Remove(node.SelfId).ToList();
         while (candidates.Count > 0)
         {
             foreach (var nodeId in candidates.ToList())
             {
                 var response = await replicas.RequestAsync(
                     view, nodeId, new PullRecords(partition, GreatestPossibleKey), Deadline.After(RequestTimeout, node.Time), stopping);
-                if (response is RecordsPulled { IsIncomplete: false })
+                if (response is RecordsPulled { MayLackRecords: false })
                 {
                     return true;
                 }

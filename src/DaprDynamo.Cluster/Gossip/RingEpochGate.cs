@@ -29,25 +29,26 @@ internal sealed class RingEpochGate(IMembership membership, RestoredBackupCheck 
         var view = membership.Current;
         var sender = view.Members.GetValueOrDefault(request.SenderId);
         var needsMembership = request.SenderId.Length > 0 && !request.AllowsNonMembers;
-        if (needsMembership && sender is not { IsInCluster: true } && !IsFinishingClientRequest(sender, request, view))
+        if (needsMembership && sender is not { IsInCluster: true } && !IsFinalRequestOfDepartedNode(sender, request, view))
         {
             return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {request.SenderId} as a member.");
         }
 
         if (!backupCheck.IsCompleted && request.ReadsStoredData)
         {
-            return backupCheck.CheckPendingFailure;
+            return backupCheck.FailureWhileCheckIsPending;
         }
 
-        if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest && request.Epoch > view.Epoch + 1)
+        if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest
+            && request.RingEpoch > view.RingEpoch + 1)
         {
             // Reject the request, because this node is more than one ring epoch behind the sender. Ring changes may have proceeded without
             // this node, so it may lack data that the sender expects it to hold.
             return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} has not received the latest ring yet.");
         }
 
-        var isTooOld = request.Epoch + request.MaxEpochLag < view.Epoch
-            || (request is ConfirmTombstones && (request.Epoch != view.Epoch || view.Ring.IsChanging));
+        var isTooOld = request.RingEpoch + request.MaxRingEpochLag < view.RingEpoch
+            || (request is ConfirmTombstones && (request.RingEpoch != view.RingEpoch || view.Ring.IsChanging));
         return isTooOld ? new PeerFailure(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.") : null;
     }
 
@@ -55,8 +56,8 @@ internal sealed class RingEpochGate(IMembership membership, RestoredBackupCheck 
     /// Returns whether a request comes from a node that has just left the cluster voluntarily and is still finishing a client's request.
     /// Such a request is safe to serve if it carries none of the sender's stored data, and the sender's ring view is at most one epoch old.
     /// </summary>
-    private static bool IsFinishingClientRequest(MemberRecord? sender, PeerRequest request, ClusterView view) =>
+    private static bool IsFinalRequestOfDepartedNode(MemberRecord? sender, PeerRequest request, ClusterView view) =>
         sender is { State: MemberState.Left, IsRemoved: false }
         && request is ReadReplica or CoordinateOperation
-        && request.Epoch + 1 >= view.Epoch;
+        && request.RingEpoch + 1 >= view.RingEpoch;
 }

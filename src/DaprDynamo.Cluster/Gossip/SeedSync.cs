@@ -10,8 +10,8 @@ namespace DaprDynamo.Cluster.Gossip;
 /// </summary>
 internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterBootstrapper bootstrapper, MemberSync sync)
 {
-    private static readonly TimeSpan MinDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MinSyncInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxSyncInterval = TimeSpan.FromSeconds(15);
 
     private readonly TimeSpan _unreachableTimeout =
         TimeSpan.FromMilliseconds(2 * (node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs));
@@ -19,18 +19,18 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
 
     internal async Task RunAsync(CancellationToken stopping)
     {
-        var delay = MinDelay;
+        var delay = MinSyncInterval;
         while (true)
         {
             await Task.Delay(delay, node.Time, stopping);
             if (node.Members.OwnRecord is { IsInCluster: true } && node.Members.Current.MemberIds.Any(IsUnreachable))
             {
                 await SyncAsync(stopping);
-                delay = delay * 2 < MaxDelay ? delay * 2 : MaxDelay;
+                delay = delay * 2 < MaxSyncInterval ? delay * 2 : MaxSyncInterval;
             }
             else
             {
-                delay = MinDelay;
+                delay = MinSyncInterval;
             }
         }
     }
@@ -46,7 +46,8 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
         var reachable =
             view.MemberIds.Where(nodeId => nodeId != node.SelfId && !IsUnreachable(nodeId)).Select(nodeId => view.Members[nodeId].Address);
         var skipped = reachable.Append(node.Members.Address).ToHashSet();
-        var batches = discovered.Seeds.Where(seed => !skipped.Contains(seed.Address)).Chunk(node.Options.Capacity.ConcurrentSeeds).ToList();
+        var batches =
+            discovered.Seeds.Where(seed => !skipped.Contains(seed.Address)).Chunk(node.Options.Capacity.MaxConcurrentSeedRequests).ToList();
         if (batches.Count > 0)
         {
             var round = Interlocked.Increment(ref _syncRoundCount) - 1;

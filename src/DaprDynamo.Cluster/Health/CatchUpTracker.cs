@@ -20,19 +20,19 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     /// The longest time that this node stays unready while it catches up from peers that were down at the same time. Without this limit, a
     /// restart of the whole cluster would leave every node unready for the minutes that it takes to compare large stores.
     /// </summary>
-    private static readonly TimeSpan SharedOutageTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxCatchUpTimeAfterJointOutage = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ClusterTimeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _peerTimeout =
         TimeSpan.FromMilliseconds(node.Options.MembershipSyncTimeoutMs + node.Options.HeartbeatIntervalMs);
     private volatile StepResult _progress = CheckingForMissedWrites;
-    private volatile int _diskFaultsHandled;
+    private volatile int _handledDiskFaultCount;
 
     /// <summary>A message that says why the node has not yet caught up on the writes that it missed; null once it has caught up.</summary>
     internal string? WaitReason => (HasNewDiskFault ? CheckingForMissedWrites : _progress).WaitReason;
 
-    private bool HasNewDiskFault => node.Disk.FaultCount != _diskFaultsHandled;
+    private bool HasNewDiskFault => node.Disk.FaultCount != _handledDiskFaultCount;
 
     /// <summary>Runs the background loop that tracks whether the node has received the writes that it missed during an outage.</summary>
     /// <param name="isOtherwiseReady">Whether the node has joined, holds its partitions and reaches enough members.</param>
@@ -47,7 +47,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
             if (HasNewDiskFault || node.Disk.IsFaulty)
             {
                 _progress = CheckingForMissedWrites;
-                _diskFaultsHandled = node.Disk.FaultCount;
+                _handledDiskFaultCount = node.Disk.FaultCount;
                 var now = node.Time.GetTimestamp();
                 attempt = new Attempt(now, comparedSince: now);
             }
@@ -66,24 +66,25 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     /// <returns>Done if the node has caught up; otherwise what it is still waiting for.</returns>
     private StepResult CheckCatchUpProgress(Attempt attempt, ClusterView view, bool isOtherwiseReady)
     {
-        var live = view.MemberIds.Where(nodeId => nodeId != node.SelfId && IsLive(nodeId, attempt)).ToList();
+        var live = view.MemberIds.Where(nodeId => nodeId != node.SelfId && IsPeerHealthy(nodeId, attempt)).ToList();
         var responding = live.FindAll(nodeId => peers[nodeId] is not null);
-        responding.ForEach(nodeId => attempt.WasDownTogetherByPeer.TryAdd(nodeId, peers.HealthOf(nodeId) is { IsCatchingUp: true }));
+        responding.ForEach(nodeId => attempt.WasAlsoCatchingUpByPeer.TryAdd(nodeId, peers.HealthOf(nodeId) is { IsCatchingUp: true }));
         if (!isOtherwiseReady)
         {
-            attempt.WaitingSince = node.Time.GetTimestamp();
+            attempt.WaitingForCatchUpSince = node.Time.GetTimestamp();
             return CheckingForMissedWrites;
         }
 
-        attempt.PeersWithoutHints.UnionWith(responding.Where(nodeId => peers.HealthOf(nodeId) is not { HasHintsForSender: true }));
+        attempt.PeersWithNoHintsForThisNode.UnionWith(
+            responding.Where(nodeId => peers.HealthOf(nodeId) is not { HasHintsForSender: true }));
         var uncompared =
-            live.FindAll(nodeId => attempt.MinComparisonStartedAt is { } since && HasUncomparedPartitions(view, nodeId, since));
-        uncompared.ForEach(exchanges.Expedite);
+            live.FindAll(nodeId => attempt.EarliestValidAntiEntropyStart is { } since && HasUncomparedPartitions(view, nodeId, since));
+        uncompared.ForEach(exchanges.ExpediteExchangeWith);
 
-        var awaited = live.FindAll(nodeId => uncompared.Contains(nodeId) || !attempt.PeersWithoutHints.Contains(nodeId));
-        if (node.Time.GetElapsedTime(attempt.WaitingSince) >= SharedOutageTimeout)
+        var awaited = live.FindAll(nodeId => uncompared.Contains(nodeId) || !attempt.PeersWithNoHintsForThisNode.Contains(nodeId));
+        if (node.Time.GetElapsedTime(attempt.WaitingForCatchUpSince) >= MaxCatchUpTimeAfterJointOutage)
         {
-            awaited.RemoveAll(attempt.WasDownTogetherByPeer.GetValueOrDefault);
+            awaited.RemoveAll(attempt.WasAlsoCatchingUpByPeer.GetValueOrDefault);
         }
 
         if (awaited.Count == 0)
@@ -103,7 +104,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     private StepResult CheckClusterTime(Attempt attempt, ClusterView view, int livePeers)
     {
         var mayLearnTime = (livePeers + 1) * 2 > view.MemberIds.Length
-            && node.Time.GetElapsedTime(attempt.WaitingSince) < ClusterTimeTimeout;
+            && node.Time.GetElapsedTime(attempt.WaitingForCatchUpSince) < ClusterTimeTimeout;
         return mayLearnTime && !node.ClusterTime.IsKnown
             ? StepResult.Blocked("The node is waiting for the other members to confirm the cluster time.")
             : StepResult.Done;
@@ -113,7 +114,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     /// Returns whether this node should wait for a peer while it catches up on missed writes. It waits only for a peer that has responded
     /// recently and has a working disk, because any other peer might never deliver its hints or complete an anti-entropy comparison.
     /// </summary>
-    private bool IsLive(string nodeId, Attempt attempt)
+    private bool IsPeerHealthy(string nodeId, Attempt attempt)
     {
         var timeSinceResponse = peers.TimeSinceResponse(nodeId) ?? node.Time.GetElapsedTime(attempt.StartedAt);
         return timeSinceResponse < _peerTimeout && peers.HealthOf(nodeId) is not { IsDiskFaulty: true };
@@ -126,7 +127,8 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     private bool HasUncomparedPartitions(ClusterView view, string nodeId, long since) => peers.HealthOf(nodeId) is not { IsRefilling: true }
         && view.PartitionsSharedBy(node.SelfId, nodeId)
             .Any(partition =>
-                !ledger.NeedsRefill(partition) && !(exchanges.CompletedComparisons.Find(nodeId, partition)?.StartedAt >= since));
+                !ledger.NeedsRefillAfterDataLoss(partition)
+                    && !(exchanges.CompletedComparisons.FindLatestComparison(nodeId, partition)?.StartedAt >= since));
 
     /// <summary>The progress of catching up on the writes that the node missed during one outage.</summary>
     private sealed class Attempt(long startedAt, long? comparedSince)
@@ -137,19 +139,19 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
         /// An anti-entropy comparison counts towards the catch-up only if it started at or after this timestamp; null if no comparison is
         /// needed.
         /// </summary>
-        internal long? MinComparisonStartedAt => comparedSince;
+        internal long? EarliestValidAntiEntropyStart => comparedSince;
 
         /// <summary>
         /// The timestamp since which this node has been ready in every respect except for catching up on the writes that it missed.
         /// </summary>
-        internal long WaitingSince { get; set; } = startedAt;
+        internal long WaitingForCatchUpSince { get; set; } = startedAt;
 
-        internal HashSet<string> PeersWithoutHints { get; } = new(StringComparer.Ordinal);
+        internal HashSet<string> PeersWithNoHintsForThisNode { get; } = new(StringComparer.Ordinal);
 
         /// <summary>
         /// For each peer, whether the peer was itself catching up after an outage when it first responded. If so, it was presumably down at
         /// the same time as this node, so this node waits for it only for a limited time.
         /// </summary>
-        internal Dictionary<string, bool> WasDownTogetherByPeer { get; } = new(StringComparer.Ordinal);
+        internal Dictionary<string, bool> WasAlsoCatchingUpByPeer { get; } = new(StringComparer.Ordinal);
     }
 }

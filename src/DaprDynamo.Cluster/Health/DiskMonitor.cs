@@ -37,7 +37,8 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
             await Task.Delay(SampleInterval, node.Time, stopping);
             var disk = node.Disk;
             int[] withoutProgress =
-                [disk.ReadActivity.Sample(), disk.RecordWriteActivity.Sample(store.MaintenanceSteps), disk.OtherWriteActivity.Sample()];
+                [disk.ReadActivity.SampleConsecutiveStalls(), disk.RecordWriteActivity.SampleConsecutiveStalls(
+                    store.CompletedMaintenanceStepCount), disk.NonRecordWriteActivity.SampleConsecutiveStalls()];
             disk.SetStalled(withoutProgress.Max() >= _samplesUntilStalled);
             if (_probe.IsCompleted && IsProbeDue())
             {
@@ -53,7 +54,7 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
     private bool IsProbeDue() => node.Time.GetElapsedTime(_probedAt) >= ProbeInterval || MayHaveRecovered(node.Disk.Failure);
 
     private bool MayHaveRecovered(DiskHealth.Error? failure) =>
-        failure is not null && store.Failure is null && node.Time.GetElapsedTime(failure.At) >= ErrorFreeTimeUntilRecovered;
+        failure is not null && store.PermanentFailureReason is null && node.Time.GetElapsedTime(failure.At) >= ErrorFreeTimeUntilRecovered;
 
     private async Task ProbeAsync(CancellationToken stopping)
     {
@@ -84,7 +85,7 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
 
     private void UpdateAlerts()
     {
-        var problem = node.Disk.Problem;
+        var problem = node.Disk.FaultDescription;
         UpdateDiskAlert(
             node.SelfId,
             problem is null ? null : $"{node.SelfId} is not ready, so other replicas handle the requests for its keys. {problem}");

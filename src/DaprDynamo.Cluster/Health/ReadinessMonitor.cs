@@ -27,7 +27,7 @@ internal sealed class ReadinessMonitor(
         gossip.NotServingReason ?? (node.Members.OwnRecord is { State: MemberState.Left } ? $"{node.SelfId} has left the cluster." : null);
 
     /// <summary>A message that says why the node is not ready; null if it is ready.</summary>
-    internal string? NotReadyReason => node.Disk.Problem ?? DescribeMembershipProblem() ?? catchUp.WaitReason;
+    internal string? NotReadyReason => node.Disk.FaultDescription ?? DescribeMembershipProblem() ?? catchUp.WaitReason;
 
     internal Task RunAsync(CancellationToken stopping) => catchUp.RunAsync(() => DescribeMembershipProblem() is null, stopping);
 
@@ -36,7 +36,7 @@ internal sealed class ReadinessMonitor(
         node.Disk.State,
         IsReady: NotReadyReason is null,
         IsCatchingUp: catchUp.WaitReason is not null,
-        ledger.IsRefilling,
+        ledger.IsRefillingAfterDataLoss,
         hints.HadHintsAtLastCount(senderId));
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed class ReadinessMonitor(
 
             // Report that the node is still joining. The second pattern matches the last phase of a join, in which the member's state is
             // already Ready, but it has a ring change in progress and no tokens yet.
-            { State: MemberState.Pending } or { Phase: not ChangePhase.None, Tokens.IsEmpty: true } =>
+            { State: MemberState.Pending } or { RingChangePhase: not ChangePhase.None, Tokens.IsEmpty: true } =>
                 "The node is joining the ring and copying its partitions.",
             _ => transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining
                 ? $"The node lost its data and must still copy {remaining} partitions from the other replicas."

@@ -22,10 +22,10 @@ internal sealed class StopCheck(
     ReplicaClient replicas,
     ExchangeScheduler exchanges)
 {
-    // How long the check waits for heartbeats. Together with ComparisonTimeout, it stays below the admin client's default timeout of five
-    // seconds.
+    // How long the check waits for heartbeats. Together with AntiEntropyComparisonTimeout, it stays below the admin client's default
+    // timeout of five seconds.
     private static readonly TimeSpan HeartbeatTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AntiEntropyComparisonTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -33,14 +33,14 @@ internal sealed class StopCheck(
     /// The longest time between two ok-to-stop requests for which the second request can reuse the anti-entropy comparisons made since the
     /// first. After a longer gap, the comparisons start over.
     /// </summary>
-    private static readonly TimeSpan MaxGapBetweenRequests = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxIdleTimeToReuseComparison = TimeSpan.FromSeconds(10);
 
-    private volatile Comparison? _comparison;
+    private volatile AntiEntropyComparison? _antiEntropyComparison;
 
     internal async Task<StopReport> RunAsync(CancellationToken cancellationToken)
     {
         var view = node.Members.Current;
-        if (StopRules.EvaluateMembership(view, node.SelfId, changes.HasLeft, gossip.NotServingReason) is { } verdict)
+        if (StopRules.EvaluateMembership(view, node.SelfId, changes.HasLeftCluster, gossip.NotServingReason) is { } verdict)
         {
             return new(verdict, verdict);
         }
@@ -56,16 +56,16 @@ internal sealed class StopCheck(
         var loseDisk = rules.EvaluateDiskLoss(hintCounts, static (_, _) => new(Safety.Safe));
         if (loseDisk.Safety == Safety.Safe)
         {
-            var since = GetOrRenewComparisonStartTime(view, responses);
-            loseDisk = await AwaitComparisonAsync(rules, since, cancellationToken);
+            var since = GetOrResetAntiEntropyCutoff(view, responses);
+            loseDisk = await WaitForAntiEntropyAsync(rules, since, cancellationToken);
         }
 
         if (loseDisk.Safety != Safety.Unknown)
         {
-            _comparison = null;
+            _antiEntropyComparison = null;
         }
 
-        return node.Members.Current.Epoch == view.Epoch
+        return node.Members.Current.RingEpoch == view.RingEpoch
             ? new(rules.EvaluateStop(node.Options.SloppyQuorum), loseDisk)
             : CreateRingChangedReport();
     }
@@ -99,20 +99,21 @@ internal sealed class StopCheck(
     /// request was too long ago.
     /// </summary>
     /// <returns>The time, as a timestamp.</returns>
-    private long GetOrRenewComparisonStartTime(ClusterView view, Dictionary<string, Pong?> responses)
+    private long GetOrResetAntiEntropyCutoff(ClusterView view, Dictionary<string, Pong?> responses)
     {
         var now = node.Time.GetTimestamp();
-        var fingerprint = responses.Values.Aggregate(view.Digest, static (sum, response) => sum ^ (response?.Clock.Session ?? 0));
-        var earlier = _comparison;
-        var isContinued = earlier?.Fingerprint == fingerprint && node.Time.GetElapsedTime(earlier.RequestedAt) <= MaxGapBetweenRequests;
+        var fingerprint = responses.Values.Aggregate(view.MembershipDigest, static (sum, response) => sum ^ (response?.Clock.Session ?? 0));
+        var earlier = _antiEntropyComparison;
+        var isContinued = earlier?.Fingerprint == fingerprint
+            && node.Time.GetElapsedTime(earlier.RequestedAt) <= MaxIdleTimeToReuseComparison;
         var startedAt = isContinued ? earlier!.StartedAt : now;
-        _comparison = new(fingerprint, startedAt, RequestedAt: now);
+        _antiEntropyComparison = new(fingerprint, startedAt, RequestedAt: now);
         return startedAt;
     }
 
-    private async Task<StopVerdict> AwaitComparisonAsync(StopRules rules, long since, CancellationToken cancellationToken)
+    private async Task<StopVerdict> WaitForAntiEntropyAsync(StopRules rules, long since, CancellationToken cancellationToken)
     {
-        var deadline = Deadline.After(ComparisonTimeout, node.Time);
+        var deadline = Deadline.After(AntiEntropyComparisonTimeout, node.Time);
         while (true)
         {
             var uncompared = new SortedSet<string>(StringComparer.Ordinal);
@@ -126,7 +127,7 @@ internal sealed class StopCheck(
 
             foreach (var nodeId in uncompared)
             {
-                exchanges.Expedite(nodeId);
+                exchanges.ExpediteExchangeWith(nodeId);
             }
 
             await Task.Delay(PollInterval, node.Time, cancellationToken);
@@ -145,7 +146,7 @@ internal sealed class StopCheck(
                 $"The disk of {node.SelfId} is stalled or failing, so its data cannot be compared with the other replicas.");
         }
 
-        var pass = exchanges.CompletedComparisons.Find(nodeId, partition);
+        var pass = exchanges.CompletedComparisons.FindLatestComparison(nodeId, partition);
         var isRecent = pass?.StartedAt >= since;
         if (isRecent && pass is { IsTwoWay: true })
         {
@@ -158,5 +159,5 @@ internal sealed class StopCheck(
             : $"{node.SelfId} is still comparing its data with {nodeId}. Repeat the check every few seconds.");
     }
 
-    private sealed record Comparison(ulong Fingerprint, long StartedAt, long RequestedAt);
+    private sealed record AntiEntropyComparison(ulong Fingerprint, long StartedAt, long RequestedAt);
 }

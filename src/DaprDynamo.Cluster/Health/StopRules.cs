@@ -31,10 +31,10 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
         { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
         { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it from the other replicas."),
-        { Status.IncompletePartitions: > 0 } => new(
+        { Status.IncompletePartitionCount: > 0 } => new(
             Safety.Unsafe, $"{nodeId} has incomplete copies of some partitions. See /admin/members."),
         { Health.IsReady: false } => new(Safety.Unsafe, $"{nodeId} is not ready."),
-        _ when response.Status.ViewDigest != view.Digest =>
+        _ when response.Status.ViewDigest != view.MembershipDigest =>
             new(Safety.Unknown, $"The member list of {nodeId} differs from this node's list."),
         _ => new(Safety.Safe),
     };
@@ -73,7 +73,8 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
 
     /// <summary>Whether every partition keeps a majority of its replicas, and its read and write quorums, without this node.</summary>
     /// <param name="isSloppy">Whether fallbacks count towards a quorum.</param>
-    internal StopVerdict EvaluateStop(bool isSloppy) => CombineRisks(Partitions.SelectMany(partition => RisksOfStop(partition, isSloppy)));
+    internal StopVerdict EvaluateStop(bool isSloppy) =>
+        CombineRisks(Partitions.SelectMany(partition => RisksOfStoppingNode(partition, isSloppy)));
 
     /// <summary>
     /// Evaluates whether this node can safely lose its disk. The other replicas must hold all of its data, and enough of them must be
@@ -85,9 +86,9 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     internal StopVerdict EvaluateDiskLoss(IReadOnlyDictionary<string, long> hints, Func<string, int, PeerSafety> compare) =>
         CombineRisks(Partitions.SelectMany(partition => RisksOfDiskLoss(partition, compare)).Concat(hints.SelectMany(RisksOfLosingHints)));
 
-    private IEnumerable<Risk> RisksOfStop(int partition, bool isSloppy)
+    private IEnumerable<Risk> RisksOfStoppingNode(int partition, bool isSloppy)
     {
-        var list = view.Placement.PreferenceListOf(partition);
+        var list = view.ReadPlacement.PreferenceListOf(partition);
         var replicas = list.ReplicaIds;
         var quorum = Math.Min(replicas.Length, Math.Max(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum));
         var forQuorum = (isSloppy ? list.AllMemberIds : replicas).Remove(selfId);
@@ -105,7 +106,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
 
     private IEnumerable<Risk> RisksOfDiskLoss(int partition, Func<string, int, PeerSafety> compare)
     {
-        var replicas = view.Placement.PreferenceListOf(partition).ReplicaIds;
+        var replicas = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
         if (!replicas.Contains(selfId))
         {
             return [];

@@ -32,7 +32,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
 
             // Return the page, unless too few replicas listed some partitions and the ring changed during the listing. In that case,
             // members with the newer ring may have rejected the request, so retry with the new ring while time remains.
-            if (page.UncertainPartitions.IsEmpty || node.Members.Current.Epoch == lease.View.Epoch || deadline.HasPassed(node.Time))
+            if (page.PartitionsBelowReadQuorum.IsEmpty || node.Members.Current.RingEpoch == lease.View.RingEpoch
+                || deadline.HasPassed(node.Time))
             {
                 return page;
             }
@@ -110,7 +111,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
         else
         {
-            foreach (var (key, failure) in await ResolveDoubtfulKeysAsync(view, found, deadline, cancellationToken))
+            foreach (var (key, failure) in await RereadUnconfirmedKeysAsync(view, found, deadline, cancellationToken))
             {
                 if (key is { } live)
                 {
@@ -120,18 +121,18 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
                 if (failure is not null)
                 {
                     uncertain = uncertain.Add(view.Settings.Space.PartitionOf(key!.Value.Key));
-                    isTimeUnknown |= failure.IsTimeUnknown;
+                    isTimeUnknown |= failure.IsClusterTimeUnknown;
                 }
             }
         }
 
         return new KeyPage(
             keys.ToImmutable(),
-            isTruncated ? found[^1].Key.Key : pages.CompleteUpTo,
+            isTruncated ? found[^1].Key.Key : pages.LastKeyCoveredByAllPages,
             [.. Enumerable.Range(0, view.Settings.Space.Count).Where(partition => pages.GetMembersThatListed(partition).IsEmpty)])
         {
-            UncertainPartitions = [.. uncertain],
-            IsTimeUnknown = isTimeUnknown,
+            PartitionsBelowReadQuorum = [.. uncertain],
+            IsClusterTimeUnknown = isTimeUnknown,
         };
     }
 
@@ -147,7 +148,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     /// their TTL may have been extended since they were listed.
     /// </summary>
     /// <returns>The keys in order, with null for those without a value. A key that could not be read comes with the failure.</returns>
-    private async Task<(ListedKey? Key, OperationResult? Failure)[]> ResolveDoubtfulKeysAsync(
+    private async Task<(ListedKey? Key, OperationResult? Failure)[]> RereadUnconfirmedKeysAsync(
         ClusterView view, IReadOnlyList<(ListedKey Key, bool IsAgreed)> found, Deadline deadline, CancellationToken cancellationToken)
     {
         var resolved = new (ListedKey? Key, OperationResult? Failure)[found.Count];

@@ -61,7 +61,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
 
     /// <summary>How many replicas must list a partition: the read quorum R, or all of its replicas if it has fewer.</summary>
     internal static int RequiredReplicas(ClusterView view, int partition) =>
-        Math.Max(1, Math.Min(view.Settings.Quorum.ReadQuorum, view.Placement.PreferenceListOf(partition).ReplicaIds.Length));
+        Math.Max(1, Math.Min(view.Settings.Quorum.ReadQuorum, view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length));
 
     /// <summary>
     /// Chooses which members to ask next for the partitions that too few replicas have listed. Members that are suspected to be down are
@@ -104,7 +104,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
 
             uncovered.RemoveAll(part => part.Missing <= pass);
 
-            IEnumerable<string> UnusedReplicasOf(int partition) => view.Placement.PreferenceListOf(partition).ReplicaIds
+            IEnumerable<string> UnusedReplicasOf(int partition) => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds
                 .Where(nodeId => !pages.GetMembersThatListed(partition).Contains(nodeId) && !IsAssigned(nodeId, partition));
 
             bool IsAssigned(string nodeId, int partition) => assigned.TryGetValue(nodeId, out var own) && own.Contains(partition);

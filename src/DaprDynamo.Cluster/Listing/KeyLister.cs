@@ -27,7 +27,7 @@ internal sealed class KeyLister(
             return new PeerFailure(PeerFailureKind.Refused, "Unknown partitions, or too many keys requested.");
         }
 
-        if (request.Partitions.Any(ledger.NeedsRefill))
+        if (request.Partitions.Any(ledger.NeedsRefillAfterDataLoss))
         {
             return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying some of the partitions.");
         }
@@ -51,12 +51,12 @@ internal sealed class KeyLister(
         var cursors = new PriorityQueue<PartitionCursor, CursorPosition>(Comparer<CursorPosition>.Create(Compare));
         foreach (var partition in request.Partitions)
         {
-            var cursor = new PartitionCursor(records, partition, request.Prefix, GetScanStartKey(request), limits.ListScanKeys);
+            var cursor = new PartitionCursor(records, partition, request.Prefix, GetScanStartKey(request), limits.MaxKeysPerListScan);
             cursors.Enqueue(cursor, cursor.Position);
         }
 
         var listed = ImmutableArray.CreateBuilder<ListedKey>();
-        if (BeginsAtPrefix(request) && await FindKeyEqualToPrefixAsync(request, cancellationToken) is { } prefix)
+        if (IsFirstPageOfPrefix(request) && await FindKeyEqualToPrefixAsync(request, cancellationToken) is { } prefix)
         {
             listed.Add(prefix);
         }
@@ -71,7 +71,7 @@ internal sealed class KeyLister(
             {
                 listed.Add(next.Take());
             }
-            else if (deadline.HasPassed(time) || (deleted >= limits.ListSkippedKeys && position.Key != start))
+            else if (deadline.HasPassed(time) || (deleted >= limits.MaxTombstonesSkippedPerPage && position.Key != start))
             {
                 return position.Key is { } upTo && upTo != start
                     ? new KeysListed(listed.ToImmutable(), upTo)
@@ -91,10 +91,10 @@ internal sealed class KeyLister(
         return new KeysListed(listed.ToImmutable(), ScannedUpTo: null);
     }
 
-    private static bool BeginsAtPrefix(ListKeys request) =>
+    private static bool IsFirstPageOfPrefix(ListKeys request) =>
         request.Prefix is { } prefix && (request.After is null || request.After < prefix);
 
-    private static Key? GetScanStartKey(ListKeys request) => BeginsAtPrefix(request) ? request.Prefix : request.After;
+    private static Key? GetScanStartKey(ListKeys request) => IsFirstPageOfPrefix(request) ? request.Prefix : request.After;
 
     /// <summary>
     /// Looks up the key that is exactly equal to the listing's prefix. Partition scans return only keys after their starting point, the
@@ -126,13 +126,13 @@ internal sealed class KeyLister(
     private sealed class PartitionCursor(LocalRecords records, int partition, Key? prefix, Key? start, int maxScanSize)
     {
         // The first scan reads a single record, because most partitions turn out to have no key in the page's range.
-        private const int FirstScanSize = 1;
-        private const int DefaultScanSize = 16;
+        private const int FirstScanRecordCount = 1;
+        private const int DefaultScanRecordCount = 16;
 
         private readonly Queue<ListedKey> _buffer = new();
         private Key? _scannedUpTo = start;
         private bool _isFullyScanned;
-        private int _scanSize = FirstScanSize;
+        private int _scanRecordCount = FirstScanRecordCount;
 
         internal CursorPosition Position =>
             _buffer.TryPeek(out var next) ? new(next.Key, IsLoaded: true) : new(_scannedUpTo, IsLoaded: false);
@@ -145,7 +145,7 @@ internal sealed class KeyLister(
         /// <returns>How many of the records were tombstones.</returns>
         internal async Task<int> ScanAsync(CancellationToken cancellationToken)
         {
-            var found = await records.ScanKeysAsync(partition, _scannedUpTo, _scanSize, cancellationToken);
+            var found = await records.ScanKeysAsync(partition, _scannedUpTo, _scanRecordCount, cancellationToken);
             foreach (var key in found.Keys)
             {
                 if (IsPastPrefix(key.Key))
@@ -162,8 +162,9 @@ internal sealed class KeyLister(
 
             // Choose the size of the next scan. If this one found only tombstones, more are likely to follow, so scan more records at a
             // time.
-            _scanSize = Math.Min(_buffer.Count == 0 ? Math.Max(_scanSize * 4, DefaultScanSize) : DefaultScanSize, maxScanSize);
-            return found.Deleted;
+            _scanRecordCount =
+                Math.Min(_buffer.Count == 0 ? Math.Max(_scanRecordCount * 4, DefaultScanRecordCount) : DefaultScanRecordCount, maxScanSize);
+            return found.TombstoneCount;
         }
 
         private bool IsPastPrefix(Key key) => prefix is not null && !key.Utf8.Span.StartsWith(prefix.Utf8.Span);

@@ -18,7 +18,7 @@ internal sealed class KeyPageMerger(PartitionSpace space, int limit)
         [.. Enumerable.Repeat(ImmutableArray<string>.Empty, space.Count)];
 
     /// <summary>The key up to which every member's page is complete; null if all pages reach the end of the range.</summary>
-    internal Key? CompleteUpTo { get; private set; }
+    internal Key? LastKeyCoveredByAllPages { get; private set; }
 
     /// <summary>Returns the IDs of the members that have returned a page of keys for a ring partition.</summary>
     internal ImmutableArray<string> GetMembersThatListed(int partition) => _listingMembersByPartition[partition];
@@ -37,31 +37,32 @@ internal sealed class KeyPageMerger(PartitionSpace space, int limit)
         foreach (var key in page.Keys)
         {
             ref var reports = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, key.Key, out var isKnown);
-            reports = isKnown ? reports.With(key) : new KeyReports(key, Members: 1, AreEqual: true);
+            reports = isKnown ? reports.With(key) : new KeyReports(key, ReportingMemberCount: 1, AllReportsAgree: true);
         }
 
         // Find the key up to which this member's page is complete. The merged result must end at the lowest such key of all members,
         // because later keys of this member would be missing from it.
         var upTo = page.ScannedUpTo ?? (page.Keys.Length >= limit ? page.Keys[^1].Key : null);
-        if (upTo is not null && (CompleteUpTo is null || upTo < CompleteUpTo))
+        if (upTo is not null && (LastKeyCoveredByAllPages is null || upTo < LastKeyCoveredByAllPages))
         {
-            CompleteUpTo = upTo;
+            LastKeyCoveredByAllPages = upTo;
         }
     }
 
     /// <summary>
-    /// Returns the keys up to <see cref="CompleteUpTo"/> in byte order. A key's <c>IsAgreed</c> is true if all members that listed its
-    /// partition reported the key identically.
+    /// Returns the keys up to <see cref="LastKeyCoveredByAllPages"/> in byte order. A key's <c>IsAgreed</c> is true if all members that
+    /// listed its partition reported the key identically.
     /// </summary>
     internal IReadOnlyList<(ListedKey Key, bool IsAgreed)> GetSortedKeys()
     {
         var complete = new List<(ListedKey Key, bool IsAgreed)>(_keys.Count);
         foreach (var (key, reports) in _keys)
         {
-            if (CompleteUpTo is null || key <= CompleteUpTo)
+            if (LastKeyCoveredByAllPages is null || key <= LastKeyCoveredByAllPages)
             {
                 complete.Add(
-                    (reports.Key, reports.AreEqual && reports.Members == _listingMembersByPartition[space.PartitionOf(key)].Length));
+                    (reports.Key, reports.AllReportsAgree
+                        && reports.ReportingMemberCount == _listingMembersByPartition[space.PartitionOf(key)].Length));
             }
         }
 
@@ -71,12 +72,12 @@ internal sealed class KeyPageMerger(PartitionSpace space, int limit)
 
     /// <summary>What the members' listings say about one key, combined.</summary>
     /// <param name="Key">The key and its metadata, from the first member that listed it.</param>
-    /// <param name="Members">How many members listed the key.</param>
-    /// <param name="AreEqual">Whether all of them listed the same metadata, apart from the modification time, which differs per
+    /// <param name="ReportingMemberCount">How many members listed the key.</param>
+    /// <param name="AllReportsAgree">Whether all of them listed the same metadata, apart from the modification time, which differs per
     /// replica.</param>
-    private readonly record struct KeyReports(ListedKey Key, int Members, bool AreEqual)
+    private readonly record struct KeyReports(ListedKey Key, int ReportingMemberCount, bool AllReportsAgree)
     {
         internal KeyReports With(ListedKey other) =>
-            new(Key, Members + 1, AreEqual && other with { ChangedAtMs = Key.ChangedAtMs } == Key);
+            new(Key, ReportingMemberCount + 1, AllReportsAgree && other with { ChangedAtMs = Key.ChangedAtMs } == Key);
     }
 }

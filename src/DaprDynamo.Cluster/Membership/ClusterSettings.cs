@@ -10,5 +10,6 @@ namespace DaprDynamo.Cluster.Membership;
 public sealed record ClusterSettings(string Name, PartitionSpace Space, QuorumSettings Quorum)
 {
     /// <summary>The name, Q and N as one string. Nodes compare it in their handshake, and reject a peer whose identity differs.</summary>
-    public string Identity => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Name}/Q{Space.Count}/N{Quorum.Replicas}");
+    public string HandshakeIdentity =>
+        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Name}/Q{Space.Count}/N{Quorum.Replicas}");
 }

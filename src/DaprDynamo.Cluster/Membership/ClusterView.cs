@@ -21,9 +21,9 @@ public sealed class ClusterView
         Members = members.ToImmutableSortedDictionary(member => member.NodeId, member => member, StringComparer.Ordinal);
         Ring = RingTransition.Of(settings.Space, settings.Quorum.Replicas, [.. Members.Values]);
         MemberIds = [.. Members.Values.Where(member => member.IsInCluster).Select(member => member.NodeId)];
-        ChangingMembers = [.. Members.Values.Where(member => member.Phase != ChangePhase.None)];
-        Epoch = Members.Values.Aggregate(0UL, (sum, member) => sum + member.RingChangeStepCount);
-        Digest = ComputeDigest(Members.Values);
+        ChangingMembers = [.. Members.Values.Where(member => member.RingChangePhase != ChangePhase.None)];
+        RingEpoch = Members.Values.Aggregate(0UL, (sum, member) => sum + member.RingChangeStepCount);
+        MembershipDigest = ComputeDigest(Members.Values);
         _writeGroups = [.. Enumerable.Range(0, settings.Space.Count).Select(ComputeWriteGroups)];
     }
 
@@ -37,7 +37,7 @@ public sealed class ClusterView
     public RingTransition Ring { get; }
 
     /// <summary>The assignment of partitions to members that reads use.</summary>
-    public Placement Placement => Ring.ReadRing;
+    public Placement ReadPlacement => Ring.ReadRing;
 
     /// <summary>The IDs of the members that have not left, in ordinal order.</summary>
     public ImmutableArray<string> MemberIds { get; }
@@ -49,16 +49,16 @@ public sealed class ClusterView
     public ImmutableArray<MemberRecord> ChangingMembers { get; }
 
     /// <summary>The ring epoch: a version number that increases with every step of a ring change.</summary>
-    public ulong Epoch { get; }
+    public ulong RingEpoch { get; }
 
     /// <summary>
     /// A hash of the versions of all member records in this view. Gossip compares it to detect that two nodes' views of the membership
     /// differ.
     /// </summary>
-    public ulong Digest { get; }
+    public ulong MembershipDigest { get; }
 
     /// <summary>Returns a key's replicas, primary first, and the fallback members that replace unreachable replicas.</summary>
-    public PreferenceList PreferenceListOf(Key key) => Placement.PreferenceListOf(Settings.Space.PartitionOf(key));
+    public PreferenceList PreferenceListOf(Key key) => ReadPlacement.PreferenceListOf(Settings.Space.PartitionOf(key));
 
     /// <summary>
     /// Returns the replica sets in each of which a write of the key must reach its quorum. Normally there is one set. While the key's
@@ -88,8 +88,8 @@ public sealed class ClusterView
     /// currently serves reads.
     /// </summary>
     internal IEnumerable<int> PartitionsSharedBy(string nodeId, string otherId) => Enumerable.Range(0, Settings.Space.Count)
-        .Where(partition => Placement.PreferenceListOf(partition).ReplicaIds.Contains(nodeId))
-        .Where(partition => Placement.PreferenceListOf(partition).ReplicaIds.Contains(otherId));
+        .Where(partition => ReadPlacement.PreferenceListOf(partition).ReplicaIds.Contains(nodeId))
+        .Where(partition => ReadPlacement.PreferenceListOf(partition).ReplicaIds.Contains(otherId));
 
     /// <summary>
     /// Returns whether every member supports a feature, including members that are down. A node may store or send data that needs the

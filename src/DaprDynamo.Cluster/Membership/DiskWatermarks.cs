@@ -90,7 +90,7 @@ internal sealed class DiskWatermarks
     /// Raises this node's watermark above both its current value and the given one. The new value becomes visible only after it is durable.
     /// </summary>
     /// <exception cref="StoreException">The write failed.</exception>
-    internal Task RaiseAsync(ulong above) => SaveAsync(own => Math.Max(own, above) + 1);
+    internal Task RaiseOwnWatermarkAsync(ulong above) => SaveAsync(own => Math.Max(own, above) + 1);
 
     /// <summary>
     /// Persists the rollback-detection counters (watermarks) that the peers have reported, if any has increased since the last write.

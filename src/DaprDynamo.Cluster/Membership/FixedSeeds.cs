@@ -33,5 +33,5 @@ public sealed class FixedSeeds(IReadOnlyList<Seed> seeds, bool isSelfFirst) : ID
 
     /// <inheritdoc/>
     public Task<DiscoveryResult> DiscoverAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(new DiscoveryResult(seeds) { IsSelfFirst = isSelfFirst });
+        Task.FromResult(new DiscoveryResult(seeds) { IsSelfFirstSeed = isSelfFirst });
 }

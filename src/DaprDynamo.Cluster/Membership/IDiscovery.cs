@@ -10,13 +10,13 @@ namespace DaprDynamo.Cluster.Membership;
 public sealed record DiscoveryResult(IReadOnlyList<Seed> Seeds, string? Error = null)
 {
     /// <summary>Whether this node was the first entry of the seed list, which gives it priority as the bootstrap node.</summary>
-    public bool IsSelfFirst { get; init; }
+    public bool IsSelfFirstSeed { get; init; }
 
     /// <summary>
     /// Whether some seeds are DNS names, which may soon resolve to more nodes. If so, a node that finds no peer waits before it creates a
     /// cluster.
     /// </summary>
-    public bool MayGrow { get; init; }
+    public bool MayResolveMoreSeeds { get; init; }
 }
 
 /// <summary>

@@ -17,7 +17,7 @@ internal sealed class MemberTable : IMembership
 
     private readonly IRecordStore _store;
     private readonly ILogger _logger;
-    private readonly AsyncSerializer _serializer = new();
+    private readonly AsyncSerializer _updateLock = new();
     private volatile ClusterView _current;
     private volatile ClusterView _persistedView;
     private bool _hasPublishedSettings;
@@ -53,7 +53,7 @@ internal sealed class MemberTable : IMembership
     internal string? ClusterId { get; private set; }
 
     /// <summary>Whether the data directory shows that this node was already a member of a cluster before the process started.</summary>
-    internal bool WasMember { get; private init; }
+    internal bool WasMemberBeforeStartup { get; private init; }
 
     /// <summary>
     /// Whether this node may rejoin the cluster although its member record says that it has left or was removed. After leaving, it may
@@ -78,7 +78,7 @@ internal sealed class MemberTable : IMembership
     public ClusterView Current => _current;
 
     /// <summary>The ring epoch of the latest persisted view. It lags behind the current ring epoch while the disk rejects writes.</summary>
-    internal ulong PersistedEpoch => _persistedView.Epoch;
+    internal ulong PersistedEpoch => _persistedView.RingEpoch;
 
     /// <summary>This node's own entry in the membership table; null until it has joined or created a cluster.</summary>
     internal MemberRecord? OwnRecord => _current.Members.GetValueOrDefault(SelfId);
@@ -104,7 +104,7 @@ internal sealed class MemberTable : IMembership
         var table = new MemberTable(options, store, logger, changed, clusterId, view, persisted)
         {
             DiskWatermarks = await DiskWatermarks.OpenAsync(store, wasMember: saved is not null, cancellationToken),
-            WasMember = saved is not null,
+            WasMemberBeforeStartup = saved is not null,
             IsRestart = isRestart,
             IsBackupCheckPending = isRestart,
             MayRejoin = view.Members.GetValueOrDefault(options.NodeId) switch
@@ -140,7 +140,7 @@ internal sealed class MemberTable : IMembership
             return Task.CompletedTask;
         }
 
-        return ChangeAsync(view =>
+        return UpdateMembersAsync(view =>
             view.Members.GetValueOrDefault(SelfId) is { IsRemoved: false } own ? [own.WithNextVersion() with { Address = address }] : []);
     }
 
@@ -152,8 +152,8 @@ internal sealed class MemberTable : IMembership
     {
         var newcomer = new MemberRecord(SelfId, Address, Options.Zone, MemberState.New, Incarnation: 1, Version: 0, [])
         {
-            Replaces = Options.Replaces,
-            NewestSupportedFeature = MemberRecord.NewestFeature,
+            Replaces = Options.ReplacedNodeId,
+            NewestSupportedFeature = MemberRecord.NewestFeatureOfThisRelease,
         };
         return view.Members.GetValueOrDefault(SelfId) is not { } earlier ? newcomer.WithNextVersion() : newcomer with
         {
@@ -165,12 +165,12 @@ internal sealed class MemberTable : IMembership
 
     /// <summary>Merges records received from peers. They take effect even if they cannot be persisted yet.</summary>
     /// <returns>Whether the view changed.</returns>
-    internal Task<bool> MergeAsync(IReadOnlyCollection<MemberRecord> records) => ChangeAsync(_ => records, mustPersist: false);
+    internal Task<bool> MergeAsync(IReadOnlyCollection<MemberRecord> records) => UpdateMembersAsync(_ => records, mustPersist: false);
 
     /// <summary>Makes this node a member of a cluster, by persisting the cluster ID and the member records.</summary>
     /// <exception cref="StoreException">The membership could not be persisted.</exception>
     internal Task<bool> AdoptClusterAsync(string clusterId, IReadOnlyCollection<MemberRecord> records) =>
-        ChangeAsync(_ => records, clusterId: clusterId);
+        UpdateMembersAsync(_ => records, clusterId: clusterId);
 
     /// <summary>
     /// Applies a local change to this node's record, or to the record of a removed member. The callback receives the latest view and runs
@@ -178,7 +178,8 @@ internal sealed class MemberTable : IMembership
     /// </summary>
     /// <returns>Whether the view changed.</returns>
     /// <exception cref="StoreException">The change could not be persisted. It has not taken effect, and no peer has seen it.</exception>
-    internal Task<bool> ChangeAsync(Func<ClusterView, IEnumerable<MemberRecord>> change) => ChangeAsync(change, mustPersist: true);
+    internal Task<bool> UpdateMembersAsync(Func<ClusterView, IEnumerable<MemberRecord>> change) =>
+        UpdateMembersAsync(change, mustPersist: true);
 
     /// <summary>
     /// Performs deferred writes: persists a membership view that could not be saved earlier and, once after each process start, updates
@@ -189,7 +190,7 @@ internal sealed class MemberTable : IMembership
     {
         if (!ReferenceEquals(_persistedView, _current))
         {
-            await _serializer.RunAsync(async () =>
+            await _updateLock.RunAsync(async () =>
             {
                 var view = _current;
                 await SavedMembership.WriteAsync(_store, SelfId, ClusterId!, view.Members.Values, MayRejoin);
@@ -214,20 +215,20 @@ internal sealed class MemberTable : IMembership
     {
         // Publish this node's current address and supported features in its member record. Leave the zone unchanged, because replica
         // placement depends on it. To change its zone, a member must leave and rejoin.
-        await ChangeAsync(view => view.Members.GetValueOrDefault(SelfId) is { IsRemoved: false } own
-            && (IsRestart || own.Address != Address || own.NewestSupportedFeature != MemberRecord.NewestFeature)
-            ? [own.WithNextVersion() with { Address = Address, NewestSupportedFeature = MemberRecord.NewestFeature }]
+        await UpdateMembersAsync(view => view.Members.GetValueOrDefault(SelfId) is { IsRemoved: false } own
+            && (IsRestart || own.Address != Address || own.NewestSupportedFeature != MemberRecord.NewestFeatureOfThisRelease)
+            ? [own.WithNextVersion() with { Address = Address, NewestSupportedFeature = MemberRecord.NewestFeatureOfThisRelease }]
             : []);
-        await ChangeAsync(view => view.Members.GetValueOrDefault(SelfId) is { State: MemberState.New } newcomer
-            && newcomer.Replaces != Options.Replaces
-            ? [newcomer.WithNextVersion() with { Replaces = Options.Replaces }]
+        await UpdateMembersAsync(view => view.Members.GetValueOrDefault(SelfId) is { State: MemberState.New } newcomer
+            && newcomer.Replaces != Options.ReplacedNodeId
+            ? [newcomer.WithNextVersion() with { Replaces = Options.ReplacedNodeId }]
             : []);
     }
 
-    private async Task<bool> ChangeAsync(
+    private async Task<bool> UpdateMembersAsync(
         Func<ClusterView, IEnumerable<MemberRecord>> change, bool mustPersist = true, string? clusterId = null)
     {
-        var isChanged = await _serializer.RunAsync(async () =>
+        var isChanged = await _updateLock.RunAsync(async () =>
         {
             var view = EnsureEpochAdvances(_current.With(change(_current).Select(record => record.WithFingerprint())));
             if (ReferenceEquals(view, _current) && (clusterId is null || clusterId == ClusterId))
@@ -267,11 +268,11 @@ internal sealed class MemberTable : IMembership
     /// </summary>
     private ClusterView EnsureEpochAdvances(ClusterView view)
     {
-        var isLater = view.Epoch > _current.Epoch || (view.Epoch == _current.Epoch && view.HasSameRingAs(_current));
+        var isLater = view.RingEpoch > _current.RingEpoch || (view.RingEpoch == _current.RingEpoch && view.HasSameRingAs(_current));
         return isLater || IsBackupCheckPending || view.Members.GetValueOrDefault(SelfId) is not { IsInCluster: true, IsRemoved: false } own
             ? view
             : view.With(
-                [(own.WithNextVersion() with { RingChangeStepCount = own.RingChangeStepCount + _current.Epoch - view.Epoch + 1 })
+                [(own.WithNextVersion() with { RingChangeStepCount = own.RingChangeStepCount + _current.RingEpoch - view.RingEpoch + 1 })
                     .WithFingerprint()]);
     }
 }

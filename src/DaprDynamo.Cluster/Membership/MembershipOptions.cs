@@ -21,7 +21,7 @@ public sealed record MembershipOptions
     public IDiscovery Discovery { get; init; } = FixedSeeds.None;
 
     /// <summary>The ID of the dead member whose tokens this node takes over when it joins; null for an ordinary join.</summary>
-    public string? Replaces { get; init; }
+    public string? ReplacedNodeId { get; init; }
 
     /// <summary>
     /// The members of a predefined cluster, which a node with an empty store adopts instead of using discovery; null to use discovery.

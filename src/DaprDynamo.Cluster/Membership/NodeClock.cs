@@ -16,7 +16,7 @@ internal sealed class NodeClock(TimeProvider time, ulong session, TimeSpan lifet
     internal ClockEcho ReadingAt(long timestamp) => new(session, (long)time.GetElapsedTime(_startedAt, timestamp).TotalMilliseconds);
 
     /// <summary>A random number that identifies this run of the process.</summary>
-    internal ulong Session => session;
+    internal ulong ProcessRunId => session;
 
     internal bool IsFresh(ClockEcho echo) => IsFresh(echo, lifetime);
 

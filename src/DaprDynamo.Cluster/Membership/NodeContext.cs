@@ -19,7 +19,7 @@ internal sealed class NodeContext(
     MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, DiskHealth disk,
     ILogger logger)
 {
-    private long _issuedProposerIds;
+    private long _issuedProposerIdCount;
 
     internal string SelfId => members.SelfId;
 
@@ -71,9 +71,9 @@ internal sealed class NodeContext(
     /// Returns a new proposer ID for a Paxos ballot. IDs count up from the random session number, so they stay unique across nodes,
     /// restarts and lost disks.
     /// </summary>
-    internal ulong NextProposerId() => session + (ulong)Interlocked.Increment(ref _issuedProposerIds);
+    internal ulong NextProposerId() => session + (ulong)Interlocked.Increment(ref _issuedProposerIdCount);
 
     /// <summary>Returns whether the given Paxos proposer ID was issued by <see cref="NextProposerId"/> since this node started.</summary>
     internal bool HasIssuedProposerId(ulong proposerId) =>
-        unchecked(proposerId - session - 1) < (ulong)Interlocked.Read(ref _issuedProposerIds);
+        unchecked(proposerId - session - 1) < (ulong)Interlocked.Read(ref _issuedProposerIdCount);
 }

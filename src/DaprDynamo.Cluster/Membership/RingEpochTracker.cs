@@ -18,7 +18,7 @@ internal sealed class RingEpochTracker(IMembership membership)
         {
             lock (_lock)
             {
-                var current = membership.Current.Epoch;
+                var current = membership.Current.RingEpoch;
                 return _requestCountsByEpoch.Count > 0 ? Math.Min(_requestCountsByEpoch.First().Key, current) : current;
             }
         }
@@ -33,7 +33,7 @@ internal sealed class RingEpochTracker(IMembership membership)
         lock (_lock)
         {
             var view = membership.Current;
-            _requestCountsByEpoch[view.Epoch] = _requestCountsByEpoch.GetValueOrDefault(view.Epoch) + 1;
+            _requestCountsByEpoch[view.RingEpoch] = _requestCountsByEpoch.GetValueOrDefault(view.RingEpoch) + 1;
             return new ViewLease(this, view);
         }
     }
@@ -58,6 +58,6 @@ internal sealed class RingEpochTracker(IMembership membership)
     {
         internal ClusterView View => view;
 
-        public void Dispose() => tracker.ReleaseViewLease(view.Epoch);
+        public void Dispose() => tracker.ReleaseViewLease(view.RingEpoch);
     }
 }

@@ -29,7 +29,7 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
         }
 
         using var reader = new BinaryReader(new MemoryStream(saved), Encoding.UTF8);
-        var ownerId = HasOwnerField(saved) ? reader.ReadString() : selfId;
+        var ownerId = UsesCurrentFormat(saved) ? reader.ReadString() : selfId;
         var clusterId = reader.ReadString();
         var members = new List<MemberRecord>();
         for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
@@ -44,7 +44,7 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
     // Returns whether the saved bytes use the current format, which starts with two strings (owner and cluster ID). The old format starts
     // with only the cluster ID, then two integers (the record count and the first record's size), and then the record's format byte, which
     // is a control character. In the current format, that position holds the second character of the cluster ID, which never is one.
-    private static bool HasOwnerField(byte[] saved)
+    private static bool UsesCurrentFormat(byte[] saved)
     {
         using var reader = new BinaryReader(new MemoryStream(saved), Encoding.UTF8);
         reader.ReadString();

@@ -21,27 +21,27 @@ internal sealed class TransferLedger
 
     private readonly IRecordStore _store;
     private readonly AsyncSerializer _serializer = new();
-    private volatile TransferTask _task;
+    private volatile TransferTask _currentTransferTask;
     private long _lastTaskNumber;
 
     private TransferLedger(IRecordStore store, TransferTask task)
     {
         _store = store;
-        _task = task;
+        _currentTransferTask = task;
     }
 
     /// <summary>The partition transfer that this node is currently carrying out. If there is none, the task's name is empty.</summary>
-    internal TransferTask Current => _task;
+    internal TransferTask CurrentTransfer => _currentTransferTask;
 
     /// <summary>Whether the node has lost data that it is responsible for, and is still copying it from the other replicas.</summary>
-    internal bool IsRefilling => _task.IsRefill;
+    internal bool IsRefillingAfterDataLoss => _currentTransferTask.IsRefill;
 
     /// <summary>
     /// The partitions that may lack committed writes, because this node has copied them from too few of their previous owners. Each entry
     /// says which owners have been copied from, and which remain. Partitions that this node no longer owns are included, because a peer
     /// that copies one from this node must learn that the copy is incomplete.
     /// </summary>
-    internal ImmutableSortedDictionary<int, CopySources> IncompleteCopies => _task.IncompleteCopies;
+    internal ImmutableSortedDictionary<int, CopySources> IncompleteCopies => _currentTransferTask.IncompleteCopies;
 
     /// <summary>
     /// Returns the partitions that this node replicates in a view, but has copied from too few previous owners to be sure of having every
@@ -54,7 +54,7 @@ internal sealed class TransferLedger
     /// Returns the previous owners from which this node must still copy, because some of its partitions were copied from too few owners to
     /// be sure of having every committed write.
     /// </summary>
-    internal ImmutableArray<string> GetAwaitedOwners(ClusterView view, string selfId) =>
+    internal ImmutableArray<string> GetOwnersStillToCopyFrom(ClusterView view, string selfId) =>
     [
         .. GetIncompleteCopies(view, selfId)
             .SelectMany(copy => copy.Value.PendingSourceIds(view.Members))
@@ -92,7 +92,8 @@ internal sealed class TransferLedger
     /// Returns whether this node lost a partition with its disk, or by a rollback, and has not copied it again yet. The local copy cannot
     /// be trusted until then.
     /// </summary>
-    internal bool NeedsRefill(int partition) => _task is { IsRefill: true } task && !task.CopiedPartitions.Contains(partition);
+    internal bool NeedsRefillAfterDataLoss(int partition) =>
+        _currentTransferTask is { IsRefill: true } task && !task.CopiedPartitions.Contains(partition);
 
     /// <summary>
     /// Returns whether the local copy of a partition holds every write that a majority of its replicas has chosen. Only then may the node
@@ -100,9 +101,9 @@ internal sealed class TransferLedger
     /// </summary>
     internal bool HasCompleteCopy(ClusterView view, string selfId, int partition) =>
         view.IsReplica(selfId, partition)
-        && !NeedsRefill(partition)
+        && !NeedsRefillAfterDataLoss(partition)
         && !IncompleteCopies.ContainsKey(partition)
-        && (!view.Ring.IsBeingAcquiredBy(selfId, partition) || HasCopied(view, partition));
+        && (!view.Ring.IsBeingAcquiredBy(selfId, partition) || HasCopiedPartition(view, partition));
 
     internal Task BeginRefillAsync() => SaveAsync(task => task.IsRefill ? task : NewTask(task, RefillName));
 
@@ -112,10 +113,10 @@ internal sealed class TransferLedger
     internal Task RestartRefillAsync() => SaveAsync(task => NewTask(task, RefillName));
 
     /// <summary>Returns whether the node has copied a partition for the ring change that is in progress in a view.</summary>
-    internal bool HasCopied(ClusterView view, int partition)
+    internal bool HasCopiedPartition(ClusterView view, int partition)
     {
-        var task = _task;
-        return task.Name == GetTaskName(view) && task.CopiedPartitions.Contains(partition);
+        var task = _currentTransferTask;
+        return task.Name == GetTransferTaskName(view) && task.CopiedPartitions.Contains(partition);
     }
 
     /// <summary>Marks a task as finished. Does nothing if another task has replaced it.</summary>
@@ -128,7 +129,7 @@ internal sealed class TransferLedger
     /// <returns>The task that the node must work on now.</returns>
     internal Task<TransferTask> BeginAsync(ClusterView view)
     {
-        var name = GetTaskName(view);
+        var name = GetTransferTaskName(view);
         return SaveAsync(task => task.IsRefill || task.Name == name ? task : NewTask(task, name));
     }
 
@@ -151,15 +152,17 @@ internal sealed class TransferLedger
     /// </summary>
     internal Task SaveCopySourcesAsync(int partition, CopySources sources) => SaveAsync(task => task with
     {
-        IncompleteCopies = sources.IsComplete ? task.IncompleteCopies.Remove(partition) : task.IncompleteCopies.SetItem(partition, sources),
+        IncompleteCopies = sources.HasEnoughCompletedTransfers
+            ? task.IncompleteCopies.Remove(partition)
+            : task.IncompleteCopies.SetItem(partition, sources),
     });
 
     // Builds the name that identifies the current ring change's data transfer. It consists of the ID, incarnation number and ring change
     // step count of the member that is joining, leaving or rebalancing, so two ring changes of the same member get different names.
-    private static string GetTaskName(ClusterView view) => string.Join(
+    private static string GetTransferTaskName(ClusterView view) => string.Join(
         '+',
         view.ChangingMembers
-            .Where(record => record.Phase == ChangePhase.Copying)
+            .Where(record => record.RingChangePhase == ChangePhase.Copying)
             .Select(record => $"{record.NodeId}/{record.Incarnation}/{record.RingChangeStepCount}"));
 
     private TransferTask NewTask(TransferTask before, string name) =>
@@ -167,15 +170,15 @@ internal sealed class TransferLedger
 
     private Task<TransferTask> SaveAsync(Func<TransferTask, TransferTask> change, bool persist = true) => _serializer.RunAsync(async () =>
     {
-        var changed = change(_task);
-        if (changed != _task)
+        var changed = change(_currentTransferTask);
+        if (changed != _currentTransferTask)
         {
             if (persist)
             {
                 await _store.WriteMetadataAsync(MetadataName, Encode(changed), CancellationToken.None);
             }
 
-            _task = changed;
+            _currentTransferTask = changed;
         }
 
         return changed;

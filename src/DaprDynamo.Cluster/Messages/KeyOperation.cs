@@ -61,7 +61,7 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     : KeyOperation(Key, Quorum)
 {
     /// <summary>Makes a linearizable write idempotent: a retry gets the outcome of the first attempt.</summary>
-    public RequestIdentity Request { get; init; }
+    public RequestIdentity IdempotencyIdentity { get; init; }
 
     /// <summary>When the value expires, in milliseconds since 1970; 0 for never.</summary>
     public long ExpiresAtMs { get; init; }

@@ -17,21 +17,21 @@ public sealed record KeyPage(ImmutableArray<ListedKey> Keys, Key? ContinueAfter,
     /// The partitions for which fewer than R replicas responded, including <see cref="MissingPartitions"/>. Their keys may be missing, and
     /// deleted keys may be listed.
     /// </summary>
-    public ImmutableArray<int> UncertainPartitions { get; init; } = [];
+    public ImmutableArray<int> PartitionsBelowReadQuorum { get; init; } = [];
 
     /// <summary>
     /// Whether some of the keys may have expired, which the node cannot determine without the cluster time. Their partitions are among
-    /// the <see cref="UncertainPartitions"/>.
+    /// the <see cref="PartitionsBelowReadQuorum"/>.
     /// </summary>
-    public bool IsTimeUnknown { get; init; }
+    public bool IsClusterTimeUnknown { get; init; }
 }
 
 /// <summary>A key that has a value, as reported by one replica.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Siblings">How many values it has, 1 or more.</param>
+/// <param name="SiblingCount">How many values it has, 1 or more.</param>
 /// <param name="SizeBytes">The total size of its values, in bytes.</param>
 /// <param name="ChangedAtMs">When the replica last changed it, in milliseconds since 1970 by its own clock.</param>
-public readonly record struct ListedKey(Key Key, int Siblings, long SizeBytes, long ChangedAtMs)
+public readonly record struct ListedKey(Key Key, int SiblingCount, long SizeBytes, long ChangedAtMs)
 {
     /// <summary>When the last value expires, in milliseconds since 1970; 0 if any value never expires.</summary>
     public long ExpiresAtMs { get; init; }

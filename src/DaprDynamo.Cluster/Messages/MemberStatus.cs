@@ -7,13 +7,13 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="OldestActiveEpoch">
 /// The oldest ring epoch that any of the node's in-flight requests uses; its current ring epoch if there is none.
 /// </param>
-/// <param name="CopiedEpoch">
+/// <param name="LastTransferredRingEpoch">
 /// The epoch of the ring change for which the node has copied all partitions that it gains; 0 for none.
 /// </param>
 /// <param name="PersistedEpoch">The latest ring epoch that the node has persisted. It can lag if the disk is full.</param>
 /// <param name="Transfer">The progress of the node's current transfer.</param>
 public sealed record MemberStatus(
-    ulong ViewDigest, ulong OldestActiveEpoch, ulong CopiedEpoch, ulong PersistedEpoch, TransferProgress Transfer)
+    ulong ViewDigest, ulong OldestActiveEpoch, ulong LastTransferredRingEpoch, ulong PersistedEpoch, TransferProgress Transfer)
 {
     /// <summary>
     /// A counter that the node increments and persists while its data changes; 0 from older releases. If it is lower than the value that a
@@ -30,12 +30,13 @@ public sealed record MemberStatus(
     /// The number of the node's partitions that may lack committed writes, because it has copied them from too few of their previous
     /// owners. Older releases always report 0.
     /// </summary>
-    public int IncompletePartitions { get; init; }
+    public int IncompletePartitionCount { get; init; }
 
     /// <summary>
-    /// The previous owners from which the node must still copy, to complete the partitions counted in <see cref="IncompletePartitions"/>.
+    /// The previous owners from which the node must still copy, to complete the partitions counted in
+    /// <see cref="IncompletePartitionCount"/>.
     /// </summary>
-    public ImmutableArray<string> AwaitedOwners { get; init; } = [];
+    public ImmutableArray<string> PreviousOwnersToCopyFrom { get; init; } = [];
 }
 
 /// <summary>A node's progress in copying the partitions that it gains.</summary>
@@ -49,9 +50,9 @@ public sealed record TransferProgress(int PartitionsDone, int PartitionsTotal, l
     public static readonly TransferProgress None = new(0, 0, 0, 0);
 
     /// <summary>The total size, extrapolated from the finished partitions; null until the first is finished.</summary>
-    public long? SizeBytesTotal => PartitionsDone == 0 ? null : SizeBytesDone / PartitionsDone * PartitionsTotal;
+    public long? EstimatedTotalSizeBytes => PartitionsDone == 0 ? null : SizeBytesDone / PartitionsDone * PartitionsTotal;
 
     /// <summary>The remaining time at the current rate; null if it cannot be estimated yet.</summary>
     public double? SecondsLeft =>
-        SizeBytesTotal is { } total && BytesPerSecond > 0 ? Math.Max(0, total - SizeBytesDone) / BytesPerSecond : null;
+        EstimatedTotalSizeBytes is { } total && BytesPerSecond > 0 ? Math.Max(0, total - SizeBytesDone) / BytesPerSecond : null;
 }

@@ -42,7 +42,7 @@ public enum OperationStatus
 
     /// <summary>
     /// The node belongs to no cluster, has not learned yet what changed while it was down, or lacks the cluster time (see
-    /// <see cref="OperationResult.IsTimeUnknown"/>). Nothing was changed.
+    /// <see cref="OperationResult.IsClusterTimeUnknown"/>). Nothing was changed.
     /// </summary>
     NotServing = 12,
 
@@ -70,7 +70,7 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// The causal context that the client receives, and sends back with its next write. In the result of a write, the context excludes
     /// concurrent siblings, because the client has not seen them.
     /// </summary>
-    public VersionVector Seen { get; init; } = VersionVector.Empty;
+    public VersionVector CausalContext { get; init; } = VersionVector.Empty;
 
     /// <summary>The nodes whose responses counted towards the quorum.</summary>
     public ImmutableArray<string> Responders { get; init; } = [];
@@ -79,7 +79,7 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     public int RequiredResponses { get; init; }
 
     /// <summary>How many replicas the key has.</summary>
-    public int Replicas { get; init; }
+    public int ReplicaCount { get; init; }
 
     /// <summary>Whether the operation is a write that succeeded.</summary>
     public bool HasWritten => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
@@ -92,13 +92,13 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// status is <see cref="OperationStatus.ConditionFailed"/>. If the earlier outcome cannot be determined, it is
     /// <see cref="OperationStatus.QuorumNotReached"/>.
     /// </summary>
-    public RetryKind Retry { get; init; }
+    public RetryKind RetryKind { get; init; }
 
     /// <summary>
     /// Whether the status is <see cref="OperationStatus.NotServing"/> because the result depends on whether a value has expired, and the
     /// coordinator does not know the cluster time. It is a flag because release 0.2.0 could not handle a new status.
     /// </summary>
-    public bool IsTimeUnknown { get; init; }
+    public bool IsClusterTimeUnknown { get; init; }
 
     /// <summary>
     /// Whether the values in <see cref="Versions"/> were dropped, because the response of a batch has no room for them. Not sent between
@@ -108,9 +108,9 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
 
     /// <summary>
     /// Creates the result for an operation that is rejected because it depends on an expiry while the cluster time is unknown; see
-    /// <see cref="IsTimeUnknown"/>.
+    /// <see cref="IsClusterTimeUnknown"/>.
     /// </summary>
     /// <param name="coordinator">The node that does not know the time.</param>
-    public static OperationResult TimeUnknown(string coordinator) =>
-        new(OperationStatus.NotServing, coordinator) { IsTimeUnknown = true, HadNoEffect = true };
+    public static OperationResult ClusterTimeUnknown(string coordinator) =>
+        new(OperationStatus.NotServing, coordinator) { IsClusterTimeUnknown = true, HadNoEffect = true };
 }

@@ -37,8 +37,8 @@ internal readonly ref struct PackedChange
     private PackedChange(ReadOnlySpan<byte> key, ulong digest, ChangeTraits traits)
     {
         Key = key;
-        Digest = digest;
-        Traits = traits;
+        RecordDigestOrExpiryMs = digest;
+        Flags = traits;
     }
 
     /// <summary>The UTF-8 bytes of the key that changed.</summary>
@@ -48,10 +48,10 @@ internal readonly ref struct PackedChange
     /// The digest of the key's record after the change; 0 if it is unknown. In an entry with <see cref="ChangeTraits.IsExpiry"/>, this
     /// field holds the expiry time instead, in milliseconds since 1970.
     /// </summary>
-    public ulong Digest { get; }
+    public ulong RecordDigestOrExpiryMs { get; }
 
     /// <summary>The entry's flags.</summary>
-    public ChangeTraits Traits { get; }
+    public ChangeTraits Flags { get; }
 
     /// <summary>Returns the size of an entry for this key, in bytes.</summary>
     public static int SizeOf(Key key)

@@ -19,7 +19,7 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
     /// For a read without a ballot: a summary of the record that the proposer already has. The acceptor returns its own record only if that
     /// contains a write or delete that the summary lacks. If null, the record is always returned, as in release 0.2.0.
     /// </summary>
-    public ProposalBasis? Basis { get; init; }
+    public ProposalBasis? ProposerRecordSummary { get; init; }
 }
 
 /// <summary>Paxos phase 2: asks an acceptor to persist a proposal, without showing it to readers.</summary>
@@ -29,9 +29,9 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
 /// A summary of the record against which the proposer evaluated the writes' conditions. Null if the proposal may already be chosen: it must
 /// then be accepted even if the key has been written since.
 /// </param>
-/// <param name="Echo">A reading of the receiver's clock, by which the receiver detects a long-delayed request; see
+/// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed request; see
 /// <see cref="ClockEcho"/>.</param>
-internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho Echo)
+internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
 
 /// <summary>
@@ -40,9 +40,10 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Proposal">The proposal.</param>
-/// <param name="Echo">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
+/// <param name="ReceiverClockReading">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
 /// <see cref="ClockEcho"/>.</param>
-internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho Echo) : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
+internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho ReceiverClockReading)
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
 
 /// <summary>
 /// Asks for one page of a partition's receipts (stored outcomes of idempotent writes). It is sent only to a member that has set

@@ -21,7 +21,7 @@ public sealed record PeerFailure(PeerFailureKind Kind, string Detail) : PeerResp
     /// Whether something other than a node responded at the peer's address, so that waiting for a node there is pointless. Not sent between
     /// nodes.
     /// </summary>
-    public bool IsFromOtherService { get; init; }
+    public bool IsFromNonNodeService { get; init; }
 
     /// <summary>Whether the failure has already been logged. Not sent between nodes.</summary>
     public bool IsLogged { get; init; }

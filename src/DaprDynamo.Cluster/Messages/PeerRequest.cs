@@ -25,7 +25,7 @@ public abstract record PeerRequest
         bool allowsNonMembers = false)
     {
         Priority = priority;
-        MaxEpochLag = maxEpochLag;
+        MaxRingEpochLag = maxEpochLag;
         ReadsStoredData = readsStoredData;
         AllowsNonMembers = allowsNonMembers;
     }
@@ -34,7 +34,7 @@ public abstract record PeerRequest
     public string SenderId { get; init; } = "";
 
     /// <summary>The epoch of the sender's ring view. It increases with every step of a ring change.</summary>
-    public ulong Epoch { get; init; }
+    public ulong RingEpoch { get; init; }
 
     /// <summary>The W3C trace context of the client's request, for forwarded operations. Otherwise empty.</summary>
     public string TraceParent { get; init; } = "";
@@ -42,7 +42,7 @@ public abstract record PeerRequest
     /// <summary>The request's priority.</summary>
     public RequestPriority Priority { get; }
 
-    internal uint MaxEpochLag { get; }
+    internal uint MaxRingEpochLag { get; }
 
     internal bool ReadsStoredData { get; }
 
@@ -72,26 +72,34 @@ public abstract record PeerRequest
         var traceParent = f.Text(2, m?.TraceParent);
         var request = VariantField(ref f, 3, m as ReadReplica, (ref f, m) => new(f.Key(1, m?.Key)))
             ?? VariantField(ref f, 4, m as MergeReplica, (ref f, m) =>
-                new(f.Key(1, m?.Key), f.RequiredRecord(2, m?.Versions), f.EnumValue(3, m?.Cause), f.Echo(4, m?.Echo)))
+                new(
+                    f.Key(1, m?.Key),
+                    f.RequiredRecord(2, m?.Versions),
+                    f.EnumValue(3, m?.Cause),
+                    f.PeerClockReading(4, m?.ReceiverClockReading)))
             ?? VariantField(ref f, 5, m is CoordinateOperation { Operation.IsLinearizable: false } plain ? plain : null, (ref f, m) =>
                 ExpiryFields(ref f, new(
-                    QuorumOperationFields(ref f, m?.Operation), new(f.Fixed(6, m?.Id.Session), f.Number(7, m?.Id.Number)),
-                    f.Echo(8, m?.Echo))))
+                    QuorumOperationFields(ref f, m?.Operation), new(f.Fixed64(6, m?.Id.Session), f.Number(7, m?.Id.Number)),
+                    f.PeerClockReading(8, m?.ReceiverClockReading))))
             ?? VariantField(ref f, 6, m as Ping, (ref f, m) => Ping.Instance)
             ?? VariantField(ref f, 7, m as StoreHint, (ref f, m) =>
-                new(f.NodeId(1, m?.OwnerId), f.Key(2, m?.Key), f.RequiredRecord(3, m?.Versions), f.Echo(4, m?.Echo)))
+                new(
+                    f.NodeId(1, m?.OwnerId),
+                    f.Key(2, m?.Key),
+                    f.RequiredRecord(3, m?.Versions),
+                    f.PeerClockReading(4, m?.ReceiverClockReading)))
             ?? VariantField(ref f, 8, m as CompareRoots, (ref f, m) => new(f.List(1, m?.Roots, PartitionRootFields)))
             ?? VariantField(ref f, 9, m as CompareKeys, (ref f, m) =>
                 new(
                     f.Number(1, m?.Partition),
-                    f.Fixed(2, m?.Leaves),
+                    f.Fixed64(2, m?.Leaves),
                     f.OptionalKey(3, m?.After),
                     f.OptionalKey(4, m?.UpTo),
                     f.List(5, m?.Digests, KeyDigestFields)))
             ?? VariantField(ref f, 10, m as ConfirmTombstones, (ref f, m) => new(f.List(1, m?.Tombstones, TombstoneFields)))
             ?? VariantField(ref f, 11, m as ReapTombstones, (ref f, m) =>
-                new(f.List(1, m?.Tombstones, TombstoneFields)) { ClosedUpTo = f.Number(2, m?.ClosedUpTo) });
-        var epoch = f.Number(12, m?.Epoch);
+                new(f.List(1, m?.Tombstones, TombstoneFields)) { PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound) });
+        var epoch = f.Number(12, m?.RingEpoch);
         request ??= VariantField(ref f, 13, m as SyncMembers, (ref f, m) =>
                 new(
                     f.Text(1, m?.ClusterId),
@@ -104,49 +112,51 @@ public abstract record PeerRequest
             ?? VariantField(ref f, 17, m as PullRecords, (ref f, m) =>
                 new(f.Number(1, m?.Partition), f.OptionalKey(2, m?.After)) { SkipsCorrupt = f.Flag(3, m?.SkipsCorrupt) })
             ?? VariantField(ref f, 18, m as ListKeys, (ref f, m) =>
-                new(f.Numbers(1, m?.Partitions), f.OptionalKey(2, m?.Prefix), f.OptionalKey(3, m?.After), f.Number(4, m?.Limit)))
+                new(f.PackedIntegers(1, m?.Partitions), f.OptionalKey(2, m?.Prefix), f.OptionalKey(3, m?.After), f.Number(4, m?.Limit)))
             ?? VariantField(ref f, 19, m as FindCluster, (ref f, m) =>
                 new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields)))
             ?? VariantField(ref f, 20, m as PrepareRequest, (ref f, m) => new(f.Key(1, m?.Key), CoreTypeCodecs.Ballot(ref f, 2, m?.Ballot))
             {
                 RequestIds =
-                    f.Item(3, m?.RequestIds ?? [], CoreTypeCodecs.Hashes, absent: [], isPresent: m is { RequestIds.IsEmpty: false }),
-                Basis = ProposalBasis.Of(f.OptionalContext(4, m?.Basis?.Context), f.OptionalContext(5, m?.Basis?.Values)),
+                    f.LengthDelimitedField(
+                        3, m?.RequestIds ?? [], CoreTypeCodecs.Hashes, absent: [], isPresent: m is { RequestIds.IsEmpty: false }),
+                ProposerRecordSummary = ProposalBasis.Of(
+                    f.OptionalContext(4, m?.ProposerRecordSummary?.Context), f.OptionalContext(5, m?.ProposerRecordSummary?.ValueDots)),
             })
             ?? VariantField(ref f, 21, m as AcceptRequest, (ref f, m) =>
             {
                 var key = f.Key(1, m?.Key);
                 var proposal = CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal);
                 var context = f.OptionalContext(3, m?.Basis?.Context);
-                var echo = f.Echo(4, m?.Echo);
-                return new(key, proposal, ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.Values)), echo);
+                var echo = f.PeerClockReading(4, m?.ReceiverClockReading);
+                return new(key, proposal, ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.ValueDots)), echo);
             })
             ?? VariantField(ref f, 22, m as CommitRequest, (ref f, m) => new(
-                f.Key(1, m?.Key), CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal), f.Echo(3, m?.Echo)))
+                f.Key(1, m?.Key), CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal), f.PeerClockReading(3, m?.ReceiverClockReading)))
 
             // Encode a forwarded linearizable operation as its own message kind. An older release then rejects it as unknown, instead of
             // executing it as an ordinary quorum write.
             ?? VariantField(ref f, 23, m as CoordinateOperation, (ref f, m) =>
                 new(
                     LinearizableOperationFields(ref f, m?.Operation),
-                    new(f.Fixed(9, m?.Id.Session), f.Number(10, m?.Id.Number)),
-                    f.Echo(11, m?.Echo)))
+                    new(f.Fixed64(9, m?.Id.Session), f.Number(10, m?.Id.Number)),
+                    f.PeerClockReading(11, m?.ReceiverClockReading)))
 
             // Nested bundles are rejected: no node sends them, and decoding them could recurse without bound.
             ?? (mayBeBundle
                 ? VariantField(ref f, 25, m as RequestBundle, (ref f, m) => new(f.List(1, m?.Requests, BundleItemFields)))
                 : null)
             ?? VariantField(ref f, 28, m as ReadChanges, (ref f, m) =>
-                new(f.Fixed(1, m?.Feed), f.Signed(2, m?.After), f.OptionalKey(3, m?.Prefix), f.Number(4, m?.WaitMs)))
+                new(f.Fixed64(1, m?.FeedId), f.SignedNumber(2, m?.AfterEntryNumber), f.OptionalKey(3, m?.Prefix), f.Number(4, m?.WaitMs)))
             ?? VariantField(ref f, 29, m as PullReceipts, (ref f, m) =>
-                new(f.Number(1, m?.Partition), f.Fixed(2, m?.AfterPosition), f.Fixed(3, m?.AfterRequestId)))
+                new(f.Number(1, m?.Partition), f.Fixed64(2, m?.AfterPosition), f.Fixed64(3, m?.AfterRequestId)))
             ?? VariantField(ref f, 30, m as PushReceipts, (ref f, m) => new(f.List(1, m?.Receipts, PeerResponse.PositionedReceiptFields)))
             ?? throw new InvalidDataException("Unknown request from a peer.");
-        return m ?? request with { TraceParent = traceParent, Epoch = epoch };
+        return m ?? request with { TraceParent = traceParent, RingEpoch = epoch };
     }
 
     private static PeerRequest? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
-        where T : PeerRequest => f.Item(number, m, fields);
+        where T : PeerRequest => f.LengthDelimitedField(number, m, fields);
 
     private static KeyOperation QuorumOperationFields(ref FieldCodec f, KeyOperation? m)
     {
@@ -192,11 +202,12 @@ public abstract record PeerRequest
     {
         var key = f.Key(1, m?.Key);
         var quorum = QuorumField(ref f, 2, m?.Quorum);
-        var write = f.Item(3, m as WriteKey, (ref f, m) => LinearizableWriteFields(ref f, m, key, quorum));
+        var write = f.LengthDelimitedField(3, m as WriteKey, (ref f, m) => LinearizableWriteFields(ref f, m, key, quorum));
         var extendExpiryToMs = f.Number(4, (m as ReadKey)?.ExtendExpiryToMs);
         var renewsIf = (m as ReadKey)?.RenewalCondition ?? Condition.None;
         renewsIf =
-            f.Item(5, renewsIf, (ref f, m) => ConditionFields(ref f, m), absent: Condition.None, isPresent: renewsIf != Condition.None);
+            f.LengthDelimitedField(
+                5, renewsIf, (ref f, m) => ConditionFields(ref f, m), absent: Condition.None, isPresent: renewsIf != Condition.None);
         return m ?? write ?? (KeyOperation)new ReadKey(key, quorum)
         {
             IsLinearizable = true,
@@ -210,21 +221,21 @@ public abstract record PeerRequest
         var isDelete = f.Flag(1, m is { Value: null });
         var value = f.Bytes(2, m?.Value);
         var expected = ConditionFields(ref f, m?.Expected);
-        var legacyId = f.Fixed(6, m?.Request.LegacyId);
+        var legacyId = f.Fixed64(6, m?.IdempotencyIdentity.LegacyId);
         var expiresAtMs = f.Number(7, m?.ExpiresAtMs);
         var keepsExpiry = f.Flag(8, m?.KeepsExpiry);
 
         // An idempotent write has two request IDs: the current one, and one in the format of release 0.2.0. Omit the current one from the
         // message if both are equal, as they are in messages from that release.
-        var id = f.Fixed(9, m?.Request.Id == legacyId ? 0 : m?.Request.Id);
-        var request = new RequestIdentity(id == 0 ? legacyId : id, (uint)f.Number(10, (ulong?)m?.Request.Fingerprint), legacyId)
+        var id = f.Fixed64(9, m?.IdempotencyIdentity.Id == legacyId ? 0 : m?.IdempotencyIdentity.Id);
+        var request = new RequestIdentity(id == 0 ? legacyId : id, (uint)f.Number(10, (ulong?)m?.IdempotencyIdentity.Fingerprint), legacyId)
         {
-            DuplicateGroupId = f.Fixed(11, m?.Request.DuplicateGroupId),
-            AlternateRequestId = f.Fixed(12, m?.Request.AlternateRequestId),
+            IdenticalOperationsGroupId = f.Fixed64(11, m?.IdempotencyIdentity.IdenticalOperationsGroupId),
+            AlternateRequestId = f.Fixed64(12, m?.IdempotencyIdentity.AlternateRequestId),
         };
         return WriteKey.Linearizable(key, quorum, isDelete ? (ReadOnlyMemory<byte>?)null : value, expected) with
         {
-            Request = request,
+            IdempotencyIdentity = request,
             ExpiresAtMs = expiresAtMs,
             KeepsExpiry = keepsExpiry,
         };
@@ -249,9 +260,9 @@ public abstract record PeerRequest
     private static int? QuorumField(ref FieldCodec f, int number, int? m) => f.Number(number, m) is > 0 and var quorum ? quorum : null;
 
     private static PartitionRoot PartitionRootFields(ref FieldCodec f, PartitionRoot m) =>
-        new(f.Number(1, m.Partition), f.Fixed(2, m.Root));
+        new(f.Number(1, m.Partition), f.Fixed64(2, m.Root));
 
-    private static KeyDigest KeyDigestFields(ref FieldCodec f, KeyDigest m) => new(f.Key(1, m.Key), f.Fixed(2, m.Digest));
+    private static KeyDigest KeyDigestFields(ref FieldCodec f, KeyDigest m) => new(f.Key(1, m.Key), f.Fixed64(2, m.Digest));
 
     private static Tombstone TombstoneFields(ref FieldCodec f, Tombstone m) => new(f.Key(1, m.Key), f.Record(2, m.Versions));
 

@@ -18,7 +18,7 @@ public abstract record ExpiringRequest : PeerRequest
     /// A reading of the receiver's clock, which the sender obtained before it read the data in this request. The receiver compares it with
     /// its current clock to get an upper bound on the age of that data.
     /// </summary>
-    public abstract ClockEcho Echo { get; init; }
+    public abstract ClockEcho ReceiverClockReading { get; init; }
 }
 
 /// <summary>Reads the receiver's record of a key. A fallback node includes its hints.</summary>
@@ -29,26 +29,26 @@ internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client
 /// <param name="Key">The key.</param>
 /// <param name="Versions">The record.</param>
 /// <param name="Cause">Why the record is sent. A busy node rejects background merges, but not client writes.</param>
-/// <param name="Echo">A reading of the receiver's clock, by which the receiver detects a long-delayed message; see
+/// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed message; see
 /// <see cref="ClockEcho"/>.</param>
-internal sealed record MergeReplica(Key Key, DottedVersionVectorSet Versions, MergeCause Cause, ClockEcho Echo)
+internal sealed record MergeReplica(Key Key, DottedVersionVectorSet Versions, MergeCause Cause, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: Cause == MergeCause.Write ? 1U : 0);
 
 /// <summary>Stores a hint on a fallback node, which delivers it when the unreachable replica returns (Dynamo, section 4.6).</summary>
 /// <param name="OwnerId">The replica that cannot be reached.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Versions">The record.</param>
-/// <param name="Echo">An earlier reading of the receiver's clock, from which the receiver bounds the record's age; see
+/// <param name="ReceiverClockReading">An earlier reading of the receiver's clock, from which the receiver bounds the record's age; see
 /// <see cref="ClockEcho"/>.</param>
-internal sealed record StoreHint(string OwnerId, Key Key, DottedVersionVectorSet Versions, ClockEcho Echo)
+internal sealed record StoreHint(string OwnerId, Key Key, DottedVersionVectorSet Versions, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: 1);
 
 /// <summary>Forwards a client's operation to a replica of its key, which then coordinates it.</summary>
 /// <param name="Operation">The operation.</param>
 /// <param name="Id">Identifies the request, so that a duplicate is not executed again.</param>
-/// <param name="Echo">An earlier reading of the receiver's clock, from which the receiver bounds the request's age; see
+/// <param name="ReceiverClockReading">An earlier reading of the receiver's clock, from which the receiver bounds the request's age; see
 /// <see cref="ClockEcho"/>.</param>
-public sealed record CoordinateOperation(KeyOperation Operation, OperationId Id, ClockEcho Echo)
+public sealed record CoordinateOperation(KeyOperation Operation, OperationId Id, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: uint.MaxValue);
 
 /// <summary>The unique ID of a forwarded operation.</summary>
@@ -95,7 +95,7 @@ internal sealed record ReapTombstones(ImmutableArray<Tombstone> Tombstones) : Pe
     /// An upper bound of the Paxos ballot numbers that any replica has promised for the tombstones' keys; 0 if none was promised. After
     /// deleting the keys' Paxos state, the receiver treats this number as promised.
     /// </summary>
-    public ulong ClosedUpTo { get; init; }
+    public ulong PromisedBallotUpperBound { get; init; }
 }
 
 /// <summary>
@@ -166,16 +166,16 @@ internal sealed record ListKeys(ImmutableArray<int> Partitions, Key? Prefix, Key
 internal sealed record RequestBundle(ImmutableArray<PeerRequest> Requests) : PeerRequest(RequestPriority.Client, allowsNonMembers: true);
 
 /// <summary>A long poll for new entries in the receiver's change log.</summary>
-/// <param name="Feed">
-/// The ID of the receiver's process run, from <see cref="ChangesRead.Feed"/> of the previous response; 0 for none.
+/// <param name="FeedId">
+/// The ID of the receiver's process run, from <see cref="ChangesRead.FeedId"/> of the previous response; 0 for none.
 /// </param>
-/// <param name="After">The number of the last entry that the sender has read, or <see cref="Tail"/>.</param>
+/// <param name="AfterEntryNumber">The number of the last entry that the sender has read, or <see cref="TailPositionOnly"/>.</param>
 /// <param name="Prefix">The keys' prefix; null for all keys.</param>
 /// <param name="WaitMs">How long to wait for a change, in milliseconds.</param>
-internal sealed record ReadChanges(ulong Feed, long After, Key? Prefix, int WaitMs) : PeerRequest(RequestPriority.Client)
+internal sealed record ReadChanges(ulong FeedId, long AfterEntryNumber, Key? Prefix, int WaitMs) : PeerRequest(RequestPriority.Client)
 {
-    /// <summary>As the value of <see cref="After"/>, requests only the position of the log's tail, without entries.</summary>
-    public const long Tail = -1;
+    /// <summary>As the value of <see cref="AfterEntryNumber"/>, requests only the position of the log's tail, without entries.</summary>
+    public const long TailPositionOnly = -1;
 }
 
 /// <summary>The version of a member record.</summary>

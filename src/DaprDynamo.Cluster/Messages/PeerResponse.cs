@@ -34,17 +34,17 @@ public abstract record PeerResponse
                 IsCorrupt = f.Flag(3, m?.IsCorrupt),
                 IsRegisterCorrupt = f.Flag(4, m?.IsRegisterCorrupt),
             })
-        ?? VariantField(ref f, 5, m as Pong, (ref f, m) => new(f.Echo(1, m?.Clock), MemberStatusFields(ref f, m?.Status))
+        ?? VariantField(ref f, 5, m as Pong, (ref f, m) => new(f.PeerClockReading(1, m?.Clock), MemberStatusFields(ref f, m?.Status))
         {
-            UtcMs = f.Number(14, m?.UtcMs),
-            Health = f.Item(15, m?.Health, NodeHealthFields),
+            WallClockUnixMs = f.Number(14, m?.WallClockUnixMs),
+            Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
-            new(f.List(1, m?.Different, PartitionLeavesFields), f.Numbers(2, m?.NotReady)))
+            new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))
         ?? VariantField(ref f, 7, m as KeysCompared, (ref f, m) =>
             new(f.List(1, m?.Different, CoreTypeCodecs.Key), f.OptionalKey(2, m?.ComparedUpTo)))
         ?? VariantField(ref f, 8, m as TombstonesConfirmed, (ref f, m) =>
-            new(f.Numbers(1, m?.Verdicts)) { ClosedUpTo = f.Number(2, m?.ClosedUpTo) })
+            new(f.PackedIntegers(1, m?.Verdicts)) { PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound) })
         ?? VariantField(ref f, 9, m as TombstonesReaped, (ref f, m) => TombstonesReaped.Instance)
         ?? VariantField(ref f, 10, m as MembersSynced, (ref f, m) =>
             new(
@@ -53,12 +53,12 @@ public abstract record PeerResponse
                 f.List(4, m?.Wanted, CoreTypeCodecs.Text)))
         ?? VariantField(ref f, 11, m as ChangePrepared, (ref f, m) => new(f.OptionalText(1, m?.Reason)))
         ?? VariantField(ref f, 12, m as RecordsPulled, (ref f, m) =>
-            new(IsLast: f.Flag(1, m?.IsLast), Records: PackedRecords.Fields(ref f, m?.Records))
+            new(IsLastPage: f.Flag(1, m?.IsLastPage), Records: PackedRecords.Fields(ref f, m?.Records))
             {
-                IsIncomplete = f.Flag(4, m?.IsIncomplete),
+                MayLackRecords = f.Flag(4, m?.MayLackRecords),
                 Registers = f.List<KeyValuePair<Key, Register>>(
                     5, m?.Registers, (ref f, m) => new(f.Key(1, m.Key), f.Register(2, m.Value))),
-                DroppedUpTo = f.Number(6, m?.DroppedUpTo),
+                HighestDroppedBallotNumber = f.Number(6, m?.HighestDroppedBallotNumber),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
             })
         ?? VariantField(ref f, 13, m as KeysListed, (ref f, m) =>
@@ -70,26 +70,27 @@ public abstract record PeerResponse
             {
                 Versions = f.Record(3, m?.Versions),
                 Register = f.Register(4, m?.Register),
-                IsComplete = f.Flag(5, m?.IsComplete),
+                HasCompletePartitionCopy = f.Flag(5, m?.HasCompletePartitionCopy),
                 Receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
             })
         ?? (mayBeBundle
             ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>
-                new(f.List(1, m?.Responses, BundleItemFields), f.Numbers(2, m?.OmittedIndexes)))
+                new(f.List(1, m?.Responses, BundleItemFields), f.PackedIntegers(2, m?.OmittedIndexes)))
             : null)
-        ?? VariantField(ref f, 21, m as ChangesRead, (ref f, m) => new(f.Fixed(1, m?.Feed), f.Number(2, m?.UpTo), f.Bytes(3, m?.Changes))
+        ?? VariantField(ref f, 21, m as ChangesRead, (ref f, m) =>
+            new(f.Fixed64(1, m?.FeedId), f.Number(2, m?.LastScannedEntry), f.Bytes(3, m?.Changes))
         {
-            IsTruncated = f.Flag(4, m?.IsTruncated),
+            WasLogTruncated = f.Flag(4, m?.WasLogTruncated),
             HasMore = f.Flag(5, m?.HasMore),
             UptimeMs = f.Number(6, m?.UptimeMs),
         })
         ?? VariantField(ref f, 22, m as ReceiptsPulled, (ref f, m) =>
-            new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLast)))
+            new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLastPage)))
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
     private static PeerResponse? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
-        where T : PeerResponse => f.Item(number, m, fields);
+        where T : PeerResponse => f.LengthDelimitedField(number, m, fields);
 
     private static OperationResult OperationResultFields(
         ref FieldCodec f, OperationResult? m) => new(f.EnumValue(1, m?.Status), f.Text(2, m?.Coordinator))
@@ -97,31 +98,31 @@ public abstract record PeerResponse
             Versions = f.Record(3, m?.Versions),
             Responders = f.List(4, m?.Responders, CoreTypeCodecs.Text),
             RequiredResponses = f.Number(5, m?.RequiredResponses),
-            Replicas = f.Number(6, m?.Replicas),
-            Seen = f.OptionalContext(7, m?.Seen) ?? VersionVector.Empty,
+            ReplicaCount = f.Number(6, m?.ReplicaCount),
+            CausalContext = f.OptionalContext(7, m?.CausalContext) ?? VersionVector.Empty,
             HadNoEffect = f.Flag(8, m?.HadNoEffect),
-            Retry = f.EnumValue(9, m?.Retry),
-            IsTimeUnknown = f.Flag(10, m?.IsTimeUnknown),
+            RetryKind = f.EnumValue(9, m?.RetryKind),
+            IsClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown),
         };
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>
-        new(f.Fixed(1, m.Key), f.Item(2, m.Value, CoreTypeCodecs.Receipt));
+        new(f.Fixed64(1, m.Key), f.LengthDelimitedField(2, m.Value, CoreTypeCodecs.Receipt));
 
     private static MemberStatus MemberStatusFields(ref FieldCodec f, MemberStatus? m) => new(
-        ViewDigest: f.Fixed(2, m?.ViewDigest),
+        ViewDigest: f.Fixed64(2, m?.ViewDigest),
         OldestActiveEpoch: f.Number(3, m?.OldestActiveEpoch),
-        CopiedEpoch: f.Number(4, m?.CopiedEpoch),
+        LastTransferredRingEpoch: f.Number(4, m?.LastTransferredRingEpoch),
         Transfer: new(
             f.Number(5, m?.Transfer.PartitionsDone),
             f.Number(6, m?.Transfer.PartitionsTotal),
             f.Number(7, m?.Transfer.SizeBytesDone),
-            f.Fixed(8, m?.Transfer.BytesPerSecond)),
+            f.Fixed64(8, m?.Transfer.BytesPerSecond)),
         PersistedEpoch: f.Number(9, m?.PersistedEpoch))
     {
         DiskWatermark = f.Number(10, m?.DiskWatermark),
         RequesterDiskWatermark = f.Number(11, m?.RequesterDiskWatermark),
-        IncompletePartitions = f.Number(12, m?.IncompletePartitions),
-        AwaitedOwners = f.List(13, m?.AwaitedOwners, CoreTypeCodecs.Text),
+        IncompletePartitionCount = f.Number(12, m?.IncompletePartitionCount),
+        PreviousOwnersToCopyFrom = f.List(13, m?.PreviousOwnersToCopyFrom, CoreTypeCodecs.Text),
     };
 
     private static NodeHealth NodeHealthFields(ref FieldCodec f, NodeHealth? m) => new(
@@ -137,7 +138,7 @@ public abstract record PeerResponse
             : throw new InvalidDataException("A peer sent a malformed Merkle tree.");
 
     private static ListedKey ListedKeyFields(ref FieldCodec f, ListedKey m) =>
-        new(f.Key(1, m.Key), f.Number(2, m.Siblings), f.Number(3, m.SizeBytes), f.Signed(4, m.ChangedAtMs))
+        new(f.Key(1, m.Key), f.Number(2, m.SiblingCount), f.Number(3, m.SizeBytes), f.SignedNumber(4, m.ChangedAtMs))
         {
             ExpiresAtMs = f.Number(5, m.ExpiresAtMs),
         };

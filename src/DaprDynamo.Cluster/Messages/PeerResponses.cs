@@ -34,7 +34,7 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
     /// Whether the acceptor's copy of the partition is complete, that is, contains everything that its earlier owners accepted. Only then
     /// may it count towards a majority that must reveal earlier proposals.
     /// </summary>
-    public bool IsComplete { get; init; }
+    public bool HasCompletePartitionCopy { get; init; }
 
     /// <summary>
     /// The receipts (stored outcomes of idempotent writes) that the acceptor has for <see cref="PrepareRequest.RequestIds"/>.
@@ -49,8 +49,8 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
 
 /// <summary>The response to <see cref="PullReceipts"/>.</summary>
 /// <param name="Receipts">The receipts in order, each with the ring position of its key.</param>
-/// <param name="IsLast">Whether this is the partition's last page.</param>
-internal sealed record ReceiptsPulled(ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts, bool IsLast) : PeerResponse;
+/// <param name="IsLastPage">Whether this is the partition's last page.</param>
+internal sealed record ReceiptsPulled(ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts, bool IsLastPage) : PeerResponse;
 
 /// <summary>The response to <see cref="CoordinateOperation"/>.</summary>
 /// <param name="Result">The operation's result.</param>
@@ -72,7 +72,7 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
 internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 {
     /// <summary>The responder's wall-clock time, in milliseconds since 1970; 0 from older releases.</summary>
-    public long UtcMs { get; init; }
+    public long WallClockUnixMs { get; init; }
 
     /// <summary>The responding node's own assessment of its health; null from releases before 0.3.0.</summary>
     public NodeHealth? Health { get; init; }
@@ -98,14 +98,14 @@ internal sealed record ChangePrepared(string? Reason) : PeerResponse;
 
 /// <summary>The response to <see cref="PullRecords"/>.</summary>
 /// <param name="Records">The records, in the order of their keys.</param>
-/// <param name="IsLast">Whether this is the partition's last page.</param>
-internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVersionVectorSet>> Records, bool IsLast) : PeerResponse
+/// <param name="IsLastPage">Whether this is the partition's last page.</param>
+internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVersionVectorSet>> Records, bool IsLastPage) : PeerResponse
 {
     /// <summary>
     /// Whether records may be missing, because the responder skipped corrupt ones, or has itself copied the partition from too few previous
     /// owners.
     /// </summary>
-    public bool IsIncomplete { get; init; }
+    public bool MayLackRecords { get; init; }
 
     /// <summary>The Paxos registers in this page's key range. The last page includes all remaining registers.</summary>
     public ImmutableArray<KeyValuePair<Key, Register>> Registers { get; init; } = [];
@@ -113,7 +113,7 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
     /// <summary>
     /// An upper bound of the Paxos ballot numbers that the responder had promised for keys whose Paxos state it has since deleted.
     /// </summary>
-    public ulong DroppedUpTo { get; init; }
+    public ulong HighestDroppedBallotNumber { get; init; }
 
     /// <summary>
     /// Whether the partition has receipts (stored outcomes of idempotent writes), which the requester must pull next. Set on the last page
@@ -130,13 +130,13 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
 internal sealed record KeysListed(ImmutableArray<ListedKey> Keys, Key? ScannedUpTo = null) : PeerResponse;
 
 /// <summary>The response to <see cref="ReadChanges"/>: entries of the responder's change log.</summary>
-/// <param name="Feed">An ID that changes whenever the responder restarts. Entry numbers are comparable only within one such ID.</param>
-/// <param name="UpTo">The sequence number of the last log entry that was scanned, whether or not it matched the prefix.</param>
+/// <param name="FeedId">An ID that changes whenever the responder restarts. Entry numbers are comparable only within one such ID.</param>
+/// <param name="LastScannedEntry">The sequence number of the last log entry that was scanned, whether or not it matched the prefix.</param>
 /// <param name="Changes">The matching entries, as consecutive <see cref="PackedChange"/> values.</param>
-internal sealed record ChangesRead(ulong Feed, long UpTo, ReadOnlyMemory<byte> Changes) : PeerResponse
+internal sealed record ChangesRead(ulong FeedId, long LastScannedEntry, ReadOnlyMemory<byte> Changes) : PeerResponse
 {
     /// <summary>Whether some of the requested entries are no longer in the change log.</summary>
-    public bool IsTruncated { get; init; }
+    public bool WasLogTruncated { get; init; }
 
     /// <summary>Whether the change log already has more entries than this response contains.</summary>
     public bool HasMore { get; init; }
@@ -159,13 +159,13 @@ internal sealed record KeysCompared(ImmutableArray<Key> Different, Key? Compared
     /// The maximum number of differing keys that a node of an older release returns in an anti-entropy comparison. Such a node truncates
     /// its list at this length without reporting that, and never lists keys that only the requester has.
     /// </summary>
-    private const int LegacyKeyLimit = 512;
+    private const int MaxDifferingKeysOfOldRelease = 512;
 
     /// <summary>Returns those of the requested keys for which this response shows that both nodes store the same record.</summary>
     /// <param name="requested">The keys of <see cref="CompareKeys.Digests"/>.</param>
-    public IReadOnlySet<Key> SelectEqualKeys(IEnumerable<Key> requested)
+    public IReadOnlySet<Key> SelectKeysInSync(IEnumerable<Key> requested)
     {
-        if (ComparedUpTo is null && Different.Length >= LegacyKeyLimit)
+        if (ComparedUpTo is null && Different.Length >= MaxDifferingKeysOfOldRelease)
         {
             return ImmutableHashSet<Key>.Empty;
         }
@@ -184,7 +184,7 @@ internal sealed record TombstonesConfirmed(ImmutableArray<TombstoneVerdict> Verd
     /// An upper bound of the Paxos ballot numbers that the responder has promised for the keys of the requested tombstones; 0 if it has
     /// promised none.
     /// </summary>
-    public ulong ClosedUpTo { get; init; }
+    public ulong PromisedBallotUpperBound { get; init; }
 }
 
 /// <summary>Acknowledges <see cref="ReapTombstones"/>: the removal is durable.</summary>

@@ -7,11 +7,11 @@ namespace DaprDynamo.Cluster.Messages;
 /// delete.
 /// </summary>
 /// <param name="Context">The record's causal context.</param>
-/// <param name="Values">
+/// <param name="ValueDots">
 /// The dots of the record's values; null for none. An unconditional delete adds no dot to the causal context, so an acceptor can detect a
 /// missed delete only by finding that one of these values has been removed.
 /// </param>
-internal sealed record ProposalBasis(VersionVector Context, VersionVector? Values)
+internal sealed record ProposalBasis(VersionVector Context, VersionVector? ValueDots)
 {
     internal static ProposalBasis Of(DottedVersionVectorSet record) => new(
         record.Context,
@@ -22,6 +22,6 @@ internal sealed record ProposalBasis(VersionVector Context, VersionVector? Value
     internal static ProposalBasis? Of(VersionVector? context, VersionVector? values) => context is null ? null : new(context, values);
 
     /// <summary>Whether a replica's record contains a write or a delete that the proposer did not see.</summary>
-    internal bool LacksChangesIn(DottedVersionVectorSet stored) =>
-        !Context.Descends(stored.Context) || (Values is not null && stored.HasOverwrittenOrDeletedAnyOf(Values));
+    internal bool HasMissedWritesIn(DottedVersionVectorSet stored) =>
+        !Context.Descends(stored.Context) || (ValueDots is not null && stored.HasOverwrittenOrDeletedAnyOf(ValueDots));
 }

@@ -10,7 +10,7 @@ public enum ScanEffort
 
     /// <summary>
     /// The listing resolves disagreements between replicas, so that a page has exactly the keys that quorum reads would find, unless it
-    /// reports <see cref="KeyPage.UncertainPartitions"/>.
+    /// reports <see cref="KeyPage.PartitionsBelowReadQuorum"/>.
     /// </summary>
     Thorough,
 

@@ -19,11 +19,11 @@ internal sealed record UnjoinedNode(
         Uri.TryCreate(f.Text(2, m?.Address.ToString()), UriKind.Absolute, out var address)
             ? address
             : throw FieldCodec.CreateMissingFieldException("address"),
-        f.Fixed(3, m?.Session),
+        f.Fixed64(3, m?.Session),
         f.Flag(4, m?.IsFirstSeed),
         f.Flag(5, m?.HasUnconfirmedSeeds),
         f.Flag(6, m?.IsCreatingCluster));
 
     internal static UnjoinedNode Field(ref FieldCodec f, int number, UnjoinedNode? m) =>
-        f.Item(number, m, Fields) ?? throw FieldCodec.CreateMissingFieldException("sender");
+        f.LengthDelimitedField(number, m, Fields) ?? throw FieldCodec.CreateMissingFieldException("sender");
 }

@@ -21,7 +21,7 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
         for (var first = 0; first < operations.Count; first += groupSize)
         {
             var bundler = replicas.NewBundler();
-            using (bundler.Hold())
+            using (bundler.BeginBuffering())
             {
                 for (var i = first; i < Math.Min(first + groupSize, operations.Count); i++)
                 {

@@ -13,7 +13,7 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, Batch
 {
     private readonly Lock _lock = new();
     private readonly OperationResult[] _results = new OperationResult[operations.Count];
-    private readonly long _maxSizeBytes = limits.StrictSizeBytes ?? limits.MaxSizeBytes;
+    private readonly long _maxSizeBytes = limits.HardLimitSizeBytes ?? limits.MaxSizeBytes;
     private long _sizeBytes;
     private long[]? _expectedSizesBytes;
 
@@ -57,7 +57,7 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, Batch
         : result with { Versions = result.Versions.WithoutValues(), AreValuesOmitted = true };
 
     private bool FitsInResponse(
-        OperationResult result, long sizeBytes) => limits.StrictSizeBytes is { } strictSizeBytes && !result.HasWritten
+        OperationResult result, long sizeBytes) => limits.HardLimitSizeBytes is { } strictSizeBytes && !result.HasWritten
         ? _sizeBytes + sizeBytes <= strictSizeBytes
         : _sizeBytes == 0 || _sizeBytes + sizeBytes <= limits.MaxSizeBytes;
 

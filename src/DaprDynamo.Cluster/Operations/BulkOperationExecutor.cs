@@ -40,7 +40,7 @@ internal sealed class BulkOperationExecutor(NodeContext node, BulkMemory memory,
 
         // Keep the batch's outgoing peer requests buffered while this operation reads its record's size from disk, so that its own requests
         // can join the same messages.
-        using (operation.Bundler?.Hold())
+        using (operation.Bundler?.BeginBuffering())
         {
             var recordSizeBytes = await EstimateSizeAsync(operation);
             result = ExecuteAsync(operation, recordSizeBytes, cancellationToken);
@@ -55,27 +55,27 @@ internal sealed class BulkOperationExecutor(NodeContext node, BulkMemory memory,
 
         // Retry the operation with a larger memory reservation whenever its record did not fit. The loop terminates, because each attempt
         // reserves more than the previous one, and waits only until the deadline.
-        while (operation.Slot is not { IsBeyondResponseLimit: true })
+        while (operation.BatchResponseSlot is not { IsBeyondResponseLimit: true })
         {
             ByteBudget.Lease? lease = null;
             if (!memory.IsTooSmallToReserve(recordSizeBytes))
             {
                 var until = Deadline.After(operation.Deadline.Remaining(node.Time) * MaxMemoryWaitFraction, node.Time);
-                lease = await memory.OperationsBudget.ReserveAsync(recordSizeBytes * copies, until);
+                lease = await memory.CoordinatorMemoryBudget.ReserveAsync(recordSizeBytes * copies, until);
                 if (lease is null)
                 {
                     return CreateNotExecutedResult(OperationStatus.Overloaded);
                 }
             }
 
-            using var reservation = new RecordReservation(memory, lease, copies, operation.Slot);
-            if (reservation.IsAbandoned)
+            using var reservation = new RecordReservation(memory, lease, copies, operation.BatchResponseSlot);
+            if (reservation.IsRecordNoLongerNeeded)
             {
                 break;
             }
 
             var result = await operations.ExecuteAsync(operation with { Reservation = reservation }, cancellationToken);
-            if (reservation.InterruptedAtSizeBytes is not { } largerSizeBytes)
+            if (reservation.SizeBytesToReserveOnRetry is not { } largerSizeBytes)
             {
                 return result;
             }
@@ -90,7 +90,7 @@ internal sealed class BulkOperationExecutor(NodeContext node, BulkMemory memory,
     private async ValueTask<long> EstimateSizeAsync(RunningOperation operation)
     {
         var until = operation.Deadline.Min(Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time));
-        var measuring = MeasureLocalRecordAsync(operation, until);
+        var measuring = ReadLocalRecordSizeAsync(operation, until);
         if (measuring.IsCompleted)
         {
             return await measuring;
@@ -107,10 +107,10 @@ internal sealed class BulkOperationExecutor(NodeContext node, BulkMemory memory,
         return size.IsCompleted ? await size : BulkMemory.AssumedRecordSizeBytes;
     }
 
-    private async ValueTask<long> MeasureLocalRecordAsync(RunningOperation operation, Deadline until)
+    private async ValueTask<long> ReadLocalRecordSizeAsync(RunningOperation operation, Deadline until)
     {
         using var lease = await memory.ReadsBudget.ReserveAsync(BulkMemory.AssumedRecordSizeBytes, until);
-        if (lease is null || operation.Slot is { IsBeyondResponseLimit: true })
+        if (lease is null || operation.BatchResponseSlot is { IsBeyondResponseLimit: true })
         {
             return BulkMemory.AssumedRecordSizeBytes;
         }
@@ -121,7 +121,7 @@ internal sealed class BulkOperationExecutor(NodeContext node, BulkMemory memory,
             var sizeBytes = stored?.Versions.ValuesSizeBytes ?? 0;
             if (!memory.IsTooSmallToReserve(sizeBytes))
             {
-                operation.Slot?.ReportExpectedSize(sizeBytes);
+                operation.BatchResponseSlot?.ReportExpectedSize(sizeBytes);
             }
 
             return sizeBytes;

@@ -42,7 +42,7 @@ internal static class CoordinatorRules
     {
         OperationStatus.StoreFull => !operation.IsLinearizable || result.HadNoEffect,
         OperationStatus.Failed or OperationStatus.QuorumNotReached => result.HadNoEffect,
-        OperationStatus.NotServing => result.IsTimeUnknown,
+        OperationStatus.NotServing => result.IsClusterTimeUnknown,
 
         // Do not fail over a linearizable operation after overload: a second Paxos proposer for the busy key would only compete with the
         // first.

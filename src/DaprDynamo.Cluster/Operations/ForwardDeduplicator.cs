@@ -16,7 +16,7 @@ namespace DaprDynamo.Cluster.Operations;
 internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits)
 {
     /// <summary>The estimated memory that one retained operation takes, in bytes, excluding its encoded result.</summary>
-    private const int EntrySizeBytes = 200;
+    private const int EntryOverheadBytes = 200;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<OperationId, TaskCompletionSource<PeerResponse>> _inFlight = [];
@@ -32,7 +32,7 @@ internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits
         var completion = new TaskCompletionSource<PeerResponse>();
         lock (_lock)
         {
-            if (!clock.IsFresh(request.Echo, TimeSpan.FromMilliseconds(limits.ForwardedRetentionMs)))
+            if (!clock.IsFresh(request.ReceiverClockReading, TimeSpan.FromMilliseconds(limits.ForwardedResultRetentionMs)))
             {
                 return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Stale,
                     "The node rejected the forwarded operation, because it took too long to arrive."));
@@ -48,7 +48,7 @@ internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits
                 return RespondToDuplicateAsync(first.Task);
             }
 
-            if (request.Echo.ClockMs <= _evictedUpToMs)
+            if (request.ReceiverClockReading.ClockMs <= _evictedUpToMs)
             {
                 // Report an unknown outcome, because this request may be a duplicate of one whose result has been evicted from this cache.
                 // Rejecting it as stale would make the sender resend an operation that may already have been executed.
@@ -106,13 +106,14 @@ internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits
             _inFlight.Remove(id);
             _completed.Add(id, outcome);
             _evictionOrder.Enqueue((id, receivedAtMs));
-            _sizeBytes += EntrySizeBytes + outcome.Length;
+            _sizeBytes += EntryOverheadBytes + outcome.Length;
             while (_evictionOrder.TryPeek(out var oldest)
-                && (_sizeBytes > limits.ForwardedSizeBytes || clock.Now.ClockMs - oldest.TakenAtMs > limits.ForwardedRetentionMs))
+                && (_sizeBytes > limits.MaxForwardedResultsSizeBytes
+                    || clock.Now.ClockMs - oldest.TakenAtMs > limits.ForwardedResultRetentionMs))
             {
                 _evictionOrder.Dequeue();
                 _completed.Remove(oldest.Id, out var evicted);
-                _sizeBytes -= EntrySizeBytes + evicted!.Length;
+                _sizeBytes -= EntryOverheadBytes + evicted!.Length;
                 _evictedUpToMs = Math.Max(_evictedUpToMs, oldest.TakenAtMs);
             }
         }
@@ -126,7 +127,7 @@ internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits
     private PeerResponse TrimForRetention(KeyOperation operation, PeerResponse response)
     {
         if (response is not OperationCoordinated { Result: var result }
-            || result.Versions.ValuesSizeBytes <= limits.ForwardedValuesSizeBytes)
+            || result.Versions.ValuesSizeBytes <= limits.MaxDeduplicationValuesSizeBytes)
         {
             return response;
         }

@@ -7,11 +7,12 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class FullDiskTracker(TimeProvider time)
 {
-    private static readonly TimeSpan Retention = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DiskFullReportLifetime = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, long> _reportedFullAt = new(StringComparer.Ordinal);
 
     internal void Add(string nodeId) => _reportedFullAt[nodeId] = time.GetTimestamp();
 
-    internal bool Contains(string nodeId) => _reportedFullAt.TryGetValue(nodeId, out var seenAt) && time.GetElapsedTime(seenAt) < Retention;
+    internal bool Contains(string nodeId) =>
+        _reportedFullAt.TryGetValue(nodeId, out var seenAt) && time.GetElapsedTime(seenAt) < DiskFullReportLifetime;
 }

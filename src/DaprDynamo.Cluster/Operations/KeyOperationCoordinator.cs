@@ -29,9 +29,9 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
     {
         var read = await reads.ReadAsync(operation, cancellationToken);
         var now = node.ClusterTime.Read();
-        if (read.Verdict == QuorumVerdict.Reached && !now.CanEvaluate(read.MergedRecord))
+        if (read.Verdict == QuorumVerdict.Reached && !now.CanDetermineExpiry(read.MergedRecord))
         {
-            return OperationResult.TimeUnknown(node.SelfId);
+            return OperationResult.ClusterTimeUnknown(node.SelfId);
         }
 
         var found = now.WithoutExpired(read.MergedRecord);
@@ -53,13 +53,13 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
             return found;
         }
 
-        var outcome = await writes.WriteAsync(operation, (current, _) => new(current.Merge(renewed), found.Seen));
-        return ResultOf(outcome, OperationStatus.Found, found.Seen, renewed);
+        var outcome = await writes.WriteAsync(operation, (current, _) => new(current.Merge(renewed), found.CausalContext));
+        return ResultOf(outcome, OperationStatus.Found, found.CausalContext, renewed);
     }
 
     private async Task<OperationResult> ReportStoreFailuresAsync(RunningOperation operation, Func<Task<OperationResult>> change)
     {
-        var stalled = node.Disk.StallToken;
+        var stalled = node.Disk.CancelledOnStall;
         if (stalled.IsCancellationRequested)
         {
             return new OperationResult(OperationStatus.Overloaded, node.SelfId) { HadNoEffect = true };
@@ -93,7 +93,7 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
     private OperationResult CreateUnknownOutcomeResult(RunningOperation operation) => new(OperationStatus.QuorumNotReached, node.SelfId)
     {
         RequiredResponses = Math.Min(operation.WriteQuorum, operation.PreferenceList.ReplicaIds.Length),
-        Replicas = operation.PreferenceList.ReplicaIds.Length,
+        ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
     };
 
     private async Task<OperationResult> WriteAsync(RunningOperation operation, WriteKey write, CancellationToken cancellationToken)
@@ -103,9 +103,9 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         var now = node.ClusterTime.Read();
         var known = read?.MergedRecord ?? DottedVersionVectorSet.Empty;
         var found = now.WithoutExpired(known);
-        if (read?.Verdict == QuorumVerdict.Reached && !now.CanEvaluate(known))
+        if (read?.Verdict == QuorumVerdict.Reached && !now.CanDetermineExpiry(known))
         {
-            return OperationResult.TimeUnknown(node.SelfId);
+            return OperationResult.ClusterTimeUnknown(node.SelfId);
         }
 
         if (read is not null && (read.Verdict != QuorumVerdict.Reached || !write.Expected.IsMetBy(found)))
@@ -128,7 +128,7 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
 
             // Choose the time at which expired values are filtered out of the result. It is capped just before the new value expires, so
             // that the client sees its own write even if the TTL has already run out.
-            var shownAt = write.ExpiresAtMs == 0 ? now : now with { Ms = Math.Min(now.Ms, write.ExpiresAtMs - 1) };
+            var shownAt = write.ExpiresAtMs == 0 ? now : now with { UnixTimeMs = Math.Min(now.UnixTimeMs, write.ExpiresAtMs - 1) };
 
             // Merge into the result the values that were read from a quorum to check the write's condition, because other replicas may hold
             // siblings that the local record lacks.
@@ -137,9 +137,9 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
 
         // The write was rejected, because its condition failed or the key has too many siblings. Both reasons depend on which values have
         // expired. If this node cannot tell that, because it does not know the cluster time, return a "time unknown" error instead.
-        if (!now.CanEvaluate(outcome.Versions))
+        if (!now.CanDetermineExpiry(outcome.Versions))
         {
-            return OperationResult.TimeUnknown(node.SelfId);
+            return OperationResult.ClusterTimeUnknown(node.SelfId);
         }
 
         var current = now.WithoutExpired(outcome.Versions);
@@ -153,10 +153,10 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         new(read.Verdict == QuorumVerdict.Reached ? statusOnQuorum : OperationStatus.QuorumNotReached, node.SelfId)
         {
             Versions = found,
-            Seen = found.Context,
+            CausalContext = found.Context,
             Responders = ImmutableArray.CreateRange(read.Responses, static answer => answer.NodeId),
             RequiredResponses = read.RequiredResponses,
-            Replicas = operation.PreferenceList.ReplicaIds.Length,
+            ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
             HadNoEffect = operation.Operation is WriteKey,
         };
 
@@ -167,9 +167,9 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
             node.SelfId)
         {
             Versions = versions,
-            Seen = seen,
+            CausalContext = seen,
             Responders = write.Progress.StoredOnNodeIds,
             RequiredResponses = Math.Min(write.Progress.RequiredAcknowledgements, write.Progress.ReplicaCount),
-            Replicas = write.Progress.ReplicaCount,
+            ReplicaCount = write.Progress.ReplicaCount,
         };
 }

@@ -15,6 +15,6 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
     internal OperationResult CreateFailureResult(RunningOperation operation, OperationStatus status) => new(status, node.SelfId)
     {
         RequiredResponses = operation.WriteQuorum,
-        Replicas = operation.PreferenceList.ReplicaIds.Length,
+        ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
     };
 }

@@ -85,7 +85,7 @@ internal sealed class OperationForwarder(NodeContext node, CoordinatorSelector s
         // 1. Forward the write to one replica after another, until one has executed it or may have executed it.
         foreach (var nodeId in selector.RankCoordinators(operation))
         {
-            node.Statistics.CountForward();
+            node.Statistics.CountForwardedWrite();
             var response = await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
             if (response is OperationCoordinated { Result: var result })
             {
@@ -97,7 +97,7 @@ internal sealed class OperationForwarder(NodeContext node, CoordinatorSelector s
 
                 isAnyOverloaded |= result.Status == OperationStatus.Overloaded;
                 withoutQuorum = result.Status == OperationStatus.QuorumNotReached ? result : withoutQuorum;
-                withoutTime = result.IsTimeUnknown ? result : withoutTime;
+                withoutTime = result.IsClusterTimeUnknown ? result : withoutTime;
                 if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
                 {
                     continue;

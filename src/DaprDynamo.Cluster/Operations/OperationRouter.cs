@@ -49,7 +49,7 @@ internal sealed class OperationRouter(
         ExecuteAsync(epochs.AcquireViewLease(), operation, default, deadline, cancellationToken);
 
     /// <summary>Executes one operation within the node's memory budget for bulk requests, without bundling its messages.</summary>
-    internal Task<OperationResult> ExecuteWithinBudgetAsync(
+    internal Task<OperationResult> ExecuteWithinMemoryBudgetAsync(
         KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
         ExecuteAsync(epochs.AcquireViewLease(), operation, new Origin { IsBulk = true }, deadline, cancellationToken);
 
@@ -71,7 +71,7 @@ internal sealed class OperationRouter(
         async Task<PeerResponse> ExecuteOnceAsync()
         {
             var viewLease = epochs.AcquireViewLease();
-            if (ApproveCoordination(viewLease.View, request.Operation) is { IsDenied: true } denial)
+            if (CheckCanCoordinate(viewLease.View, request.Operation) is { IsDenied: true } denial)
             {
                 viewLease.Dispose();
                 return new PeerFailure(PeerFailureKind.Refused, denial.Reason);
@@ -85,9 +85,9 @@ internal sealed class OperationRouter(
     /// <summary>
     /// Checks whether this node can coordinate an operation that a peer has forwarded. If it cannot, the peer tries another replica.
     /// </summary>
-    private Approval ApproveCoordination(ClusterView view, KeyOperation operation)
+    private Approval CheckCanCoordinate(ClusterView view, KeyOperation operation)
     {
-        if (!gossip.IsSynced || !view.IsReplica(node.SelfId, operation.Key))
+        if (!gossip.HasCompletedInitialSync || !view.IsReplica(node.SelfId, operation.Key))
         {
             return Approval.Denied($"{node.SelfId} is not a replica of the key.");
         }
@@ -115,12 +115,13 @@ internal sealed class OperationRouter(
         RingEpochTracker.ViewLease viewLease, KeyOperation requested, Origin origin, Deadline deadline, CancellationToken cancellationToken)
     {
         using var _ = viewLease;
-        var trace = OperationTrace.Begin(observer, requested, origin.IsForwarded, origin.Bundler?.TryClaimTracing() != false, node.Time);
+        var trace =
+            OperationTrace.Begin(observer, requested, origin.IsForwarded, origin.Bundler?.TryBecomeTracedOperation() != false, node.Time);
         var operation = new RunningOperation(viewLease.View, requested, deadline, trace)
         {
             Bundler = origin.Bundler,
             IsBulk = origin.IsBulk,
-            Slot = origin.Slot,
+            BatchResponseSlot = origin.Slot,
         };
         try
         {
@@ -142,7 +143,7 @@ internal sealed class OperationRouter(
         // Reject the operation unless this node is a member that serves clients. Check the ring view for whether the node has left, because
         // the view shows that sooner than the gossip loop's serving state, and a node that has left must not accept writes.
         var view = operation.View;
-        if (!gossip.IsSynced || view.Placement.Members.IsEmpty || GetOwnMemberState(view) == MemberState.Left)
+        if (!gossip.HasCompletedInitialSync || view.ReadPlacement.Members.IsEmpty || GetOwnMemberState(view) == MemberState.Left)
         {
             return Task.FromResult(new OperationResult(OperationStatus.NotServing, node.SelfId));
         }

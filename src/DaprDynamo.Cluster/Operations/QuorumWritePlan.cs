@@ -28,7 +28,7 @@ internal sealed class QuorumWritePlan(
     {
         // Reject the write if a value has a TTL and the cluster time is unknown, because that value may or may not have expired. Check the
         // local record too: it may hold such a value even if the quorum read returned none.
-        if (read is not null && !now.CanEvaluate(read.Merge(stored)))
+        if (read is not null && !now.CanDetermineExpiry(read.Merge(stored)))
         {
             return null;
         }

@@ -40,9 +40,9 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
         PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, ProposalBasis? basis)
     {
         var inherited = session.State.Leadership!.InheritedReceipts;
-        var id = session.State.OnProposing();
+        var id = session.State.AllocateProposalId();
         var proposal = new Proposal(id, change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]);
-        var accepts = acceptors.Accept(session.Context, new(session.Key, proposal, basis, Echo: default));
+        var accepts = acceptors.Accept(session.Context, new(session.Key, proposal, basis, ReceiverClockReading: default));
         var isChosen = await accepts.WaitForMajorityAsync(session.Context.Deadline);
         if (isChosen)
         {

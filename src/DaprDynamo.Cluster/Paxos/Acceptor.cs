@@ -24,7 +24,7 @@ internal sealed class Acceptor(
     /// <param name="request">The request.</param>
     /// <param name="allocateEpoch">Allocates an actor epoch for this node's own proposer; null for other proposers.</param>
     internal Task<PeerResponse> PrepareAsync(PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
-        HandleAsync(request.Key, async () =>
+        HandleIfReplicaAsync(request.Key, async () =>
         {
             // Read the key's Paxos state first, and only then its stored record and its receipts (outcomes of idempotent writes). A
             // concurrent commit moves a proposal from the Paxos state into the other two, so the opposite order could miss the proposal
@@ -36,23 +36,23 @@ internal sealed class Acceptor(
             }
 
             var receipts = await registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
-            return response with { Receipts = receipts.Matches, HasReceipts = receipts.HasAny };
+            return response with { Receipts = receipts.Matches, HasReceipts = receipts.KeyHasAnyReceipt };
         });
 
     /// <summary>
     /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
     /// write or delete, and then returns the local record, so that the proposer can catch up.
     /// </summary>
-    internal Task<PeerResponse> AcceptAsync(AcceptRequest request) => HandleAsync(request.Key, async () =>
+    internal Task<PeerResponse> AcceptAsync(AcceptRequest request) => HandleIfReplicaAsync(request.Key, async () =>
         await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, register, record)));
 
     /// <summary>
     /// Merges a chosen Paxos proposal into the key's stored record, and stores the outcomes of its idempotent writes (receipts).
     /// </summary>
-    internal Task<PeerResponse> CommitAsync(CommitRequest request) => HandleAsync(request.Key, async () =>
+    internal Task<PeerResponse> CommitAsync(CommitRequest request) => HandleIfReplicaAsync(request.Key, async () =>
     {
         var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return await registers.ChangeWithRecordAsync(
+        return await registers.ChangeRegisterAndRecordAsync(
             request.Key, (register, record) => DecideCommit(request, register, record, changedAtMs));
     });
 
@@ -60,7 +60,8 @@ internal sealed class Acceptor(
     {
         var register = await registers.ReadAsync(request.Key, CancellationToken.None);
         var record = await records.ReadAsync(request.Key, CancellationToken.None);
-        var isNeeded = request.Basis is null || (record is not null && request.Basis.LacksChangesIn(record.Versions));
+        var isNeeded = request.ProposerRecordSummary is null
+            || (record is not null && request.ProposerRecordSummary.HasMissedWritesIn(record.Versions));
         return CreateResponse(isGranted: true, register, isNeeded ? record : null);
     }
 
@@ -76,9 +77,9 @@ internal sealed class Acceptor(
             return new(register, CreateResponse(isGranted: false, register, record));
         }
 
-        if (promised.ActorEpoch == 0 && allocateEpoch is not null)
+        if (promised.LocalActorEpoch == 0 && allocateEpoch is not null)
         {
-            promised = promised with { ActorEpoch = allocateEpoch() };
+            promised = promised with { LocalActorEpoch = allocateEpoch() };
         }
 
         return new(promised, CreateResponse(isGranted: true, promised, record));
@@ -86,7 +87,7 @@ internal sealed class Acceptor(
 
     private RegisterUpdate<PeerResponse> DecideAccept(AcceptRequest request, Register register, StoredRecord? record)
     {
-        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.Echo) is null)
+        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is null)
         {
             return new(register, StaleProposalFailure);
         }
@@ -94,19 +95,19 @@ internal sealed class Acceptor(
         // Load the record that is checked for writes and deletes that the proposer missed. Merge in the key's in-memory tombstone from
         // TombstoneFences, because a tombstone that is being purged may already be gone from the store.
         var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
-        if (request.Basis is { } basis && basis.LacksChangesIn(stored))
+        if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
         {
-            return new(register, new AcceptorResponse(IsGranted: false, register.Promised) { Versions = stored });
+            return new(register, new AcceptorResponse(IsGranted: false, register.PromisedBallot) { Versions = stored });
         }
 
         var accepted = register.Accept(request.Proposal);
-        return new(accepted ?? register, new AcceptorResponse(IsGranted: accepted is not null, register.Promised));
+        return new(accepted ?? register, new AcceptorResponse(IsGranted: accepted is not null, register.PromisedBallot));
     }
 
     private RegisterAndRecordUpdate<PeerResponse> DecideCommit(
         CommitRequest request, Register register, StoredRecord? record, long changedAtMs)
     {
-        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.Echo) is not { } change)
+        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is not { } change)
         {
             return new(register, record, StaleProposalFailure);
         }
@@ -114,11 +115,11 @@ internal sealed class Acceptor(
         return new(
             register.Commit(request.Proposal.Id, request.Proposal.Receipts),
             LocalReplica.MergeIntoRecord(record, change, changedAtMs),
-            new AcceptorResponse(IsGranted: true, register.Promised));
+            new AcceptorResponse(IsGranted: true, register.PromisedBallot));
     }
 
     private static AcceptorResponse CreateResponse(bool isGranted, Register register, StoredRecord? record) =>
-        new(isGranted, register.Promised) { Register = register, Versions = record?.Versions ?? DottedVersionVectorSet.Empty };
+        new(isGranted, register.PromisedBallot) { Register = register, Versions = record?.Versions ?? DottedVersionVectorSet.Empty };
 
     /// <summary>
     /// Removes from a proposed record the values that were deleted and whose tombstone is being reaped, so that a delayed proposal cannot
@@ -128,7 +129,7 @@ internal sealed class Acceptor(
     private DottedVersionVectorSet? FilterReapedValues(Key key, DottedVersionVectorSet change, ClockEcho echo) =>
         node.Clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, change, echo) : null;
 
-    private async Task<PeerResponse> HandleAsync(Key key, Func<Task<PeerResponse>> handle)
+    private async Task<PeerResponse> HandleIfReplicaAsync(Key key, Func<Task<PeerResponse>> handle)
     {
         var view = node.Members.Current;
         if (!view.IsReplica(node.SelfId, key))
@@ -142,7 +143,9 @@ internal sealed class Acceptor(
             // request, the response could be marked complete although it lacks the transferred data.
             var isComplete = ledger.HasCompleteCopy(view, node.SelfId, view.Settings.Space.PartitionOf(key));
             var response = await handle();
-            return response is AcceptorResponse registerResponse ? registerResponse with { IsComplete = isComplete } : response;
+            return response is AcceptorResponse registerResponse
+                ? registerResponse with { HasCompletePartitionCopy = isComplete }
+                : response;
         }
         catch (StoreException failure)
         {

@@ -22,19 +22,19 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     /// <param name="allocateEpoch">Allocates an actor epoch (the number that keeps this node's write IDs unique) if this node's Paxos state
     /// for the key has none.</param>
     internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
-        Start(context, CallKind.Read, isVote: request.Ballot != Ballot.None, nodeId => nodeId == node.SelfId
+        StartRound(context, CallKind.Read, isVote: request.Ballot != Ballot.None, nodeId => nodeId == node.SelfId
             ? acceptor.PrepareAsync(request, allocateEpoch)
             : replicas.RequestAsync(context.View, nodeId, request, context.Deadline, CancellationToken.None));
 
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
-        Start(context, CallKind.Write, isVote: true, nodeId => nodeId == node.SelfId
-            ? acceptor.AcceptAsync(request with { Echo = node.Clock.ReadingAt(context.StartedAt) })
+        StartRound(context, CallKind.Write, isVote: true, nodeId => nodeId == node.SelfId
+            ? acceptor.AcceptAsync(request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
             : SendAsync(context, nodeId, request));
 
     /// <summary>Starts to commit a chosen proposal.</summary>
     internal AcceptorRound Commit(RoundContext context, Proposal proposal) =>
-        Start(context, CallKind.Write, isVote: false, nodeId => nodeId == node.SelfId
+        StartRound(context, CallKind.Write, isVote: false, nodeId => nodeId == node.SelfId
             ? acceptor.CommitAsync(new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
             : SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default)));
 
@@ -46,8 +46,8 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     {
         // Build the acceptor response to report for each replica that stores the written-back record. Mark it as granted and complete, so
         // that the replica counts towards the majority even if it has not copied the rest of the partition yet.
-        var merged = new AcceptorResponse(IsGranted: true, Ballot.None) { Versions = versions, IsComplete = true };
-        return Start(context, CallKind.Repair, isVote: false, MergeAsync);
+        var merged = new AcceptorResponse(IsGranted: true, Ballot.None) { Versions = versions, HasCompletePartitionCopy = true };
+        return StartRound(context, CallKind.Repair, isVote: false, MergeAsync);
 
         async Task<PeerResponse> MergeAsync(string nodeId)
         {
@@ -65,7 +65,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     private Task<PeerResponse> SendAsync(RoundContext context, string nodeId, ExpiringRequest request) =>
         replicas.SendExpiringRequestAsync(context.View, nodeId, request, context.StartedAt, context.Deadline, CancellationToken.None);
 
-    private AcceptorRound Start(RoundContext context, CallKind kind, bool isVote, Func<string, Task<PeerResponse>> send)
+    private AcceptorRound StartRound(RoundContext context, CallKind kind, bool isVote, Func<string, Task<PeerResponse>> send)
     {
         var round = new AcceptorRound(node, detector, context.View, context.Key, isVote);
         round.SendToAll(nodeId =>

@@ -55,11 +55,13 @@ internal sealed class AcceptorRound
     /// <summary>The responses so far, including rejections.</summary>
     internal IEnumerable<AcceptorResponse> Responses => _responses.Values.OfType<AcceptorResponse>();
 
-    /// <summary>The IDs of the acceptors that granted the request and count towards the majority; see <see cref="GrantOf"/>.</summary>
+    /// <summary>
+    /// The IDs of the acceptors that granted the request and count towards the majority; see <see cref="GrantingResponseOf"/>.
+    /// </summary>
     internal ImmutableArray<string> GrantingNodeIds => [.. _responses.Keys.Where(HasGranted)];
 
     /// <summary>The responses of the acceptors in <see cref="GrantingNodeIds"/>.</summary>
-    internal IEnumerable<AcceptorResponse> Grants => _responses.Keys.Select(GrantOf).OfType<AcceptorResponse>();
+    internal IEnumerable<AcceptorResponse> GrantingResponses => _responses.Keys.Select(GrantingResponseOf).OfType<AcceptorResponse>();
 
     /// <summary>The highest ballot that a rejecting acceptor has promised; <see cref="Ballot.None"/> if none has rejected.</summary>
     internal Ballot HighestRejectingBallot =>
@@ -85,7 +87,7 @@ internal sealed class AcceptorRound
     /// fully copied the partition does not count, because it may lack earlier promises and accepts. The exception is a new owner during a
     /// ring change, because the round then also needs a majority of the old owners.
     /// </summary>
-    internal AcceptorResponse? GrantOf(string nodeId)
+    internal AcceptorResponse? GrantingResponseOf(string nodeId)
     {
         if (ResponseOf(nodeId) is not { IsGranted: true } grant)
         {
@@ -93,14 +95,14 @@ internal sealed class AcceptorRound
         }
 
         var isNewOwner = _view.Ring.IsChanging && !_oldOwners.Contains(nodeId);
-        return grant.IsComplete || isNewOwner ? grant : null;
+        return grant.HasCompletePartitionCopy || isNewOwner ? grant : null;
     }
 
     /// <summary>
     /// Returns the Paxos register that an acceptor reported; null if the acceptor has not granted the request, or may lack earlier promises
     /// and accepts because it has not fully copied the partition.
     /// </summary>
-    internal Register? RegisterOf(string nodeId) => ResponseOf(nodeId) is { IsGranted: true, IsComplete: true } grant
+    internal Register? RegisterOf(string nodeId) => ResponseOf(nodeId) is { IsGranted: true, HasCompletePartitionCopy: true } grant
         ? grant.Register
         : null;
 
@@ -151,7 +153,7 @@ internal sealed class AcceptorRound
         return _responses.GetValueOrDefault(nodeId);
     }
 
-    private bool HasGranted(string nodeId) => GrantOf(nodeId) is not null;
+    private bool HasGranted(string nodeId) => GrantingResponseOf(nodeId) is not null;
 
     private bool IsPending(string nodeId) => _pending.Exists(pending => pending.NodeId == nodeId);
 

@@ -29,8 +29,8 @@ internal sealed class BatchExecution(
 
     internal async Task RunAsync()
     {
-        State.GiveUpBallotIfRingChanged(session.View.Epoch);
-        if (batch.Exists(static queued => queued.IsRecovery))
+        State.GiveUpBallotIfRingChanged(session.View.RingEpoch);
+        if (batch.Exists(static queued => queued.IsProposalRecovery))
         {
             State.OnProposalDiscovered();
         }
@@ -45,13 +45,13 @@ internal sealed class BatchExecution(
 
             // Limit the attempts of a batch that only recovers an in-progress proposal, because no client waits for it. ProposalRecovery
             // retries later, when the obstacle (such as a corrupt record on a replica) may be gone.
-            var isStuckRecovery = attempt > MaxFailedAttempts && batch.TrueForAll(static queued => queued.IsRecovery);
+            var isStuckRecovery = attempt > MaxFailedAttempts && batch.TrueForAll(static queued => queued.IsProposalRecovery);
             if (deadline.HasPassed(node.Time) || isStuckRecovery)
             {
                 break;
             }
 
-            var requestIds = batch.SelectMany(static queued => queued.Write?.Request.ReceiptLookupIds ?? []).Distinct();
+            var requestIds = batch.SelectMany(static queued => queued.Write?.IdempotencyIdentity.ReceiptLookupIds ?? []).Distinct();
             await session.BeginAttemptAsync([.. requestIds], deadline, batch[0].Operation.Trace);
             var isDone = await AttemptAsync();
             if (isDone)
@@ -114,7 +114,7 @@ internal sealed class BatchExecution(
         }
 
         plan = CreateProposalPlan();
-        if (plan.DependsOnExpiry && !session.HasReadMajority)
+        if (plan.DependsOnExpiry && !session.HasReadFromMajority)
         {
             // Give up the ballot, so that the next attempt reads from a majority. The batch's result now depends on a value's expiry (for
             // example, because the value has just expired), and another replica may hold an extended TTL that this attempt has not read.
@@ -142,7 +142,7 @@ internal sealed class BatchExecution(
             return phases.Prepare.RunAsync(session);
         }
 
-        return phases.Read.CatchUpAsync(session, hasConditions: batch.Exists(static queued => queued.HasCondition));
+        return phases.Read.ReadInPlaceOfPrepareAsync(session, hasConditions: batch.Exists(static queued => queued.HasCondition));
     }
 
     /// <summary>Proposes the batch's new record (Paxos phase 2), commits it, and answers the batch's operations.</summary>

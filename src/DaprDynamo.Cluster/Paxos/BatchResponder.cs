@@ -27,9 +27,9 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
             var result = planned.Queued.CreateResult(planned.Status, node.SelfId) with
             {
                 Versions = planned.Versions,
-                Seen = planned.Versions.Context,
+                CausalContext = planned.Versions.Context,
                 Responders = round.GrantingNodeIds,
-                Retry = planned.Retry,
+                RetryKind = planned.Retry,
             };
             if (!result.HasWritten || round.HasQuorum(result.RequiredResponses))
             {

@@ -14,14 +14,14 @@ internal sealed class KnownReceipts
     /// <summary>
     /// The IDs of the idempotent requests whose stored outcomes (receipts) are looked up. Receipts of other requests are ignored.
     /// </summary>
-    internal ImmutableArray<ulong> RequestIds { get; set; } = [];
+    internal ImmutableArray<ulong> RequestIdsToLookUp { get; set; } = [];
 
     /// <summary>Returns the stored outcome (receipt) of an idempotent request; null if none was found.</summary>
     internal Receipt? Find(ulong requestId) => _receipts.TryGetValue(requestId, out var receipt) ? receipt : null;
 
     internal void Add(ImmutableArray<Receipt> receipts)
     {
-        foreach (var receipt in receipts.Where(receipt => RequestIds.Contains(receipt.RequestId)))
+        foreach (var receipt in receipts.Where(receipt => RequestIdsToLookUp.Contains(receipt.RequestId)))
         {
             // Keep the first receipt found for a request, unless it was corrupt: an intact copy from another replica then replaces it.
             if (Find(receipt.RequestId) is null or { IsOutcomeUnknown: true, RequestFingerprint: 0 })
@@ -33,7 +33,7 @@ internal sealed class KnownReceipts
 
     internal void Add(AcceptorRound round)
     {
-        foreach (var response in round.Grants)
+        foreach (var response in round.GrantingResponses)
         {
             Add(response.Receipts);
             Add(response.Register.Receipts);
@@ -45,7 +45,7 @@ internal sealed class KnownReceipts
     /// any request ID.
     /// </summary>
     internal static bool KeyHasReceipts(AcceptorRound round) =>
-        round.Grants.Any(
+        round.GrantingResponses.Any(
             static response => response.HasReceipts || response.Register.Receipts.Any(static receipt => receipt.HasLegacyFormat));
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed class KnownReceipts
 
         var idsByNode = round.GrantingNodeIds.ToDictionary(
             static nodeId => nodeId,
-            nodeId => round.GrantOf(nodeId)!.Register.Receipts.Select(static receipt => receipt.RequestId).ToHashSet(),
+            nodeId => round.GrantingResponseOf(nodeId)!.Register.Receipts.Select(static receipt => receipt.RequestId).ToHashSet(),
             StringComparer.Ordinal);
         return joined.Receipts.RemoveAll(receipt =>
             Majority.IsReachedBy(

@@ -43,7 +43,7 @@ internal sealed class PaxosSession(
     internal DottedVersionVectorSet MergedRecord { get; private set; } = DottedVersionVectorSet.Empty;
 
     /// <summary>Whether <see cref="MergedRecord"/> includes the records of a majority.</summary>
-    internal bool HasReadMajority { get; private set; }
+    internal bool HasReadFromMajority { get; private set; }
 
     /// <summary>
     /// A version of the key's record that a majority is known to store; null for none. A proposal of this same version can omit its
@@ -59,7 +59,7 @@ internal sealed class PaxosSession(
     internal int ReadOrPrepareFailures { get; private set; }
 
     /// <summary>The writer identity (actor) under which the writes that this node proposes for the key appear in version vectors.</summary>
-    internal Actor Actor => new(node.SelfId, records.Generation, state.Leadership?.ActorEpoch ?? 0);
+    internal Actor Actor => new(node.SelfId, records.StorageGeneration, state.Leadership?.ActorEpoch ?? 0);
 
     /// <summary>
     /// Starts a new Paxos attempt by rereading this node's record of the key. Data that an earlier attempt read from other replicas is
@@ -68,8 +68,8 @@ internal sealed class PaxosSession(
     internal async Task BeginAttemptAsync(ImmutableArray<ulong> requestIds, Deadline deadline, OperationTrace? trace)
     {
         Context = new(view, key, node.Time.GetTimestamp(), deadline, trace);
-        Receipts.RequestIds = requestIds;
-        HasReadMajority = false;
+        Receipts.RequestIdsToLookUp = requestIds;
+        HasReadFromMajority = false;
         var stored = await records.ReadAsync(key, CancellationToken.None);
         MergedRecord = (stored?.Versions ?? DottedVersionVectorSet.Empty).Merge(_reapedTombstone);
     }
@@ -82,10 +82,10 @@ internal sealed class PaxosSession(
     /// <returns>The merge of those acceptors' Paxos registers.</returns>
     internal Register MergeMajorityResponses(AcceptorRound round)
     {
-        MergedRecord = round.Grants.Aggregate(MergedRecord, static (all, grant) => all.Merge(grant.Versions));
-        HasReadMajority = true;
+        MergedRecord = round.GrantingResponses.Aggregate(MergedRecord, static (all, grant) => all.Merge(grant.Versions));
+        HasReadFromMajority = true;
         MergeMajorityReceipts(round);
-        return round.Grants.Aggregate(Register.Empty, static (all, grant) => all.Merge(grant.Register));
+        return round.GrantingResponses.Aggregate(Register.Empty, static (all, grant) => all.Merge(grant.Register));
     }
 
     /// <summary>
@@ -93,7 +93,7 @@ internal sealed class PaxosSession(
     /// </summary>
     internal void MergeMajorityReceipts(AcceptorRound round)
     {
-        if (Receipts.RequestIds.IsEmpty)
+        if (Receipts.RequestIdsToLookUp.IsEmpty)
         {
             return;
         }
@@ -142,12 +142,12 @@ internal sealed class PaxosSession(
     }
 
     /// <summary>Returns whether a replica responded in this Paxos round with a record that equals <see cref="MergedRecord"/>.</summary>
-    internal bool IsUpToDate(AcceptorRound round, string nodeId) =>
+    internal bool IsReplicaUpToDate(AcceptorRound round, string nodeId) =>
         round.ResponseOf(nodeId) is { } response && response.Versions.Equals(MergedRecord);
 
     /// <summary>
     /// Whether a majority of the replicas responded to the given round of requests with exactly <see cref="MergedRecord"/>.
     /// </summary>
     internal bool IsMajorityUpToDate(AcceptorRound round) =>
-        Majority.IsReachedBy(round.ReplicaSets, nodeId => round.GrantOf(nodeId) is not null && IsUpToDate(round, nodeId));
+        Majority.IsReachedBy(round.ReplicaSets, nodeId => round.GrantingResponseOf(nodeId) is not null && IsReplicaUpToDate(round, nodeId));
 }

@@ -26,9 +26,9 @@ internal sealed class PreparePhase(
     /// <exception cref="StoreFullException">This node cannot persist its own promise. Another replica may be able to propose.</exception>
     internal async Task<bool> RunAsync(PaxosSession session)
     {
-        await epochs.EnsureAvailableAsync();
+        await epochs.EnsureEpochsReservedAsync();
         var ballot = await NextBallotAsync(session);
-        var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIds };
+        var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIdsToLookUp };
         var promises = acceptors.Prepare(session.Context, request, epochs.Allocate);
         var isPromised = await promises.WaitForMajorityAsync(session.Context.Deadline);
         var rival = promises.HighestRejectingBallot;
@@ -53,7 +53,7 @@ internal sealed class PreparePhase(
             return false;
         }
 
-        if (promises.Grants.Any(static grant => grant.Register.Accepted is not null))
+        if (promises.GrantingResponses.Any(static grant => grant.Register.Accepted is not null))
         {
             // An acceptor holds an uncommitted proposal. Wait briefly for all acceptors, because their responses may prove that the
             // proposal was not chosen, in which case this proposer need not complete it.
@@ -87,7 +87,7 @@ internal sealed class PreparePhase(
             session.RecordStoredOnMajority = session.MergedRecord;
         }
 
-        session.State.OnPrepared(CreateLeadership(session, ballot, own.Register.ActorEpoch, joined, promises));
+        session.State.OnPrepared(CreateLeadership(session, ballot, own.Register.LocalActorEpoch, joined, promises));
         var inProgress = InProgressProposal.Find(promises.ReplicaSets, promises.RegisterOf);
         if (inProgress is null)
         {
@@ -119,20 +119,22 @@ internal sealed class PreparePhase(
     private async Task<Ballot> NextBallotAsync(PaxosSession session)
     {
         var own = await registers.ReadAsync(session.Key, CancellationToken.None);
-        var highestSeen = Math.Max(own.Promised.Number, session.State.HighestRivalBallotNumber);
+        var highestSeen = Math.Max(own.PromisedBallot.Number, session.State.HighestRivalBallotNumber);
         var usedByDots =
-            session.MergedRecord.Context.HighestCounterOf(session.Actor with { Epoch = own.ActorEpoch }) / node.Options.Paxos.DotsPerBallot;
+            session.MergedRecord.Context.HighestCounterOf(
+                session.Actor with { Epoch = own.LocalActorEpoch }) / node.Options.Paxos.DotsPerBallot;
         return new(Math.Max(highestSeen, usedByDots) + 1, node.NextProposerId());
     }
 
-    private Leadership CreateLeadership(PaxosSession session, Ballot ballot, ulong actorEpoch, Register joined, AcceptorRound promises)
+    private Leadership CreateLeadership(
+        PaxosSession session, Ballot ballot, ulong actorEpoch, Register mergedRegister, AcceptorRound promises)
     {
         var dots = node.Options.Paxos.DotsPerBallot;
         var lastCounter = checked(ballot.Number * dots);
-        return new(session.View.Epoch, new(ballot, Step: 0), actorEpoch, lastCounter, lastCounter + dots - 1, node.Time.GetTimestamp())
+        return new(session.View.RingEpoch, new(ballot, Step: 0), actorEpoch, lastCounter, lastCounter + dots - 1, node.Time.GetTimestamp())
         {
-            InheritedReceipts = KnownReceipts.SelectReceiptsNotOnMajority(joined, promises),
-            MayLackReceipts = session.Receipts.RequestIds.IsEmpty || KnownReceipts.KeyHasReceipts(promises),
+            InheritedReceipts = KnownReceipts.SelectReceiptsNotOnMajority(mergedRegister, promises),
+            MayLackReceipts = session.Receipts.RequestIdsToLookUp.IsEmpty || KnownReceipts.KeyHasReceipts(promises),
         };
     }
 }

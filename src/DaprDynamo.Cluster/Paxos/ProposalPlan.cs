@@ -20,7 +20,7 @@ internal sealed class ProposalPlan
     /// <summary>
     /// An expiry time, in milliseconds since 1970, that is in the past by any clock. It is 1 because 0 means that a value never expires.
     /// </summary>
-    private const long EarliestExpiryMs = 1;
+    private const long AlreadyExpiredTimeMs = 1;
 
     private readonly PlanContext _context;
     private readonly List<PlannedResult> _results = [];
@@ -85,7 +85,7 @@ internal sealed class ProposalPlan
     /// value is not returned, checked against a condition or renewed. This property becomes false once a write in the batch has replaced
     /// the value.
     /// </summary>
-    private bool IsExpiryUnknown => !HasWrites && !_context.Now.CanEvaluate(BaseRecord);
+    private bool NeedsClusterTimeForExpiry => !HasWrites && !_context.Now.CanDetermineExpiry(BaseRecord);
 
     internal static ProposalPlan Of(IReadOnlyList<QueuedOperation> batch, PlanContext context)
     {
@@ -118,8 +118,8 @@ internal sealed class ProposalPlan
 
     private void AddResultWithFinalRecord(QueuedOperation queued, OperationStatus status, RetryKind retry)
     {
-        var isShownToClient = !queued.IsRecovery && retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
-        _results.Add(new(queued, isShownToClient && IsExpiryUnknown ? OperationStatus.NotServing : status, NewRecord, retry));
+        var isShownToClient = !queued.IsProposalRecovery && retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
+        _results.Add(new(queued, isShownToClient && NeedsClusterTimeForExpiry ? OperationStatus.NotServing : status, NewRecord, retry));
     }
 
     private void EvaluateWrite(QueuedOperation queued, WriteKey write)
@@ -133,7 +133,7 @@ internal sealed class ProposalPlan
             return;
         }
 
-        var (retry, receipt) = write.Request.ClassifyRetry(FindReceipt);
+        var (retry, receipt) = write.IdempotencyIdentity.ClassifyRetry(FindReceipt);
         switch (retry)
         {
             case RetryKind.Replay when receipt.Write is { } dot:
@@ -157,7 +157,7 @@ internal sealed class ProposalPlan
     private void ApplyNewWrite(QueuedOperation queued, WriteKey write)
     {
         var isOverwrite = write is { Value: not null, KeepsExpiry: false, Expected.IsAlwaysMet: true };
-        if (IsExpiryUnknown && !isOverwrite)
+        if (NeedsClusterTimeForExpiry && !isOverwrite)
         {
             // Reject the write, because this node does not know the cluster time and so cannot tell which values have expired. Do not store
             // the rejection as the request's outcome, so that a retry can succeed once the time is known.
@@ -165,7 +165,7 @@ internal sealed class ProposalPlan
             return;
         }
 
-        var request = _context.WritesLegacyReceipts ? write.Request.ToLegacy() : write.Request;
+        var request = _context.WritesLegacyReceipts ? write.IdempotencyIdentity.ToLegacy() : write.IdempotencyIdentity;
         var deletesNothing = write.Value is null && !NewRecord.IsLive;
         if (deletesNothing || !write.Expected.IsMetBy(NewRecord))
         {
@@ -190,7 +190,7 @@ internal sealed class ProposalPlan
     private void ApplyTtlExtension(QueuedOperation queued)
     {
         if (queued.Operation.Operation is not ReadKey { ExtendExpiryToMs: not 0 } renewal
-            || IsExpiryUnknown
+            || NeedsClusterTimeForExpiry
             || !renewal.RenewalCondition.IsMetBy(NewRecord))
         {
             return;
@@ -237,7 +237,7 @@ internal sealed class ProposalPlan
         }
 
         var stored = NewRecord.Siblings.Concat(BaseRecord.Siblings).Where(sibling => sibling.Dot == receipt.Write);
-        var pastMs = _context.Now.IsKnown ? _context.Now.Ms : EarliestExpiryMs;
+        var pastMs = _context.Now.IsKnown ? _context.Now.UnixTimeMs : AlreadyExpiredTimeMs;
         return stored.Select(static sibling => sibling.ExpiresAtMs).DefaultIfEmpty(Math.Min(write.ExpiresAtMs, pastMs)).First();
     }
 

@@ -28,7 +28,7 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
 {
     private readonly Lock _lock = new();
     private readonly Queue<QueuedOperation> _waiting = new();
-    private bool _hasWorker;
+    private bool _isWorkerRunning;
     private bool _isEvicted;
     private bool _wasUsedSinceEvictionCheck;
 
@@ -47,14 +47,14 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
                 return EnqueueResult.Evicted;
             }
 
-            if (_waiting.Count >= limits.MaxQueued)
+            if (_waiting.Count >= limits.MaxQueuedOperationsPerKey)
             {
                 return EnqueueResult.Full;
             }
 
-            var result = _hasWorker ? EnqueueResult.WorkerRunning : EnqueueResult.WorkerNeeded;
+            var result = _isWorkerRunning ? EnqueueResult.WorkerRunning : EnqueueResult.WorkerNeeded;
             _waiting.Enqueue(operation);
-            _hasWorker = true;
+            _isWorkerRunning = true;
             _wasUsedSinceEvictionCheck = true;
             return result;
         }
@@ -67,7 +67,7 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
         lock (_lock)
         {
             var batch = new List<QueuedOperation>();
-            while (batch.Count < limits.MaxBatch && _waiting.Count > 0)
+            while (batch.Count < limits.MaxOperationsPerProposal && _waiting.Count > 0)
             {
                 var next = _waiting.Dequeue();
                 if (!next.IsCompleted)
@@ -76,7 +76,7 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
                 }
             }
 
-            _hasWorker = batch.Count > 0;
+            _isWorkerRunning = batch.Count > 0;
             return batch;
         }
     }
@@ -87,7 +87,7 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
     {
         lock (_lock)
         {
-            _isEvicted = !_hasWorker && !_wasUsedSinceEvictionCheck;
+            _isEvicted = !_isWorkerRunning && !_wasUsedSinceEvictionCheck;
             _wasUsedSinceEvictionCheck = false;
             return _isEvicted;
         }

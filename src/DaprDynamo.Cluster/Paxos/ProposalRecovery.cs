@@ -16,7 +16,7 @@ namespace DaprDynamo.Cluster.Paxos;
 internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers, Proposer proposer, FailureDetector detector)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan DelayPerReplica = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(3);
 
     // When each key was first seen with an accepted proposal, and when its recovery was last attempted (0 for never).
@@ -54,7 +54,8 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
             .Where(key => view.IsReplica(node.SelfId, key))
             .ToDictionary(static key => key, key => _pending.GetValueOrDefault(key, (now, 0)));
         var due = _pending.Where(
-            pair => node.Time.GetElapsedTime(pair.Value.SeenAt) >= DelayPerReplica * (1 + CountPrecedingLiveReplicas(view, pair.Key)));
+            pair => node.Time.GetElapsedTime(
+                pair.Value.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + CountPrecedingLiveReplicas(view, pair.Key)));
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
     }
 
@@ -86,8 +87,8 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
                 while (true)
                 {
                     var started = node.Time.GetTimestamp();
-                    var page = await registers.ReadPageAsync(partition, after, node.Options.Capacity.PageRecords, stopping);
-                    if (page.Count < node.Options.Capacity.PageRecords)
+                    var page = await registers.ReadPageAsync(partition, after, node.Options.Capacity.MaxRecordsPerPage, stopping);
+                    if (page.Count < node.Options.Capacity.MaxRecordsPerPage)
                     {
                         break;
                     }

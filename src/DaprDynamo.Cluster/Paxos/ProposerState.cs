@@ -53,7 +53,7 @@ internal sealed class ProposerState
         Leadership = Leadership! with { LastCounter = Math.Max(Leadership.LastCounter, lastCounter) };
 
     /// <summary>Records that a proposal is about to be sent, and returns its ID.</summary>
-    internal ProposalId OnProposing()
+    internal ProposalId AllocateProposalId()
     {
         var leadership = Leadership ?? throw new InvalidOperationException("A proposal needs a prepared ballot.");
         Leadership = leadership with { LastId = leadership.LastId.Next };

@@ -12,11 +12,11 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     private readonly TaskCompletionSource<OperationResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _lock = new();
     private readonly List<ProposedWrite> _proposedWrites = [];
-    private bool _mayTakeEffect;
+    private bool _wasProposed;
 
     internal RunningOperation Operation => operation;
 
-    internal bool IsRecovery => isRecovery;
+    internal bool IsProposalRecovery => isRecovery;
 
     /// <summary>The write; null for a read.</summary>
     internal WriteKey? Write => operation.Operation as WriteKey;
@@ -32,7 +32,7 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     /// Whether the operation was part of a Paxos proposal that may have been sent, so that it may take effect even if it is reported as
     /// failed.
     /// </summary>
-    internal bool WasProposed => _mayTakeEffect;
+    internal bool WasProposed => _wasProposed;
 
     internal Task<OperationResult> Result => _result.Task;
 
@@ -50,7 +50,7 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
                 return false;
             }
 
-            _mayTakeEffect = true;
+            _wasProposed = true;
         }
 
         if (write is not null)
@@ -69,8 +69,8 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     {
         lock (_lock)
         {
-            var failure = CreateResult(_mayTakeEffect ? OperationStatus.QuorumNotReached : status, coordinatorId);
-            _result.TrySetResult(failure with { HadNoEffect = !_mayTakeEffect });
+            var failure = CreateResult(_wasProposed ? OperationStatus.QuorumNotReached : status, coordinatorId);
+            _result.TrySetResult(failure with { HadNoEffect = !_wasProposed });
         }
     }
 
@@ -80,9 +80,9 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
         lock (_lock)
         {
             _result.TrySetResult(
-                _mayTakeEffect
+                _wasProposed
                     ? CreateResult(OperationStatus.QuorumNotReached, coordinatorId)
-                    : OperationResult.TimeUnknown(coordinatorId));
+                    : OperationResult.ClusterTimeUnknown(coordinatorId));
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     internal OperationResult CreateResult(OperationStatus status, string coordinatorId) => new(status, coordinatorId)
     {
         RequiredResponses = Write is null ? operation.ReadQuorum : operation.WriteQuorum,
-        Replicas = operation.PreferenceList.ReplicaIds.Length,
+        ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
     };
 }
 

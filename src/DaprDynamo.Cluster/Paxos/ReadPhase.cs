@@ -21,7 +21,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// <returns>The round that holds the majority's responses; null if too few replicas responded, or a proposal is needed first.</returns>
     internal async Task<AcceptorRound?> ReadAndWriteBackAsync(PaxosSession session)
     {
-        var read = acceptors.Prepare(session.Context, new(session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIds });
+        var read = acceptors.Prepare(session.Context, new(session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIdsToLookUp });
         var hasMajority = await WaitForMajorityAsync(session, read);
         if (!hasMajority)
         {
@@ -35,7 +35,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
             return null;
         }
 
-        if (!session.IsUpToDate(read, node.SelfId))
+        if (!session.IsReplicaUpToDate(read, node.SelfId))
         {
             // Discard any prepared ballot, so that the next proposal runs Paxos phase 1 again. This read found data that the local record
             // lacks, and a proposal that skipped phase 1 would build on that outdated record.
@@ -58,7 +58,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// respond.
     /// </summary>
     internal AcceptorRound WriteBack(PaxosSession session, AcceptorRound read) =>
-        acceptors.WriteBack(session.Context, session.MergedRecord, nodeId => session.IsUpToDate(read, nodeId));
+        acceptors.WriteBack(session.Context, session.MergedRecord, nodeId => session.IsReplicaUpToDate(read, nodeId));
 
     /// <summary>
     /// Reads from the replicas what Paxos phase 1 would have returned, for a proposer that skips phase 1 by reusing its ballot. It fetches
@@ -69,10 +69,10 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// <param name="session">The batch's session.</param>
     /// <param name="hasConditions">Whether any operation of the batch has a condition.</param>
     /// <returns>False if too few replicas responded, or this node's stored record was out of date.</returns>
-    internal async Task<bool> CatchUpAsync(PaxosSession session, bool hasConditions)
+    internal async Task<bool> ReadInPlaceOfPrepareAsync(PaxosSession session, bool hasConditions)
     {
-        var needsMajority = hasConditions && !session.HasReadMajority;
-        var needsReceipts = !session.HasLookedUpReceipts && !session.Receipts.RequestIds.IsEmpty;
+        var needsMajority = hasConditions && !session.HasReadFromMajority;
+        var needsReceipts = !session.HasLookedUpReceipts && !session.Receipts.RequestIdsToLookUp.IsEmpty;
         if (needsMajority || (needsReceipts && !HasAllReceiptsLocally(session)))
         {
             return await CheckNoMissedWritesAsync(session);
@@ -80,7 +80,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
 
         if (needsReceipts)
         {
-            var found = await registers.Receipts.FindAsync(session.Key, session.Receipts.RequestIds, CancellationToken.None);
+            var found = await registers.Receipts.FindAsync(session.Key, session.Receipts.RequestIdsToLookUp, CancellationToken.None);
             session.Receipts.Add(found.Matches);
             session.HasLookedUpReceipts = true;
         }
@@ -96,7 +96,8 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     private async Task<bool> CheckNoMissedWritesAsync(PaxosSession session)
     {
         var basis = ProposalBasis.Of(session.MergedRecord);
-        var request = new PrepareRequest(session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIds, Basis = basis };
+        var request = new PrepareRequest(
+            session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIdsToLookUp, ProposerRecordSummary = basis };
         var check = acceptors.Prepare(session.Context, request);
         var hasMajority = await WaitForMajorityAsync(session, check);
         if (!hasMajority)
@@ -105,7 +106,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
         }
 
         session.MergeMajorityReceipts(check);
-        if (!check.Grants.Any(grant => basis.LacksChangesIn(grant.Versions)))
+        if (!check.GrantingResponses.Any(grant => basis.HasMissedWritesIn(grant.Versions)))
         {
             return true;
         }
@@ -138,8 +139,10 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// </summary>
     private bool MayHaveActiveRivalProposer(Register joined)
     {
-        var isUnused = joined.Promised == Ballot.None || (joined.Promised.IsHighestWithNumber && joined.Committed == ProposalId.None);
-        var isOwnAndCommitted = node.HasIssuedProposerId(joined.Promised.ProposerId) && joined.Committed.Ballot == joined.Promised;
+        var isUnused = joined.PromisedBallot == Ballot.None
+            || (joined.PromisedBallot.HasMaxProposerId && joined.LastCommittedProposalId == ProposalId.None);
+        var isOwnAndCommitted = node.HasIssuedProposerId(joined.PromisedBallot.ProposerId)
+            && joined.LastCommittedProposalId.Ballot == joined.PromisedBallot;
         return !isUnused && !isOwnAndCommitted;
     }
 

@@ -20,16 +20,16 @@ internal sealed class BulkMemory(NodeContext node)
     /// The memory budget for the records of the bulk operations that this node coordinates. An operation holds its bytes until it returns
     /// its result.
     /// </summary>
-    internal ByteBudget OperationsBudget { get; } = new(node.Options.Capacity.BulkOperationsSizeBytes, node.TimeoutTimer);
+    internal ByteBudget CoordinatorMemoryBudget { get; } = new(node.Options.Capacity.BulkOperationMemoryBudgetBytes, node.TimeoutTimer);
 
     /// <summary>
     /// The memory budget for records that are being read from this node's store, for its own bulk operations and for those of its peers.
     /// </summary>
-    internal ByteBudget ReadsBudget { get; } = new(node.Options.Capacity.BulkReadsSizeBytes, node.TimeoutTimer);
+    internal ByteBudget ReadsBudget { get; } = new(node.Options.Capacity.BulkReadMemoryBudgetBytes, node.TimeoutTimer);
 
     /// <summary>
     /// Returns whether a record is small enough to need no memory reservation. The exemption keeps operations on small values from waiting
     /// behind large ones.
     /// </summary>
-    internal bool IsTooSmallToReserve(long recordSizeBytes) => recordSizeBytes <= node.Options.Capacity.UnreservedRecordSizeBytes;
+    internal bool IsTooSmallToReserve(long recordSizeBytes) => recordSizeBytes <= node.Options.Capacity.MaxRecordBytesWithoutReservation;
 }

@@ -21,14 +21,15 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
 
     // The results of forwarded operations that were left out of a combined response (a bundle). They are kept until the sender asks again,
     // so that no operation is executed twice. ForwardDeduplicator cannot do this, because it does not retain large results.
-    private readonly ConcurrentDictionary<OperationId, Call> _omittedResults = new();
+    private readonly ConcurrentDictionary<OperationId, Call> _resultsOmittedFromBundles = new();
 
     /// <summary>
     /// The maximum number of disk reads that run concurrently for one <see cref="RequestBundle"/> (a message with several requests). It is
     /// low enough that the reads of several such messages fit in the node's memory budget at the same time.
     /// </summary>
     private readonly int _maxConcurrentReads = (int)Math.Clamp(
-        node.Options.Capacity.BulkReadsSizeBytes / 4 / BulkMemory.AssumedRecordSizeBytes, 1, node.Options.Capacity.ConcurrentBundleReads);
+        node.Options.Capacity.BulkReadMemoryBudgetBytes / 4 / BulkMemory.AssumedRecordSizeBytes, 1,
+        node.Options.Capacity.ConcurrentBundleReads);
 
     /// <summary>
     /// Removes and returns the saved response of a forwarded operation; null if there is none. A response is saved if it was too large or
@@ -36,7 +37,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
     /// </summary>
     internal Task<PeerResponse>? TakeOmittedResponse(OperationId id)
     {
-        _omittedResults.TryRemove(id, out var call);
+        _resultsOmittedFromBundles.TryRemove(id, out var call);
         call.Lease?.Dispose();
         return call.Response;
     }
@@ -52,9 +53,9 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
     {
         var bundler = replicas.NewBundler();
         var calls = new Call[bundle.Requests.Length];
-        var progress = new BundleProgress(node.Options.Capacity.BundleSizeBytes);
+        var progress = new BundleProgress(node.Options.Capacity.MaxRequestBundleSizeBytes);
         List<int> reads = [];
-        using (bundler.Hold())
+        using (bundler.BeginBuffering())
         {
             for (var i = 0; i < calls.Length; i++)
             {
@@ -65,8 +66,10 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
                 }
 
                 calls[i] =
-                    new(Start(i), bundle.Requests[i] is CoordinateOperation ? memory.OperationsBudget.ReserveWithoutWaiting(0) : null);
-                _ = TrackAsync(calls[i], progress);
+                    new(
+                        Start(i),
+                        bundle.Requests[i] is CoordinateOperation ? memory.CoordinatorMemoryBudget.ReserveWithoutWaiting(0) : null);
+                _ = TrackResponseSizeAsync(calls[i], progress);
             }
         }
 
@@ -85,7 +88,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
         _ => 0,
     };
 
-    private async Task TrackAsync(Call call, BundleProgress progress)
+    private async Task TrackResponseSizeAsync(Call call, BundleProgress progress)
     {
         progress.OnRequestStarted();
         var sizeBytes = SizeBytesOf(await call.Response!);
@@ -115,7 +118,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
 
         var sizeBytes = 0L;
         var next = 0;
-        while (next < reads.Count && sizeBytes < node.Options.Capacity.BundleSizeBytes)
+        while (next < reads.Count && sizeBytes < node.Options.Capacity.MaxRequestBundleSizeBytes)
         {
             var end = Math.Min(reads.Count, next + Math.Min(next + 1, _maxConcurrentReads));
             for (var i = next; i < end; i++)
@@ -142,7 +145,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
         {
             var response = calls[i].Response is { IsCompleted: true } completed ? await completed : null;
             var sizeBytes = response is null ? 0 : SizeBytesOf(response);
-            var fits = totalBytes == 0 || sizeBytes == 0 || totalBytes + sizeBytes <= node.Options.Capacity.BundleResponseSizeBytes;
+            var fits = totalBytes == 0 || sizeBytes == 0 || totalBytes + sizeBytes <= node.Options.Capacity.MaxBundleResponseSizeBytes;
             if (response is not null && fits)
             {
                 included.Add(response);
@@ -166,23 +169,23 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
         // Keep the result that was omitted from the response, until the sender asks for it again. If a result is already kept for this
         // operation, the network has duplicated the request. Keep the first result in that case, because the duplicate's result may lack
         // the values.
-        var isAdded = _omittedResults.TryAdd(id, call);
+        var isAdded = _resultsOmittedFromBundles.TryAdd(id, call);
         if (!isAdded)
         {
             call.Lease?.Dispose();
             return;
         }
 
-        _ = EvictAsync(id, deadline);
+        _ = EvictUnfetchedResultLaterAsync(id, deadline);
     }
 
     /// <summary>
     /// Drops a result that was left out of the response to a bundle of requests and kept for the sender to fetch. It first waits for the
     /// request's deadline or the retention limit, whichever comes first. Without this, a result that is never fetched would stay in memory.
     /// </summary>
-    private async Task EvictAsync(OperationId id, Deadline deadline)
+    private async Task EvictUnfetchedResultLaterAsync(OperationId id, Deadline deadline)
     {
-        var retainedUntil = Deadline.After(TimeSpan.FromMilliseconds(node.Options.Capacity.ForwardedRetentionMs), node.Time);
+        var retainedUntil = Deadline.After(TimeSpan.FromMilliseconds(node.Options.Capacity.ForwardedResultRetentionMs), node.Time);
         await Task.Delay(retainedUntil.Min(deadline).Remaining(node.Time), node.Time, CancellationToken.None);
         _ = TakeOmittedResponse(id);
     }

@@ -27,7 +27,7 @@ internal sealed class HeartbeatSender(NodeContext node, ReplicaClient replicas, 
 
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(node.Options.HeartbeatTimeoutMs);
 
-    private readonly ConcurrentDictionary<string, bool> _inFlight = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _peersWithHeartbeatInFlight = new(StringComparer.Ordinal);
 
     private long? _clusterTimeUnknownSince;
 
@@ -40,9 +40,9 @@ internal sealed class HeartbeatSender(NodeContext node, ReplicaClient replicas, 
             ReportClockProblems(view);
             foreach (var nodeId in view.MemberIds)
             {
-                if (nodeId != node.SelfId && !_inFlight.ContainsKey(nodeId))
+                if (nodeId != node.SelfId && !_peersWithHeartbeatInFlight.ContainsKey(nodeId))
                 {
-                    _inFlight[nodeId] = true;
+                    _peersWithHeartbeatInFlight[nodeId] = true;
                     _ = PingAsync(view, nodeId, stopping);
                 }
             }
@@ -51,7 +51,7 @@ internal sealed class HeartbeatSender(NodeContext node, ReplicaClient replicas, 
             var jitter = 0.8 + (0.4 * random.NextDouble());
             var roundStartedAt = node.Time.GetTimestamp();
             var interval = TimeSpan.FromMilliseconds(Math.Max(1, node.Options.HeartbeatIntervalMs * jitter));
-            await replicas.WaitForStaleViewAsync(interval, stopping);
+            await replicas.WaitForStaleViewRejectionAsync(interval, stopping);
             if (node.Time.GetElapsedTime(roundStartedAt) < MinInterval)
             {
                 await Task.Delay(MinInterval, node.Time, stopping);
@@ -113,7 +113,7 @@ internal sealed class HeartbeatSender(NodeContext node, ReplicaClient replicas, 
         }
 
         // Allow the next heartbeat, even if this one is still waiting for a late response.
-        _inFlight.TryRemove(nodeId, out _);
+        _peersWithHeartbeatInFlight.TryRemove(nodeId, out _);
     }
 
     private async Task AwaitPongAsync(ClusterView view, string nodeId, CancellationToken stopping)

@@ -15,19 +15,20 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
     internal Task<PeerResponse> HandleReadAsync(ReadReplica read, CancellationToken cancellationToken)
     {
         var view = node.Members.Current;
-        return CheckCopied(view, read.Epoch, view.Settings.Space.PartitionOf(read.Key)) is { } rejection
+        return RejectIfStillCopyingPartitions(view, read.RingEpoch, view.Settings.Space.PartitionOf(read.Key)) is { } rejection
             ? Task.FromResult<PeerResponse>(rejection)
             : ReadAsync(view, read.Key, cancellationToken);
     }
 
     /// <summary>Checks that a peer's listing request includes no partition that this node is still copying for a ring change.</summary>
     /// <returns>The rejection; null if the listing may proceed.</returns>
-    internal PeerFailure? CheckCopied(ListKeys list)
+    internal PeerFailure? RejectIfStillCopyingPartitions(ListKeys list)
     {
         var view = node.Members.Current;
         foreach (var partition in list.Partitions)
         {
-            if (partition >= 0 && partition < view.Settings.Space.Count && CheckCopied(view, list.Epoch, partition) is { } rejection)
+            if (partition >= 0 && partition < view.Settings.Space.Count
+                && RejectIfStillCopyingPartitions(view, list.RingEpoch, partition) is { } rejection)
             {
                 return rejection;
             }
@@ -41,16 +42,16 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
     /// offline: the sender then has a newer ring epoch, and already treats this node as an owner.
     /// </summary>
     /// <returns>The rejection; null if the read may proceed.</returns>
-    private PeerFailure? CheckCopied(ClusterView view, ulong epoch, int partition)
+    private PeerFailure? RejectIfStillCopyingPartitions(ClusterView view, ulong epoch, int partition)
     {
-        if (epoch <= view.Epoch || !view.Ring.IsChanging)
+        if (epoch <= view.RingEpoch || !view.Ring.IsChanging)
         {
             return null;
         }
 
         var isNewOwner = !view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds.Contains(node.SelfId)
             && view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.Contains(node.SelfId);
-        return isNewOwner && !ledger.HasCopied(view, partition)
+        return isNewOwner && !ledger.HasCopiedPartition(view, partition)
             ? new PeerFailure(PeerFailureKind.NotCopied, "The node was offline during a ring change and has not copied this partition yet.")
             : null;
     }
@@ -61,7 +62,7 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
     /// </summary>
     internal async Task<PeerResponse> ReadAsync(ClusterView view, Key key, CancellationToken cancellationToken)
     {
-        if (ledger.NeedsRefill(view.Settings.Space.PartitionOf(key)))
+        if (ledger.NeedsRefillAfterDataLoss(view.Settings.Space.PartitionOf(key)))
         {
             return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying this partition.");
         }
@@ -87,7 +88,7 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
 
     /// <summary>Merges a record from a peer. The number of concurrent background merges is limited; client writes are exempt.</summary>
     internal Task<PeerResponse> HandleMergeAsync(MergeReplica merge) => merge.Cause == MergeCause.Write
-        ? StoreAsync(ownerId: null, merge.Key, merge.Versions, merge.Echo, merge.Cause, isForeground: true)
+        ? StoreAsync(ownerId: null, merge.Key, merge.Versions, merge.ReceiverClockReading, merge.Cause, isForeground: true)
         : MergeInBackgroundAsync(merge);
 
     private async Task<PeerResponse> MergeInBackgroundAsync(MergeReplica merge)
@@ -101,7 +102,7 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
 
         try
         {
-            return await MergeAsync(merge.Key, merge.Versions, merge.Echo, merge.Cause);
+            return await MergeAsync(merge.Key, merge.Versions, merge.ReceiverClockReading, merge.Cause);
         }
         finally
         {
@@ -127,7 +128,7 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
         failure.Message)
     {
         IsCorrupt = failure is StoreCorruptException { Key: not null },
-        IsRegisterCorrupt = failure is StoreCorruptException { IsRegister: true },
+        IsRegisterCorrupt = failure is StoreCorruptException { IsPaxosStateCorrupt: true },
     };
 
     /// <summary>Merges a record into the local record or into a hint, and responds once the result is durable.</summary>
@@ -147,16 +148,18 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
     {
         var started = node.Time.GetTimestamp();
         var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var merge = new GuardedMerge(node.Clock, fences, key, versions, echo, changedAtMs);
+        var merge = new MergeUnlessMessageIsStale(node.Clock, fences, key, versions, echo, changedAtMs);
         try
         {
-            _ = ownerId is null ? await records.ChangeAsync(key, merge.Apply, cause) : await hints.ChangeAsync(ownerId, key, merge.Apply);
+            _ = ownerId is null
+                ? await records.UpdateRecordAsync(key, merge.Apply, cause)
+                : await hints.UpdateHintAsync(ownerId, key, merge.Apply);
             if (isForeground)
             {
                 node.ClientLatency.AddWrite(node.Time.GetElapsedTime(started));
             }
 
-            return merge.IsAccepted
+            return merge.WasMergeAccepted
                 ? ReplicaMerged.Instance
                 : new PeerFailure(PeerFailureKind.Stale, "The node rejected the record, because it took too long to arrive.");
         }
@@ -171,7 +174,7 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
     {
         if (current is null)
         {
-            return incoming.IsEmpty ? null : new StoredRecord(incoming, Epoch: 0, changedAtMs);
+            return incoming.IsEmpty ? null : new StoredRecord(incoming, ActorEpoch: 0, changedAtMs);
         }
 
         var merged = current.Versions.Merge(incoming);
@@ -180,19 +183,19 @@ internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, Loca
 
     /// <summary>
     /// A store callback that merges an incoming record, unless its message is so old that it could resurrect a deleted value. If the store
-    /// runs the callback more than once, <see cref="IsAccepted"/> reflects the last run.
+    /// runs the callback more than once, <see cref="WasMergeAccepted"/> reflects the last run.
     /// </summary>
-    private sealed class GuardedMerge(
+    private sealed class MergeUnlessMessageIsStale(
         NodeClock clock, TombstoneFences fences, Key key, DottedVersionVectorSet versions, ClockEcho echo, long changedAtMs)
     {
-        internal bool IsAccepted { get; private set; }
+        internal bool WasMergeAccepted { get; private set; }
 
         internal StoredRecord? Apply(StoredRecord? current)
         {
             // Check the message's age inside this store callback, which is serialized with all other changes of the key. The key's
             // tombstone then cannot be reaped between the check and the merge.
             var accepted = clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, versions, echo) : null;
-            IsAccepted = accepted is not null;
+            WasMergeAccepted = accepted is not null;
             return accepted is null ? current : MergeIntoRecord(current, accepted, changedAtMs);
         }
     }

@@ -15,7 +15,7 @@ internal sealed class RecordReservation(BulkMemory memory, ByteBudget.Lease? lea
 {
     /// <summary>
     /// The failure that is returned for a replica read that was skipped because its operation no longer needs it
-    /// (<see cref="IsAbandoned"/>).
+    /// (<see cref="IsRecordNoLongerNeeded"/>).
     /// </summary>
     internal static readonly PeerFailure SkippedReadFailure = new(PeerFailureKind.Failed, "The read is no longer needed.");
 
@@ -26,29 +26,29 @@ internal sealed class RecordReservation(BulkMemory memory, ByteBudget.Lease? lea
     /// The size, in bytes, of a record for which this attempt could not reserve memory. The attempt was therefore interrupted, and the
     /// operation reserves this size before it tries again. Null if the attempt was not interrupted.
     /// </summary>
-    internal long? InterruptedAtSizeBytes { get; private set; }
+    internal long? SizeBytesToReserveOnRetry { get; private set; }
 
     /// <summary>
     /// Whether this attempt of a bulk operation has reserved any memory. Memory is reserved only once the key's record is known to be
     /// large.
     /// </summary>
-    internal bool HasMemory => _lease is { SizeBytes: > 0 };
+    internal bool HasReservedMemory => _lease is { SizeBytes: > 0 };
 
     /// <summary>
     /// Whether this attempt of the operation no longer needs the key's record: the attempt has ended, or its result would not fit in the
     /// batch's response. Replica reads that have not started yet can then be skipped.
     /// </summary>
-    internal bool IsAbandoned => _isDisposed || slot is { IsBeyondResponseLimit: true };
+    internal bool IsRecordNoLongerNeeded => _isDisposed || slot is { IsBeyondResponseLimit: true };
 
     /// <summary>
     /// Grows this memory reservation to fit a record that a replica has returned. If that memory is not available immediately, marks the
     /// operation's current attempt as interrupted, so that the operation can wait for the memory and start again.
     /// </summary>
-    internal void GrowOrInterrupt(long recordSizeBytes)
+    internal void GrowOrInterruptAttempt(long recordSizeBytes)
     {
-        if (IsAbandoned)
+        if (IsRecordNoLongerNeeded)
         {
-            InterruptedAtSizeBytes = recordSizeBytes;
+            SizeBytesToReserveOnRetry = recordSizeBytes;
             return;
         }
 
@@ -59,9 +59,9 @@ internal sealed class RecordReservation(BulkMemory memory, ByteBudget.Lease? lea
         }
 
         slot?.ReportExpectedSize(recordSizeBytes);
-        _lease ??= memory.OperationsBudget.ReserveWithoutWaiting(0);
+        _lease ??= memory.CoordinatorMemoryBudget.ReserveWithoutWaiting(0);
         var hasGrown = _lease.TryGrowTo(neededBytes);
-        InterruptedAtSizeBytes = hasGrown ? null : recordSizeBytes;
+        SizeBytesToReserveOnRetry = hasGrown ? null : recordSizeBytes;
     }
 
     /// <summary>
@@ -70,7 +70,7 @@ internal sealed class RecordReservation(BulkMemory memory, ByteBudget.Lease? lea
     /// </summary>
     /// <returns>The lease; null if the record is too small to count.</returns>
     internal ByteBudget.Lease? ReserveForBackgroundWork(long recordSizeBytes) =>
-        memory.IsTooSmallToReserve(recordSizeBytes) ? null : memory.OperationsBudget.ReserveWithoutWaiting(recordSizeBytes);
+        memory.IsTooSmallToReserve(recordSizeBytes) ? null : memory.CoordinatorMemoryBudget.ReserveWithoutWaiting(recordSizeBytes);
 
     public void Dispose()
     {

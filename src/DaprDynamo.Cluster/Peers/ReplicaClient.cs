@@ -25,7 +25,7 @@ internal sealed class ReplicaClient(
     /// The maximum round-trip time for which a request is retried after a peer rejects it as too old. A slower rejection may concern a
     /// delayed duplicate of a request that the peer has executed and since forgotten, so a retry could execute the request twice.
     /// </summary>
-    private static readonly TimeSpan MaxRoundTripForStaleRetry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRoundTripToRetryExpiredRequest = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _heartbeatTimeout = TimeSpan.FromMilliseconds(node.Options.HeartbeatTimeoutMs);
 
@@ -37,7 +37,7 @@ internal sealed class ReplicaClient(
     private long _lastOperationNumber;
 
     /// <summary>Waits until a peer rejects a request because this node has missed a ring change, or until the timeout elapses.</summary>
-    internal Task WaitForStaleViewAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+    internal Task WaitForStaleViewRejectionAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
         _staleViewDetected.WaitAsync(timeout, cancellationToken);
 
     /// <summary>Creates a bundler through which concurrent operations share their messages.</summary>
@@ -52,7 +52,7 @@ internal sealed class ReplicaClient(
     /// Reads a replica's record for one operation of a batch or listing, within the node's memory budget. A read that has to wait is
     /// skipped if the operation no longer needs its result when the wait ends.
     /// </summary>
-    internal Task<PeerResponse> ReadInBulkAsync(
+    internal Task<PeerResponse> ReadForBulkOperationAsync(
         ClusterView view, string nodeId, Key key, Deadline deadline, RequestBundler? bundler, RecordReservation reservation) =>
         nodeId == node.SelfId
             ? ReadLocalInBulkAsync(view, key, deadline, reservation)
@@ -66,7 +66,9 @@ internal sealed class ReplicaClient(
             return BulkMemory.NoMemoryFailure;
         }
 
-        return reservation.IsAbandoned ? RecordReservation.SkippedReadFailure : await local.ReadAsync(view, key, CancellationToken.None);
+        return reservation.IsRecordNoLongerNeeded
+            ? RecordReservation.SkippedReadFailure
+            : await local.ReadAsync(view, key, CancellationToken.None);
     }
 
     /// <summary>Sends a record to a replica.</summary>
@@ -114,8 +116,8 @@ internal sealed class ReplicaClient(
         CancellationToken cancellationToken,
         RequestBundler? bundler = null)
     {
-        var id = new OperationId(node.Clock.Session, Interlocked.Increment(ref _lastOperationNumber));
-        var request = new CoordinateOperation(operation, id, Echo: default);
+        var id = new OperationId(node.Clock.ProcessRunId, Interlocked.Increment(ref _lastOperationNumber));
+        var request = new CoordinateOperation(operation, id, ReceiverClockReading: default);
         return SendExpiringRequestAsync(view, nodeId, request, node.Time.GetTimestamp(), deadline, cancellationToken, bundler);
     }
 
@@ -182,7 +184,7 @@ internal sealed class ReplicaClient(
         RecordReservation? reservation = null)
     {
         var target = view.Members[nodeId];
-        var sent = request with { SenderId = node.SelfId, Epoch = view.Epoch };
+        var sent = request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
         var started = node.Time.GetTimestamp();
         PeerResponse response;
         if (bundler is not null && target.NewestSupportedFeature >= Feature.ManyKeys)
@@ -198,7 +200,7 @@ internal sealed class ReplicaClient(
         if (response is Pong pong)
         {
             statuses.Record(nodeId, pong, started);
-            node.ClusterTime.AddSample(nodeId, pong.UtcMs, started);
+            node.ClusterTime.AddSample(nodeId, pong.WallClockUnixMs, started);
             node.UpdateClusterTime();
         }
         else if (response is PeerFailure { Kind: PeerFailureKind.StaleView })
@@ -272,8 +274,9 @@ internal sealed class ReplicaClient(
         }
 
         var sentAt = node.Time.GetTimestamp();
-        var response = await RequestAsync(view, nodeId, message with { Echo = echo }, deadline, cancellationToken, bundler);
-        if (response is not PeerFailure { Kind: PeerFailureKind.Stale } || node.Time.GetElapsedTime(sentAt) > MaxRoundTripForStaleRetry)
+        var response = await RequestAsync(view, nodeId, message with { ReceiverClockReading = echo }, deadline, cancellationToken, bundler);
+        if (response is not PeerFailure { Kind: PeerFailureKind.Stale }
+            || node.Time.GetElapsedTime(sentAt) > MaxRoundTripToRetryExpiredRequest)
         {
             return response;
         }
@@ -283,7 +286,7 @@ internal sealed class ReplicaClient(
         // restarted since then, and its previous process may already have executed the request.
         await PingWithLongTimeoutAsync(view, nodeId, deadline, cancellationToken);
         return statuses.EstimatePeerClockAt(nodeId, readStartedAt, _maxPeerClockReadingAge) is { ClockMs: >= 0 } now && now != echo
-            ? await RequestAsync(view, nodeId, message with { Echo = now }, deadline, cancellationToken, bundler)
+            ? await RequestAsync(view, nodeId, message with { ReceiverClockReading = now }, deadline, cancellationToken, bundler)
             : response;
     }
 }

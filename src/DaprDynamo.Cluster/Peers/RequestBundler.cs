@@ -7,8 +7,8 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>
 /// Combines the requests that concurrent operations send to the same node into one <see cref="RequestBundle"/>. Requests are buffered while
-/// any scope returned by <see cref="Hold"/> is open, and sent when the last one is disposed of. The operations stay independent, so
-/// bundling changes only the number of messages.
+/// any scope returned by <see cref="BeginBuffering"/> is open, and sent when the last one is disposed of. The operations stay independent,
+/// so bundling changes only the number of messages.
 /// <para>
 /// If the response omits a request, because it was slow or its result was too large, the request is sent again, and eventually alone. All
 /// bundled requests must therefore be safe to repeat.
@@ -16,41 +16,43 @@ namespace DaprDynamo.Cluster.Peers;
 /// </summary>
 internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport)
 {
-    /// <summary>The longest time that a request is buffered for bundling, even if a <see cref="Hold"/> scope is still open.</summary>
+    /// <summary>
+    /// The longest time that a request is buffered for bundling, even if a <see cref="BeginBuffering"/> scope is still open.
+    /// </summary>
     private static readonly TimeSpan MaxBufferingTime = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _lock = new();
     private Dictionary<string, List<Call>> _buffered = new(StringComparer.Ordinal);
-    private int _openHoldScopeCount;
+    private int _openBufferingScopeCount;
     private bool _isFlushScheduled;
-    private int _isTracingClaimed;
+    private int _hasTracedOperation;
 
     /// <summary>
     /// Returns true for the first operation that asks, which may then trace its calls to peers. The other operations share the same bundled
     /// messages, and tracing them all would cost much of the time that bundling saves.
     /// </summary>
-    internal bool TryClaimTracing() => Interlocked.Exchange(ref _isTracingClaimed, 1) == 0;
+    internal bool TryBecomeTracedOperation() => Interlocked.Exchange(ref _hasTracedOperation, 1) == 0;
 
     /// <summary>
     /// Buffers outgoing requests until the returned scope is disposed, so that requests to the same peer can share one message. Call it
     /// before sending several requests.
     /// </summary>
-    internal HoldScope Hold()
+    internal BufferingScope BeginBuffering()
     {
         lock (_lock)
         {
-            _openHoldScopeCount++;
-            return new HoldScope(this);
+            _openBufferingScopeCount++;
+            return new BufferingScope(this);
         }
     }
 
     /// <summary>
-    /// Sends a request. While a <see cref="Hold"/> scope is open, the request is buffered, and shares one message with the others for the
-    /// same peer.
+    /// Sends a request. While a <see cref="BeginBuffering"/> scope is open, the request is buffered, and shares one message with the others
+    /// for the same peer.
     /// </summary>
     internal Task<PeerResponse> SendAsync(MemberRecord target, PeerRequest request, Deadline deadline, RecordReservation? reservation)
     {
-        if (reservation is { IsAbandoned: true })
+        if (reservation is { IsRecordNoLongerNeeded: true })
         {
             return Task.FromResult<PeerResponse>(RecordReservation.SkippedReadFailure);
         }
@@ -76,7 +78,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
             // Send the request immediately, unless a Hold scope is open or the request is a read without reserved memory. Such reads are
             // always buffered and bundled with other requests, because a replica limits the memory that a bundle uses. If each hedged read
             // of a batch were sent alone, the replica would load all their records concurrently, outside its memory budget.
-            if (_openHoldScopeCount == 0 && call.Reservation is not { HasMemory: false })
+            if (_openBufferingScopeCount == 0 && call.Reservation is not { HasReservedMemory: false })
             {
                 return false;
             }
@@ -113,12 +115,12 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
         Flush();
     }
 
-    private void CloseHoldScope()
+    private void CloseBufferingScope()
     {
         lock (_lock)
         {
-            _openHoldScopeCount--;
-            if (_openHoldScopeCount > 0 || _buffered.Count == 0)
+            _openBufferingScopeCount--;
+            if (_openBufferingScopeCount > 0 || _buffered.Count == 0)
             {
                 return;
             }
@@ -148,7 +150,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
             for (var i = 0; i < calls.Count; i++)
             {
                 sizeBytes += SizeBytesOf(calls[i].Request);
-                if (sizeBytes >= node.Options.Capacity.BundleSizeBytes || i == calls.Count - 1)
+                if (sizeBytes >= node.Options.Capacity.MaxRequestBundleSizeBytes || i == calls.Count - 1)
                 {
                     _ = SendBundleAsync(calls[first..(i + 1)]);
                     first = i + 1;
@@ -172,7 +174,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
 
         // Buffer outgoing requests while the responses are handed to their callers. Each caller resumes synchronously and may send its next
         // request, and those requests can then share one message too.
-        using (Hold())
+        using (BeginBuffering())
         {
             var omitted = CompleteCalls(calls, response);
             foreach (var call in omitted)
@@ -215,7 +217,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
 
     private void Resend(Call call, bool mayBundle)
     {
-        if (call.Reservation is { IsAbandoned: true })
+        if (call.Reservation is { IsRecordNoLongerNeeded: true })
         {
             call.Complete(RecordReservation.SkippedReadFailure);
             return;
@@ -264,9 +266,9 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     /// <summary>
     /// A scope during which outgoing peer requests are buffered, so that they can share messages. Disposing it ends the scope.
     /// </summary>
-    internal readonly struct HoldScope(RequestBundler bundler) : IDisposable
+    internal readonly struct BufferingScope(RequestBundler bundler) : IDisposable
     {
-        public void Dispose() => bundler.CloseHoldScope();
+        public void Dispose() => bundler.CloseBufferingScope();
     }
 
     private sealed record Call(MemberRecord Target, PeerRequest Request, Deadline Deadline, RecordReservation? Reservation)

@@ -37,15 +37,15 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
             return Approval.Denied($"{node.SelfId} is still serving requests that started before the ring change.");
         }
 
-        var confirmed = Voters(view)
+        var confirmed = MembersThatMustConfirm(view)
             .Where(nodeId => nodeId == node.SelfId || (HasFinishedOlderRequests(nodeId, epoch) && !IsDown(nodeId)))
             .ToHashSet(StringComparer.Ordinal);
-        if (Voters(view).FirstOrDefault(nodeId => !confirmed.Contains(nodeId) && !IsDown(nodeId)) is { } missing)
+        if (MembersThatMustConfirm(view).FirstOrDefault(nodeId => !confirmed.Contains(nodeId) && !IsDown(nodeId)) is { } missing)
         {
             return Approval.Denied($"{missing} has not confirmed the ring change yet.");
         }
 
-        return IsMajority(view, confirmed.Contains) || IsForced(view) ? Approval.Granted : Approval.Denied(NoMajorityMessage);
+        return IsMajority(view, confirmed.Contains) || IsRingChangeForced(view) ? Approval.Granted : Approval.Denied(NoMajorityMessage);
     }
 
     /// <summary>Whether at least half of the members are down, so that no ring change can complete.</summary>
@@ -60,13 +60,13 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     }
 
     /// <summary>Whether an operator has forced the current ring change.</summary>
-    internal static bool IsForced(ClusterView view) => view.ChangingMembers.Any(record => record.IsRemovalForced);
+    internal static bool IsRingChangeForced(ClusterView view) => view.ChangingMembers.Any(record => record.IsRemovalForced);
 
     /// <summary>Whether a member has reported that none of its requests uses a ring view older than the epoch.</summary>
     internal bool HasFinishedOlderRequests(string nodeId, ulong epoch) => statuses[nodeId]?.OldestActiveEpoch >= epoch;
 
     /// <summary>Whether a member has copied all partitions that it gains in the ring change with this epoch.</summary>
-    internal bool HasCopiedGainedPartitions(string nodeId, ulong epoch) => statuses[nodeId]?.CopiedEpoch == epoch;
+    internal bool HasCopiedGainedPartitions(string nodeId, ulong epoch) => statuses[nodeId]?.LastTransferredRingEpoch == epoch;
 
     /// <summary>
     /// Returns whether at least half of the members have persisted the view's ring. If so, every majority includes a member that still
@@ -77,20 +77,20 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     {
         var counted = MajorityVoters(view);
         var persistedCount = counted.Count(nodeId =>
-            (nodeId == node.SelfId ? node.Members.PersistedEpoch : statuses[nodeId]?.PersistedEpoch) >= view.Epoch);
+            (nodeId == node.SelfId ? node.Members.PersistedEpoch : statuses[nodeId]?.PersistedEpoch) >= view.RingEpoch);
         return persistedCount * 2 >= counted.Count;
     }
 
     /// <summary>Whether another member has persisted the view's ring, or this node is the only member.</summary>
     internal bool IsRingPersistedByPeer(ClusterView view)
     {
-        var others = Voters(view).Where(nodeId => nodeId != node.SelfId).ToList();
-        return others.Count == 0 || others.Exists(nodeId => statuses[nodeId]?.PersistedEpoch >= view.Epoch);
+        var others = MembersThatMustConfirm(view).Where(nodeId => nodeId != node.SelfId).ToList();
+        return others.Count == 0 || others.Exists(nodeId => statuses[nodeId]?.PersistedEpoch >= view.RingEpoch);
     }
 
     /// <summary>Checks that every partition that must be copied has a current owner that is not down.</summary>
     /// <returns>The verdict. A denial names the owners of a partition whose owners are all down.</returns>
-    internal Approval CheckSourcesAvailable(ClusterView view)
+    internal Approval CheckCopySourcesAreUp(ClusterView view)
     {
         var downOwners = view.Ring.ReplicaMoves.PartitionsWithNewReplica
             .Select(partition => view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds)
@@ -130,10 +130,10 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     /// <summary>
     /// Returns the members that must confirm a ring change: all except the dead ones that the change removes or replaces.
     /// </summary>
-    internal static IEnumerable<string> Voters(ClusterView view) =>
-        view.MemberIds.Where(nodeId => !view.Members[nodeId].IsRemoved && !IsReplaced(view, nodeId));
+    internal static IEnumerable<string> MembersThatMustConfirm(ClusterView view) =>
+        view.MemberIds.Where(nodeId => !view.Members[nodeId].IsRemoved && !IsMemberReplaced(view, nodeId));
 
-    private static bool IsReplaced(ClusterView view, string nodeId) =>
+    private static bool IsMemberReplaced(ClusterView view, string nodeId) =>
         view.Members.Values.Any(
             record => record.Replaces == nodeId && record.ReplacedMemberIncarnation >= view.Members[nodeId].Incarnation);
 
@@ -142,5 +142,5 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     /// any number of them may be down.
     /// </summary>
     private static List<string> MajorityVoters(ClusterView view) =>
-        [.. Voters(view).Where(nodeId => view.Members[nodeId].State is not (MemberState.New or MemberState.Pending))];
+        [.. MembersThatMustConfirm(view).Where(nodeId => view.Members[nodeId].State is not (MemberState.New or MemberState.Pending))];
 }

@@ -27,23 +27,23 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
 
     // The time limit of a tombstone reaping round in milliseconds, plus one second for differences between clocks. The margin is needed
     // because older releases check the limit only on the clock of the member that runs the round.
-    private static readonly long ReapingRoundWithMarginMs = (long)MaxReapingRoundDuration.TotalMilliseconds + 1_000;
+    private static readonly long MaxReapingRoundPlusSkewMs = (long)MaxReapingRoundDuration.TotalMilliseconds + 1_000;
 
     // How long a tombstone that is being reaped is kept in memory (as a "fence") to block delayed older versions of its key. That is the
     // duration of the reaping round, plus a quarter of the maximum message lifetime. A quarter suffices, because most messages arrive
     // within milliseconds, and background requests time out after 10 s.
-    private readonly long _fenceLifetimeMs = ReapingRoundWithMarginMs + ((long)messageLifetime.TotalMilliseconds / 4);
+    private readonly long _fenceLifetimeMs = MaxReapingRoundPlusSkewMs + ((long)messageLifetime.TotalMilliseconds / 4);
 
     // The fences, indexed by the 64-bit hash of their key. A fence is an in-memory copy of a tombstone that is being reaped, and stops
     // delayed messages from resurrecting the deleted values. A hash collision is harmless: a tombstone deletes only the write IDs (dots)
     // that it lists, and different keys never share a dot.
     private readonly ConcurrentDictionary<ulong, Fence> _fences = new();
-    private int _count;
+    private int _fenceCount;
     private long _oldestAcceptedReadTimeMs;
     private long _nextSweepMs;
 
     /// <summary>The number of keys whose tombstone is held in memory to block delayed older records.</summary>
-    internal int Count => Volatile.Read(ref _count);
+    internal int Count => Volatile.Read(ref _fenceCount);
 
     /// <summary>
     /// Keeps an in-memory copy of a tombstone (a fence), which filters the deleted values out of incoming records of its key. If the key
@@ -67,7 +67,7 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
             var isAdded = _fences.TryAdd(position, fresh);
             if (isAdded)
             {
-                Interlocked.Increment(ref _count);
+                Interlocked.Increment(ref _fenceCount);
                 return true;
             }
 
@@ -141,11 +141,11 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
             if (nowMs - pair.Value.RaisedAtMs > _fenceLifetimeMs)
             {
                 Volatile.Write(
-                    ref _oldestAcceptedReadTimeMs, Math.Max(_oldestAcceptedReadTimeMs, pair.Value.RaisedAtMs + ReapingRoundWithMarginMs));
+                    ref _oldestAcceptedReadTimeMs, Math.Max(_oldestAcceptedReadTimeMs, pair.Value.RaisedAtMs + MaxReapingRoundPlusSkewMs));
                 var isRemoved = _fences.TryRemove(pair);
                 if (isRemoved)
                 {
-                    Interlocked.Decrement(ref _count);
+                    Interlocked.Decrement(ref _fenceCount);
                 }
             }
         }

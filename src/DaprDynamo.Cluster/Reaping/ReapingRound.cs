@@ -37,7 +37,7 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
         }
 
         var memberResponses = await QueryAllMembersAsync(view, nodeId => ConfirmAsync(view, nodeId, new ConfirmTombstones(tombstones)));
-        var objections = tombstones.Select((_, i) => FindObjection(memberResponses, i)).ToList();
+        var objections = tombstones.Select((_, i) => FindReapDelayReason(memberResponses, i)).ToList();
         var confirmed = tombstones.Where((_, i) => objections[i] is null).ToList();
         var rejected = tombstones.Zip(objections)
             .Where(static pair => pair.Second is not null)
@@ -49,7 +49,7 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
         }
 
         var after = await QueryAllMembersAsync(view, nodeId => ReadClockIfSameRingAsync(view, nodeId));
-        if (!before.Zip(after).All(clocks => AreFencesIntact(clocks.First!.Value, clocks.Second)) || !IsRingUnchanged(view))
+        if (!before.Zip(after).All(clocks => AreTombstoneFencesStillHeld(clocks.First!.Value, clocks.Second)) || !IsRingUnchanged(view))
         {
             // The members' approvals to purge the tombstones are no longer valid, because a member restarted, stopped responding or took
             // too long, or the ring changed. Retry all tombstones later, including the approved ones.
@@ -57,7 +57,8 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
                 new DelayedTombstone(tombstone.Key, objection ?? ReapDelayReason.MemberUnreachable))];
         }
 
-        await RemoveAsync(view, confirmed, closedUpTo: memberResponses.Max(static memberResponse => memberResponse?.ClosedUpTo ?? 0));
+        await RemoveAsync(
+            view, confirmed, closedUpTo: memberResponses.Max(static memberResponse => memberResponse?.PromisedBallotUpperBound ?? 0));
         return rejected;
     }
 
@@ -68,11 +69,12 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
     /// Returns whether a member still blocks older versions of the keys being reaped (see <see cref="TombstoneFences"/>). Its two clock
     /// readings must show that it has not restarted, and that the round has stayed within its time limit.
     /// </summary>
-    private static bool AreFencesIntact(ClockEcho before, ClockEcho? after) =>
+    private static bool AreTombstoneFencesStillHeld(ClockEcho before, ClockEcho? after) =>
         after is { } now && now.Session == before.Session
             && now.ClockMs - before.ClockMs <= TombstoneFences.MaxReapingRoundDuration.TotalMilliseconds;
 
-    private bool IsRingUnchanged(ClusterView view) => node.Members.Current is { Ring.IsChanging: false } now && now.Epoch == view.Epoch;
+    private bool IsRingUnchanged(ClusterView view) =>
+        node.Members.Current is { Ring.IsChanging: false } now && now.RingEpoch == view.RingEpoch;
 
     private async Task<ClockEcho?> ReadClockAsync(ClusterView view, string nodeId) =>
         nodeId == node.SelfId ? node.Clock.Now
@@ -99,11 +101,11 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
     }
 
     /// <summary>Returns the first member's objection to reaping the tombstone at an index; null if all members agree to reap it.</summary>
-    private static ReapDelayReason? FindObjection(TombstonesConfirmed?[] memberResponses, int tombstone)
+    private static ReapDelayReason? FindReapDelayReason(TombstonesConfirmed?[] memberResponses, int tombstoneIndex)
     {
         foreach (var memberResponse in memberResponses)
         {
-            switch (memberResponse?.Verdicts[tombstone])
+            switch (memberResponse?.Verdicts[tombstoneIndex])
             {
                 case TombstoneVerdict.Confirmed:
                     break;
@@ -127,7 +129,7 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
             .SelectMany(tombstone => view.PreferenceListOf(tombstone.Key).ReplicaIds.Select(nodeId => (nodeId, tombstone)))
             .GroupBy(pair => pair.nodeId, pair => pair.tombstone, StringComparer.Ordinal);
         await Task.WhenAll(byReplica.Select(batch =>
-            RemoveOnMemberAsync(view, batch.Key, new ReapTombstones([.. batch]) { ClosedUpTo = closedUpTo })));
+            RemoveOnMemberAsync(view, batch.Key, new ReapTombstones([.. batch]) { PromisedBallotUpperBound = closedUpTo })));
     }
 
     private async Task RemoveOnMemberAsync(ClusterView view, string nodeId, ReapTombstones request)

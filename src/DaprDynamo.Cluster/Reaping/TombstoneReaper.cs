@@ -28,24 +28,24 @@ internal sealed class TombstoneReaper(
     private readonly ReapingRound _round = new(node, replicas, detector, localResponder);
     private readonly UnusedRegisterScanner _registerScanner = new(node, records, registers);
     private readonly BackgroundThrottle _throttle = new(node.Time);
-    private int _inFlight;
+    private int _inFlightTombstoneCount;
 
     /// <summary>Counts the tombstones that this node has yet to reap, grouped by what delays them.</summary>
     internal PendingTombstones CountPending()
     {
         var isAnySuspect = IsAnyMemberSuspect(node.Members.Current);
-        var grace = _queue.CountOf(ReapDelayReason.GracePeriod);
+        var grace = _queue.CountDelayedBy(ReapDelayReason.GracePeriod);
         return new(
             InGrace: isAnySuspect ? grace.Later : grace.Due + grace.Later,
             MemberUnreachable: (isAnySuspect ? grace.Due : 0) + SumOf(ReapDelayReason.MemberUnreachable),
             ReplicaDiffers: SumOf(ReapDelayReason.ReplicaDiffers),
             HintPending: SumOf(ReapDelayReason.HintPending),
             MemberBusy: SumOf(ReapDelayReason.MemberBusy),
-            InFlight: Volatile.Read(ref _inFlight));
+            InFlight: Volatile.Read(ref _inFlightTombstoneCount));
 
         int SumOf(ReapDelayReason wait)
         {
-            var (due, later) = _queue.CountOf(wait);
+            var (due, later) = _queue.CountDelayedBy(wait);
             return due + later;
         }
     }
@@ -57,10 +57,10 @@ internal sealed class TombstoneReaper(
         {
             var view = node.Members.Current;
             fences.DropExpired();
-            if (view.Epoch != servedEpoch)
+            if (view.RingEpoch != servedEpoch)
             {
                 _queue.SetOwnedPartitions(partition => IsResponsibleFor(view, partition));
-                servedEpoch = view.Epoch;
+                servedEpoch = view.RingEpoch;
             }
 
             try
@@ -90,7 +90,7 @@ internal sealed class TombstoneReaper(
     }
 
     private bool IsResponsibleFor(ClusterView view, int partition) =>
-        view.Placement.PreferenceListOf(partition).ReplicaIds is [var first, ..] && first == node.SelfId;
+        view.ReadPlacement.PreferenceListOf(partition).ReplicaIds is [var first, ..] && first == node.SelfId;
 
     private bool IsAnyMemberSuspect(ClusterView view) => view.MemberIds.Any(detector.IsSuspect);
 
@@ -101,10 +101,10 @@ internal sealed class TombstoneReaper(
     /// <returns>False if there was nothing to reap or scan.</returns>
     private async Task<bool> ReapDueAsync(ClusterView view, CancellationToken stopping)
     {
-        var keys = _queue.TakeDue(node.Options.Capacity.Tombstones);
+        var keys = _queue.TakeDue(node.Options.Capacity.MaxTombstonesPerMessage);
         if (keys.Count > 0)
         {
-            await ReapAsync(view, await FilterStillDueAsync(view, keys.Distinct(), stopping), stopping);
+            await ReapAsync(view, await SelectStillReapableAsync(view, keys.Distinct(), stopping), stopping);
             return true;
         }
 
@@ -121,7 +121,8 @@ internal sealed class TombstoneReaper(
     /// <summary>
     /// Reads the queued keys again, and returns those that are still deleted or expired and whose grace period has passed.
     /// </summary>
-    private async Task<ImmutableArray<Tombstone>> FilterStillDueAsync(ClusterView view, IEnumerable<Key> keys, CancellationToken stopping)
+    private async Task<ImmutableArray<Tombstone>> SelectStillReapableAsync(
+        ClusterView view, IEnumerable<Key> keys, CancellationToken stopping)
     {
         var due = ImmutableArray.CreateBuilder<Tombstone>();
         foreach (var key in keys.Where(key => IsResponsibleFor(view, view.Settings.Space.PartitionOf(key))))
@@ -145,7 +146,7 @@ internal sealed class TombstoneReaper(
 
     private void AddIfDueOrRequeue(ImmutableArray<Tombstone>.Builder due, Key key, StoredRecord record)
     {
-        if (_queue.IsDue(record))
+        if (_queue.IsDueForReaping(record))
         {
             due.Add(new Tombstone(key, record.Versions.WithoutValues()));
         }
@@ -169,7 +170,7 @@ internal sealed class TombstoneReaper(
                 AddIfDueOrRequeue(due, key, record);
             }
 
-            if (due.Count >= node.Options.Capacity.Tombstones)
+            if (due.Count >= node.Options.Capacity.MaxTombstonesPerMessage)
             {
                 await ReapAsync(view, due.DrainToImmutable(), stopping);
             }
@@ -188,7 +189,7 @@ internal sealed class TombstoneReaper(
         var started = node.Time.GetTimestamp();
         IReadOnlyList<DelayedTombstone> delayed =
             [.. tombstones.Select(static tombstone => new DelayedTombstone(tombstone.Key, ReapDelayReason.MemberBusy))];
-        Volatile.Write(ref _inFlight, tombstones.Length);
+        Volatile.Write(ref _inFlightTombstoneCount, tombstones.Length);
         try
         {
             delayed = await _round.RunAsync(view, tombstones);
@@ -196,7 +197,7 @@ internal sealed class TombstoneReaper(
         finally
         {
             // Queue the delayed tombstones for a retry. If the reaping round threw an exception, that includes the whole batch.
-            Volatile.Write(ref _inFlight, 0);
+            Volatile.Write(ref _inFlightTombstoneCount, 0);
             foreach (var (key, reason) in delayed)
             {
                 _queue.ScheduleRetry(key, reason);

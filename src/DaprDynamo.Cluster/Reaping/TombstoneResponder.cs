@@ -33,7 +33,7 @@ internal sealed class TombstoneResponder(
         var results = await Task.WhenAll(request.Tombstones.Select(tombstone => ConfirmAsync(view, tombstone)));
         return new TombstonesConfirmed([.. results.Select(static result => result.Verdict)])
         {
-            ClosedUpTo = results.Select(static result => result.ClosedUpTo).DefaultIfEmpty().Max(),
+            PromisedBallotUpperBound = results.Select(static result => result.ClosedUpTo).DefaultIfEmpty().Max(),
         };
     }
 
@@ -53,7 +53,7 @@ internal sealed class TombstoneResponder(
     /// counted.</returns>
     internal async Task<int> RemoveAsync(ReapTombstones request)
     {
-        await registers.RaiseHighestDroppedBallotAsync(request.ClosedUpTo);
+        await registers.RaiseHighestDroppedBallotAsync(request.PromisedBallotUpperBound);
         var isRemoved = await Task.WhenAll(request.Tombstones.Select(async tombstone => await RemoveAsync(tombstone)));
         return request.Tombstones.Where((tombstone, i) => isRemoved[i] && !tombstone.Versions.IsEmpty).Count();
     }
@@ -76,7 +76,7 @@ internal sealed class TombstoneResponder(
     /// </summary>
     private bool MayDeleteRegister(Key key, StoredRegister stored) =>
         registers.DecodeOrDefault(key, stored) is { Accepted: null } register && register.InvalidateBallots() == register
-            && register.Promised.Number <= registers.HighestDroppedBallotNumber;
+            && register.PromisedBallot.Number <= registers.HighestDroppedBallotNumber;
 
     private async Task<(TombstoneVerdict Verdict, ulong ClosedUpTo)> ConfirmAsync(ClusterView view, Tombstone tombstone)
     {
@@ -107,7 +107,7 @@ internal sealed class TombstoneResponder(
             var (isAsExpected, closed) =
                 await records.ChangeWithRegisterAndResultAsync(
                     tombstone.Key, held => DecideBallotInvalidation(tombstone.Key, held, expected));
-            var closedUpTo = closed?.Promised.Number ?? 0;
+            var closedUpTo = closed?.PromisedBallot.Number ?? 0;
 
             // Refuse to let the tombstone be reaped if the local record is not the expected one. Also refuse if this node holds Paxos state
             // for the key without being one of its replicas, because only replicas are later told to delete that state.
@@ -138,18 +138,18 @@ internal sealed class TombstoneResponder(
     /// key's tombstone. Nothing is changed if the key's stored record differs from the expected one, or if the state holds an accepted
     /// proposal.
     /// </summary>
-    private KeyUpdate<CloseResult> DecideBallotInvalidation(Key key, StoredKey held, DottedVersionVectorSet expected)
+    private KeyUpdate<BallotInvalidationResult> DecideBallotInvalidation(Key key, StoredKey held, DottedVersionVectorSet expected)
     {
         var isAsExpected = VersionsOf(held).Equals(expected);
         var register = held.Register is null ? null : registers.DecodeOrDefault(key, held.Register);
         if (!isAsExpected || register is null or { Accepted: not null })
         {
-            return new(held, new CloseResult(isAsExpected, register));
+            return new(held, new BallotInvalidationResult(isAsExpected, register));
         }
 
         var closed = register.InvalidateBallots();
         var next = closed == register ? held : held with { Register = RegisterStore.Encode(closed) };
-        return new(next, new CloseResult(IsAsExpected: true, closed));
+        return new(next, new BallotInvalidationResult(IsRecordAsExpected: true, closed));
     }
 
     /// <summary>
@@ -162,7 +162,7 @@ internal sealed class TombstoneResponder(
     private static DottedVersionVectorSet VersionsOf(StoredKey held) => held.Record?.Versions ?? DottedVersionVectorSet.Empty;
 
     /// <summary>The result of invalidating the ballots in a key's Paxos register before its tombstone is reaped.</summary>
-    /// <param name="IsAsExpected">Whether the key's stored record was the one that the caller expected.</param>
+    /// <param name="IsRecordAsExpected">Whether the key's stored record was the one that the caller expected.</param>
     /// <param name="Register">The resulting register; null if the key has none.</param>
-    private readonly record struct CloseResult(bool IsAsExpected, Register? Register);
+    private readonly record struct BallotInvalidationResult(bool IsRecordAsExpected, Register? Register);
 }

@@ -19,9 +19,9 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
 
     // One hash, of the key and the register's state, for each Paxos register without a record that the previous scan found. A register
     // whose hash is found again has not been used in between.
-    private HashSet<ulong> _previousScanHashes = [];
-    private HashSet<ulong> _currentScanHashes = [];
-    private long _scannedAt = node.Time.GetTimestamp();
+    private HashSet<ulong> _registerHashesOfPreviousScan = [];
+    private HashSet<ulong> _registerHashesOfCurrentScan = [];
+    private long _lastScanAt = node.Time.GetTimestamp();
     private long _scannedPartitions;
 
     /// <summary>
@@ -34,21 +34,21 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
     internal async Task ScanDuePartitionsAsync(ClusterView view, Func<IReadOnlyList<Tombstone>, Task> reapAsync, CancellationToken stopping)
     {
         var count = view.Settings.Space.Count;
-        var due = (long)(node.Time.GetElapsedTime(_scannedAt).TotalMilliseconds * count / Math.Max(1, node.Options.TombstoneGraceMs));
+        var due = (long)(node.Time.GetElapsedTime(_lastScanAt).TotalMilliseconds * count / Math.Max(1, node.Options.TombstoneGraceMs));
         if (due == 0)
         {
             return;
         }
 
-        _scannedAt = node.Time.GetTimestamp();
+        _lastScanAt = node.Time.GetTimestamp();
         for (var remaining = Math.Min(due, count); remaining > 0; remaining--)
         {
             var partition = (int)(_scannedPartitions % count);
             _scannedPartitions++;
             if (partition == 0)
             {
-                _previousScanHashes = _currentScanHashes;
-                _currentScanHashes = [];
+                _registerHashesOfPreviousScan = _registerHashesOfCurrentScan;
+                _registerHashesOfCurrentScan = [];
             }
 
             if (view.IsReplica(node.SelfId, partition))
@@ -60,7 +60,7 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
 
     private async Task ScanPartitionAsync(int partition, Func<IReadOnlyList<Tombstone>, Task> reapAsync, CancellationToken stopping)
     {
-        var limit = node.Options.Capacity.PageRecords;
+        var limit = node.Options.Capacity.MaxRecordsPerPage;
         Key? after = null;
         while (true)
         {
@@ -83,7 +83,7 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
                 }
             }
 
-            foreach (var batch in unused.Chunk(node.Options.Capacity.Tombstones))
+            foreach (var batch in unused.Chunk(node.Options.Capacity.MaxTombstonesPerMessage))
             {
                 await reapAsync(batch);
             }
@@ -106,14 +106,15 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
     {
         // Hash the key and its Paxos state, to detect use since the previous scan. Leave out the promised ballot's proposer ID: an attempt
         // to reap the state changes that ID to invalidate the ballot, and must not count as use.
-        var hash = key.RingPosition ^ (((register.Promised.Number << 32) + register.Committed.Step) * 0x9E3779B97F4A7C15);
-        if (_currentScanHashes.Count >= node.Options.Capacity.UnusedRegisters)
+        var hash =
+            key.RingPosition ^ (((register.PromisedBallot.Number << 32) + register.LastCommittedProposalId.Step) * 0x9E3779B97F4A7C15);
+        if (_registerHashesOfCurrentScan.Count >= node.Options.Capacity.MaxTrackedUnusedRegisters)
         {
             return false;
         }
 
-        _currentScanHashes.Add(hash);
-        return !_previousScanHashes.Contains(hash);
+        _registerHashesOfCurrentScan.Add(hash);
+        return !_registerHashesOfPreviousScan.Contains(hash);
     }
 
     private async Task<bool> HasRecordAsync(Key key, CancellationToken stopping)

@@ -17,23 +17,23 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
     // The result and time of the latest pull of each partition from each member. It is cleared when the ring epoch changes, because a ring
     // change can move data to a member that was already pulled from.
     private readonly Dictionary<(int Partition, string NodeId), (PullResult Result, long At)> _lastPulls = [];
-    private ulong _ringEpoch;
+    private ulong _ringEpochOfLastPulls;
 
     /// <summary>
     /// Pulls each partition whose local copy may lack writes from the members that respond. Call it periodically while no ring change is in
     /// progress.
     /// </summary>
-    internal async Task CompleteAsync(ClusterView view, CancellationToken stopping)
+    internal async Task RepairIncompleteCopiesAsync(ClusterView view, CancellationToken stopping)
     {
-        if (_ringEpoch != view.Epoch)
+        if (_ringEpochOfLastPulls != view.RingEpoch)
         {
-            _ringEpoch = view.Epoch;
+            _ringEpochOfLastPulls = view.RingEpoch;
             _lastPulls.Clear();
         }
 
         foreach (var (partition, sources) in ledger.GetIncompleteCopies(view, node.SelfId))
         {
-            if (node.Members.Current.Epoch != view.Epoch)
+            if (node.Members.Current.RingEpoch != view.RingEpoch)
             {
                 break;
             }
@@ -44,7 +44,7 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
 
         if (ledger.GetIncompleteCopies(view, node.SelfId) is { Count: > 0 and var incompleteCount })
         {
-            var awaited = ledger.GetAwaitedOwners(view, node.SelfId) is { IsEmpty: false } owners
+            var awaited = ledger.GetOwnersStillToCopyFrom(view, node.SelfId) is { IsEmpty: false } owners
                 ? string.Join(" or ", owners)
                 : "all members";
             node.Alerts.Warn(
@@ -87,7 +87,7 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
             if (result == PullResult.Complete && awaited.Contains(otherId))
             {
                 sources = sources.WithCompletedTransfersFrom(otherId);
-                if (sources.IsComplete)
+                if (sources.HasEnoughCompletedTransfers)
                 {
                     return sources;
                 }

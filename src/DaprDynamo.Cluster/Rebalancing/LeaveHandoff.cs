@@ -28,9 +28,9 @@ internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, 
     /// <returns>True if the owners have everything; false if the handoff must be retried.</returns>
     internal async Task<bool> PushAsync(ClusterView view, CancellationToken stopping)
     {
-        if (_ringEpoch != view.Epoch)
+        if (_ringEpoch != view.RingEpoch)
         {
-            _ringEpoch = view.Epoch;
+            _ringEpoch = view.RingEpoch;
             _pushedPartitions.Clear();
         }
 

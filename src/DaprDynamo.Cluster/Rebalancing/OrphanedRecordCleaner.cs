@@ -35,15 +35,17 @@ internal sealed class OrphanedRecordCleaner(
         while (true)
         {
             var view = node.Members.Current;
-            var isDue = view.Epoch != doneEpoch || node.Time.GetElapsedTime(doneAt).TotalMilliseconds >= node.Options.ExchangeIntervalMs;
-            if (isDue && !view.Ring.IsChanging && !ledger.IsRefilling && barrier.HaveAllFinishedOlderRequests(view, view.Epoch))
+            var isDue = view.RingEpoch != doneEpoch
+                || node.Time.GetElapsedTime(doneAt).TotalMilliseconds >= node.Options.ExchangeIntervalMs;
+            if (isDue && !view.Ring.IsChanging && !ledger.IsRefillingAfterDataLoss
+                && barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch))
             {
                 try
                 {
                     var isDone = await DeleteOrphansAsync(view, stopping);
                     if (isDone)
                     {
-                        doneEpoch = view.Epoch;
+                        doneEpoch = view.RingEpoch;
                         doneAt = node.Time.GetTimestamp();
                     }
                 }
@@ -53,7 +55,7 @@ internal sealed class OrphanedRecordCleaner(
                 }
             }
 
-            await Task.Delay(view.Epoch == doneEpoch ? IdleInterval : PollInterval, node.Time, stopping);
+            await Task.Delay(view.RingEpoch == doneEpoch ? IdleInterval : PollInterval, node.Time, stopping);
         }
     }
 
@@ -71,7 +73,7 @@ internal sealed class OrphanedRecordCleaner(
                 view, partition, ownerIds, confirmed => DeleteConfirmedAsync(view, confirmed), _throttle, stopping);
             areAllDeleted &= pushed.IsComplete && pushed.DeletedCount == pushed.ConfirmedCount;
             count += pushed.DeletedCount;
-            if (node.Members.Current.Epoch != view.Epoch)
+            if (node.Members.Current.RingEpoch != view.RingEpoch)
             {
                 return false;
             }
@@ -97,7 +99,7 @@ internal sealed class OrphanedRecordCleaner(
         foreach (var (key, record) in confirmed)
         {
             var isDeleted = await records.RemoveAsync(
-                key, current => current.Versions.Equals(record.Versions) && node.Members.Current.Epoch == view.Epoch);
+                key, current => current.Versions.Equals(record.Versions) && node.Members.Current.RingEpoch == view.RingEpoch);
             if (isDeleted)
             {
                 count++;
@@ -117,7 +119,7 @@ internal sealed class OrphanedRecordCleaner(
     /// </returns>
     private ImmutableArray<string> GetRequiredOwners(ClusterView view, int partition)
     {
-        var owners = view.Placement.PreferenceListOf(partition).ReplicaIds;
+        var owners = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
         var notDown = owners.RemoveAll(barrier.IsDown);
         var needed = Math.Max((owners.Length / 2) + 1, Math.Min(owners.Length, view.Settings.Quorum.WriteQuorum));
         return notDown.Length < needed || notDown.Any(detector.IsSuspect) ? [] : notDown;

@@ -20,7 +20,7 @@ internal sealed class OrphanedRegisterCleaner(
     /// </summary>
     internal async Task DeleteOrphansAsync(ClusterView view, int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
-        var limit = node.Options.Capacity.PageRecords;
+        var limit = node.Options.Capacity.MaxRecordsPerPage;
         Key? after = null;
         while (view.MemberIds.All(nodeId => nodeId == node.SelfId || HasOnlyCompleteCopies(view, nodeId)))
         {
@@ -28,9 +28,9 @@ internal sealed class OrphanedRegisterCleaner(
             var page = await registers.ReadPageAsync(partition, after, limit, stopping);
             if (page.Count > 0)
             {
-                await registers.RaiseHighestDroppedBallotAsync(page.Max(static pair => pair.Value?.Promised.Number ?? 0));
+                await registers.RaiseHighestDroppedBallotAsync(page.Max(static pair => pair.Value?.PromisedBallot.Number ?? 0));
                 await Task.WhenAll(page.Select(pair => records.RemoveWithRegisterAsync(
-                    pair.Key, held => held.Record is null && node.Members.Current.Epoch == view.Epoch).AsTask()));
+                    pair.Key, held => held.Record is null && node.Members.Current.RingEpoch == view.RingEpoch).AsTask()));
                 await throttle.PauseAfterStepAsync(started, stopping);
             }
 
@@ -48,6 +48,6 @@ internal sealed class OrphanedRegisterCleaner(
     /// copies may lack writes.
     /// </summary>
     private bool HasOnlyCompleteCopies(ClusterView view, string nodeId) => !detector.IsSuspect(nodeId)
-        && statuses[nodeId] is { IncompletePartitions: 0, Transfer.PartitionsTotal: 0 } status
-        && status.OldestActiveEpoch >= view.Epoch;
+        && statuses[nodeId] is { IncompletePartitionCount: 0, Transfer.PartitionsTotal: 0 } status
+        && status.OldestActiveEpoch >= view.RingEpoch;
 }

@@ -34,8 +34,8 @@ internal sealed class OwnershipTransfer(
     private static readonly TimeSpan DelayBeforeCopyAfterDiskLoss = AcceptorRound.VoteTimeout * 1.25;
 
     private (long Number, long SeenAt)? _latestRefillTask;
-    private long _sizeBytesDone;
-    private long _sizeBytesDoneAtStart;
+    private long _bytesCopied;
+    private long _bytesCopiedAtStart;
     private long _startedAt;
     private int _partitionsTotal;
     private int _partitionsDone;
@@ -44,28 +44,30 @@ internal sealed class OwnershipTransfer(
     /// The ring epoch of the latest ring change for which this node has finished its data transfer; 0 if there is none. Heartbeat responses
     /// report it to the node that leads the ring change.
     /// </summary>
-    internal ulong CopiedEpoch { get; private set; }
+    internal ulong LastTransferredRingEpoch { get; private set; }
 
     internal TransferProgress Progress
     {
         get
         {
             var total = Volatile.Read(ref _partitionsTotal);
-            var done = Volatile.Read(ref _sizeBytesDone);
+            var done = Volatile.Read(ref _bytesCopied);
             if (total == 0)
             {
                 return TransferProgress.None;
             }
 
             var seconds = Math.Max(0.001, node.Time.GetElapsedTime(Volatile.Read(ref _startedAt)).TotalSeconds);
-            var bytesPerSecond = (done - Volatile.Read(ref _sizeBytesDoneAtStart)) / seconds;
+            var bytesPerSecond = (done - Volatile.Read(ref _bytesCopiedAtStart)) / seconds;
             return new(Volatile.Read(ref _partitionsDone), total, done, bytesPerSecond);
         }
     }
 
     /// <summary>Counts the partitions that the node has lost with its disk and can still copy from a live replica.</summary>
-    internal int CountLostPartitionsToCopy(ClusterView view) => !ledger.IsRefilling ? 0 : Enumerable.Range(0, view.Settings.Space.Count)
-        .Count(partition => view.IsReplica(node.SelfId, partition) && ledger.NeedsRefill(partition) && !copy.HasNoLiveSource(partition));
+    internal int CountLostPartitionsToCopy(
+        ClusterView view) => !ledger.IsRefillingAfterDataLoss ? 0 : Enumerable.Range(0, view.Settings.Space.Count)
+        .Count(partition =>
+            view.IsReplica(node.SelfId, partition) && ledger.NeedsRefillAfterDataLoss(partition) && !copy.HasNoLiveSource(partition));
 
     /// <summary>Estimates the size of a record on the wire, in bytes.</summary>
     internal static long SizeBytesOf(Key key, DottedVersionVectorSet versions) =>
@@ -90,7 +92,7 @@ internal sealed class OwnershipTransfer(
                 await Task.Delay(RetryDelay, node.Time, stopping);
             }
 
-            var isIdle = node.Members.Current.ChangingMembers.IsEmpty && !ledger.IsRefilling;
+            var isIdle = node.Members.Current.ChangingMembers.IsEmpty && !ledger.IsRefillingAfterDataLoss;
             await node.Members.Changed.WaitAsync(isIdle ? IdleInterval : PollInterval, stopping);
         }
     }
@@ -98,7 +100,7 @@ internal sealed class OwnershipTransfer(
     private async Task RunPendingTransferAsync(CancellationToken stopping)
     {
         var view = node.Members.Current;
-        if (ledger.Current is { IsRefill: true } refill)
+        if (ledger.CurrentTransfer is { IsRefill: true } refill)
         {
             await RefillAsync(view, refill, stopping);
         }
@@ -109,7 +111,7 @@ internal sealed class OwnershipTransfer(
         else if (!view.Ring.IsChanging)
         {
             Volatile.Write(ref _partitionsTotal, 0);
-            await completion.CompleteAsync(view, stopping);
+            await completion.RepairIncompleteCopiesAsync(view, stopping);
         }
     }
 
@@ -139,14 +141,14 @@ internal sealed class OwnershipTransfer(
     /// use an older ring view. Copying earlier could miss an in-flight write that goes to the old owners only.
     /// </summary>
     private bool MayCopyForRingChange(ClusterView view) =>
-        view.ChangingMembers.Any(record => record.Phase == ChangePhase.Copying)
-        && CopiedEpoch != view.Epoch
-        && barrier.HaveAllFinishedOlderRequests(view, view.Epoch);
+        view.ChangingMembers.Any(record => record.RingChangePhase == ChangePhase.Copying)
+        && LastTransferredRingEpoch != view.RingEpoch
+        && barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch);
 
     /// <summary>
     /// Does this node's share of a ring change's data transfer. It copies the partitions that it gains, and sends the data that it gives up
-    /// but that no new owner would copy from it. It then sets <see cref="CopiedEpoch"/> to report completion. If a step fails, the next
-    /// poll retries it.
+    /// but that no new owner would copy from it. It then sets <see cref="LastTransferredRingEpoch"/> to report completion. If a step fails,
+    /// the next poll retries it.
     /// </summary>
     private async Task TransferForRingChangeAsync(ClusterView view, CancellationToken stopping)
     {
@@ -165,7 +167,7 @@ internal sealed class OwnershipTransfer(
         var hasPushed = await leaveHandoff.PushAsync(view, stopping);
         if (hasPushed && !await HasHintsForGainedPartitionsAsync(view, stopping))
         {
-            CopiedEpoch = view.Epoch;
+            LastTransferredRingEpoch = view.RingEpoch;
         }
     }
 
@@ -177,10 +179,10 @@ internal sealed class OwnershipTransfer(
     private async ValueTask<bool> HasHintsForGainedPartitionsAsync(ClusterView view, CancellationToken stopping)
     {
         var gains = view.Ring.ReplicaMoves.PartitionsGainedBy(node.SelfId);
-        return !gains.IsEmpty && await hints.AnyAsync(
+        return !gains.IsEmpty && await hints.HasMatchingHintAsync(
             ownerId => view.MemberIds.Contains(ownerId) && !barrier.IsDown(ownerId),
             key => gains.Contains(view.Settings.Space.PartitionOf(key)),
-            node.Options.Capacity.PageRecords,
+            node.Options.Capacity.MaxRecordsPerPage,
             stopping);
     }
 
@@ -193,8 +195,8 @@ internal sealed class OwnershipTransfer(
         if (remaining.Count == partitions.Length || Volatile.Read(ref _partitionsTotal) == 0)
         {
             Volatile.Write(ref _startedAt, node.Time.GetTimestamp());
-            Volatile.Write(ref _sizeBytesDoneAtStart, task.SizeBytesDone);
-            Volatile.Write(ref _sizeBytesDone, task.SizeBytesDone);
+            Volatile.Write(ref _bytesCopiedAtStart, task.SizeBytesDone);
+            Volatile.Write(ref _bytesCopied, task.SizeBytesDone);
             node.Logger.Log(
                 partitions.IsEmpty ? LogLevel.Debug : LogLevel.Information,
                 "{NodeId} is copying {Left} of {Total} partitions", node.SelfId, remaining.Count, partitions.Length);
@@ -205,7 +207,7 @@ internal sealed class OwnershipTransfer(
         var failed = false;
         var hadWork = remaining.Count > 0;
         await Task.WhenAll(Enumerable.Range(0, Math.Min(node.Options.MaxTransfers, remaining.Count)).Select(_ => RunWorkerAsync()));
-        if (failed || node.Members.Current.Epoch != view.Epoch)
+        if (failed || node.Members.Current.RingEpoch != view.RingEpoch)
         {
             return false;
         }
@@ -215,7 +217,7 @@ internal sealed class OwnershipTransfer(
         {
             node.Logger.LogInformation(
                 "{NodeId} copied {Partitions} partitions ({SizeBytes} bytes) in {TookSeconds:0.0} s",
-                node.SelfId, partitions.Length, Volatile.Read(ref _sizeBytesDone),
+                node.SelfId, partitions.Length, Volatile.Read(ref _bytesCopied),
                 node.Time.GetElapsedTime(Volatile.Read(ref _startedAt)).TotalSeconds);
         }
 
@@ -231,7 +233,7 @@ internal sealed class OwnershipTransfer(
                     await ledger.SaveCopySourcesAsync(partition, copied.Sources);
                     // Mark the partition as copied, and add its size to the byte count in the same step instead of page by page. The
                     // transfer's total size is extrapolated from the bytes per copied partition, so both counts must advance together.
-                    var sizeBytesDone = Interlocked.Add(ref _sizeBytesDone, copied.SizeBytes);
+                    var sizeBytesDone = Interlocked.Add(ref _bytesCopied, copied.SizeBytes);
                     await ledger.MarkCopiedAsync(task, partition, sizeBytesDone, wasEmpty: copied.SizeBytes == 0);
                     Interlocked.Increment(ref _partitionsDone);
                 }
@@ -247,7 +249,7 @@ internal sealed class OwnershipTransfer(
         {
             lock (remaining)
             {
-                return node.Members.Current.Epoch == view.Epoch && remaining.TryDequeue(out var partition) ? partition : null;
+                return node.Members.Current.RingEpoch == view.RingEpoch && remaining.TryDequeue(out var partition) ? partition : null;
             }
         }
     }

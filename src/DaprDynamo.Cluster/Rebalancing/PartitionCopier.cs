@@ -40,7 +40,7 @@ internal sealed class PartitionCopier(
     /// <returns>The sources and size of the copy; null if the copy must be retried.</returns>
     internal async Task<CopiedPartition?> CopyAsync(ClusterView view, int partition, CancellationToken stopping)
     {
-        foreach (var obsolete in _resumePoints.Keys.Where(source => source.Epoch != view.Epoch))
+        foreach (var obsolete in _resumePoints.Keys.Where(source => source.Epoch != view.RingEpoch))
         {
             _resumePoints.TryRemove(obsolete, out _);
         }
@@ -50,7 +50,7 @@ internal sealed class PartitionCopier(
         var outgoingOwners = otherOwners.RemoveAll(view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.Contains);
         var pulls = new Dictionary<string, PullResult>(StringComparer.Ordinal);
         var sizeBytes = 0L;
-        if (outgoingOwners.Length > 0 && !ledger.IsRefilling && !outgoingOwners.Any(barrier.IsDown))
+        if (outgoingOwners.Length > 0 && !ledger.IsRefillingAfterDataLoss && !outgoingOwners.Any(barrier.IsDown))
         {
             sizeBytes += await CopyFromAsync(outgoingOwners);
             if (pulls.Values.All(pull => pull == PullResult.Complete))
@@ -61,7 +61,8 @@ internal sealed class PartitionCopier(
 
         // Pull from every previous owner that is not down, because any of them may be the only reachable one that has a write.
         var sources = otherOwners.RemoveAll(nodeId => pulls.ContainsKey(nodeId) || barrier.IsDown(nodeId));
-        var faulty = sources.RemoveAll(nodeId => !ledger.IsRefilling || statuses.HealthOf(nodeId) is not { IsDiskFaulty: true });
+        var faulty =
+            sources.RemoveAll(nodeId => !ledger.IsRefillingAfterDataLoss || statuses.HealthOf(nodeId) is not { IsDiskFaulty: true });
         sizeBytes += await CopyFromAsync(sources.RemoveAll(faulty.Contains));
 
         // Pull from replicas with a faulty disk only if no other replica supplied data, because waiting for a faulty disk could block this
@@ -116,7 +117,7 @@ internal sealed class PartitionCopier(
             return true;
         }
 
-        if (pulls.Count == 0 && RingChangeBarrier.IsForced(view))
+        if (pulls.Count == 0 && RingChangeBarrier.IsRingChangeForced(view))
         {
             node.Logger.LogError(
                 "The data of partition {Partition} is lost, "
@@ -134,9 +135,9 @@ internal sealed class PartitionCopier(
         // Treat the partition as copied if any owner supplied data. If this node is recovering from a lost disk, also treat it as copied if
         // every other owner reports that it has lost the data too. An owner that is down must be waited for, because it may still have the
         // data.
-        var mayReturn = RingChangeBarrier.Voters(view).Intersect(otherOwners, StringComparer.Ordinal);
+        var mayReturn = RingChangeBarrier.MembersThatMustConfirm(view).Intersect(otherOwners, StringComparer.Ordinal);
         return pulls.Values.Any(pull => pull is PullResult.Complete or PullResult.Incomplete)
-            || (ledger.IsRefilling && mayReturn.All(pulls.ContainsKey));
+            || (ledger.IsRefillingAfterDataLoss && mayReturn.All(pulls.ContainsKey));
     }
 
     /// <summary>Pulls one member's copy of a partition, page by page, and resumes an interrupted pull.</summary>
@@ -148,7 +149,7 @@ internal sealed class PartitionCopier(
     internal async Task<PullOutcome> PullAsync(
         ClusterView view, string sourceId, int partition, CancellationToken stopping, bool stopIfIncomplete = false)
     {
-        var source = new PullSource(view.Epoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.DiskGeneration ?? 0);
+        var source = new PullSource(view.RingEpoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.DiskGeneration ?? 0);
         var (after, isIncomplete) = _resumePoints.TryGetValue(source, out var resumePoint) ? resumePoint : (null, false);
         var retries = 0;
         var sizeBytes = 0L;
@@ -164,7 +165,8 @@ internal sealed class PartitionCopier(
                 var started = node.Time.GetTimestamp();
                 var request = new PullRecords(partition, after) { SkipsCorrupt = true };
                 var response = await replicas.RequestAsync(view, sourceId, request, Deadline.After(PullTimeout, node.Time), stopping);
-                if (response is PeerFailure { Kind: PeerFailureKind.Overloaded } && retries < node.Options.Capacity.TransferRetries)
+                if (response is PeerFailure { Kind: PeerFailureKind.Overloaded }
+                    && retries < node.Options.Capacity.MaxTransferOverloadRetries)
                 {
                     // The peer is overloaded: it is serving other transfers, or is giving priority to clients. Back off and retry.
                     retries++;
@@ -196,8 +198,8 @@ internal sealed class PartitionCopier(
                     return new(PullResult.Failed, sizeBytes);
                 }
 
-                isIncomplete |= page.IsIncomplete;
-                if (page.IsLast || (isIncomplete && stopIfIncomplete))
+                isIncomplete |= page.MayLackRecords;
+                if (page.IsLastPage || (isIncomplete && stopIfIncomplete))
                 {
                     _resumePoints.TryRemove(source, out _);
                     return new(isIncomplete ? PullResult.Incomplete : PullResult.Complete, sizeBytes);
@@ -206,7 +208,7 @@ internal sealed class PartitionCopier(
                 retries = 0;
                 after = TransferPageApplier.LastKeyOf(page);
                 _resumePoints[source] = (after!, isIncomplete);
-                if (node.Members.Current.Epoch != view.Epoch)
+                if (node.Members.Current.RingEpoch != view.RingEpoch)
                 {
                     return new(PullResult.Failed, sizeBytes);
                 }

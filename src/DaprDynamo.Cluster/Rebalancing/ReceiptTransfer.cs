@@ -38,7 +38,7 @@ internal sealed class ReceiptTransfer(NodeContext node, RegisterStore registers,
         var limit = node.Options.Paxos.ReceiptsPerPage;
         var page = await registers.Receipts.ReadPageAsync(after, last, limit, cancellationToken);
         return new ReceiptsPulled(
-            [.. page.Select(static row => KeyValuePair.Create(row.Position, row.Receipt))], IsLast: page.Count < limit);
+            [.. page.Select(static row => KeyValuePair.Create(row.Position, row.Receipt))], IsLastPage: page.Count < limit);
     }
 
     /// <summary>Stores a page of receipts (outcomes of idempotent writes) that a peer has pushed.</summary>
@@ -60,7 +60,7 @@ internal sealed class ReceiptTransfer(NodeContext node, RegisterStore registers,
         ClusterView view, int partition, ImmutableArray<string> replicaIds, BackgroundThrottle throttle, CancellationToken stopping)
     {
         DropOutdatedResumePoints(view);
-        var copy = (view.Epoch, partition, node.SelfId, DiskGeneration: 0UL);
+        var copy = (view.RingEpoch, partition, node.SelfId, DiskGeneration: 0UL);
         var next = _resumeRequests.GetValueOrDefault(copy) ?? new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
         while (true)
         {
@@ -94,7 +94,7 @@ internal sealed class ReceiptTransfer(NodeContext node, RegisterStore registers,
         ClusterView view, string sourceId, int partition, BackgroundThrottle throttle, CancellationToken stopping)
     {
         DropOutdatedResumePoints(view);
-        var copy = (view.Epoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.DiskGeneration ?? 0);
+        var copy = (view.RingEpoch, partition, sourceId, view.Members.GetValueOrDefault(sourceId)?.DiskGeneration ?? 0);
         var request = _resumeRequests.GetValueOrDefault(copy) ?? new PullReceipts(partition, AfterPosition: 0, AfterRequestId: 0);
         while (true)
         {
@@ -114,7 +114,7 @@ internal sealed class ReceiptTransfer(NodeContext node, RegisterStore registers,
                 return false;
             }
 
-            if (page.IsLast)
+            if (page.IsLastPage)
             {
                 _resumeRequests.TryRemove(copy, out _);
                 return true;
@@ -128,7 +128,7 @@ internal sealed class ReceiptTransfer(NodeContext node, RegisterStore registers,
 
     private void DropOutdatedResumePoints(ClusterView view)
     {
-        foreach (var obsolete in _resumeRequests.Keys.Where(interrupted => interrupted.Epoch != view.Epoch))
+        foreach (var obsolete in _resumeRequests.Keys.Where(interrupted => interrupted.Epoch != view.RingEpoch))
         {
             _resumeRequests.TryRemove(obsolete, out _);
         }

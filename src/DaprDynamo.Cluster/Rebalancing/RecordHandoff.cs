@@ -39,7 +39,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         BackgroundThrottle throttle,
         CancellationToken stopping)
     {
-        var pageRecords = node.Options.Capacity.PageRecords;
+        var pageRecords = node.Options.Capacity.MaxRecordsPerPage;
         var areAllConfirmed = true;
         var confirmedCount = 0;
         var deletedCount = 0;
@@ -66,9 +66,9 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
                 await throttle.PauseAfterStepAsync(started, stopping);
             }
 
-            if (page.Count < pageRecords || node.Members.Current.Epoch != view.Epoch)
+            if (page.Count < pageRecords || node.Members.Current.RingEpoch != view.RingEpoch)
             {
-                return new(IsComplete: areAllConfirmed && node.Members.Current.Epoch == view.Epoch, confirmedCount, deletedCount);
+                return new(IsComplete: areAllConfirmed && node.Members.Current.RingEpoch == view.RingEpoch, confirmedCount, deletedCount);
             }
 
             after = page[^1].Key;
@@ -92,7 +92,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
                 return [];
             }
 
-            var confirmed = compared.SelectEqualKeys(page.Select(pair => pair.Key)).ToHashSet();
+            var confirmed = compared.SelectKeysInSync(page.Select(pair => pair.Key)).ToHashSet();
             var unconfirmed = page.Select(pair => pair.Key).Where(key => !confirmed.Contains(key)).ToList();
             foreach (var batch in unconfirmed.Chunk(node.Options.MaxHandoffInFlight))
             {
@@ -113,7 +113,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
     /// <returns>Whether the owner has merged the record.</returns>
     private async Task<bool> SendAsync(ClusterView view, string ownerId, Key key, CancellationToken stopping)
     {
-        for (var attempt = 0; attempt < node.Options.Capacity.HandoffAttempts; attempt++)
+        for (var attempt = 0; attempt < node.Options.Capacity.MaxHandoffAttemptsPerRecord; attempt++)
         {
             var readAt = node.Time.GetTimestamp();
             if (await records.ReadAsync(key, stopping) is not { } current)
@@ -125,7 +125,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
                 view, ownerId, key, current.Versions, MergeCause.Handoff, readAt, Deadline.After(RequestTimeout, node.Time));
             if (mergeResponse is ReplicaMerged)
             {
-                node.Statistics.CountOrphanTransferred();
+                node.Statistics.CountOrphanedRecordTransferred();
                 return true;
             }
 

@@ -84,12 +84,13 @@ internal sealed class RingChangeCoordinator(
     }
 
     /// <summary>Whether this node has left the cluster, and the other members have confirmed it.</summary>
-    internal bool HasLeft
+    internal bool HasLeftCluster
     {
         get
         {
             var view = node.Members.Current;
-            return view.Members.GetValueOrDefault(node.SelfId) is { State: MemberState.Left } && !leader.ApproveStop(view).IsDenied;
+            return view.Members.GetValueOrDefault(node.SelfId) is { State: MemberState.Left }
+                && !leader.CheckCanStopAfterLeaving(view).IsDenied;
         }
     }
 
@@ -135,13 +136,13 @@ internal sealed class RingChangeCoordinator(
             return new RingChangeRejected($"{nodeId} cannot remove itself. Send POST /admin/leave instead.");
         }
 
-        if (dead is { IsRemoved: true, Phase: not ChangePhase.None })
+        if (dead is { IsRemoved: true, RingChangePhase: not ChangePhase.None })
         {
             // The member is already being removed. If the caller asks for a forced removal, upgrade the running one. Two nodes may do so
             // concurrently, because both write an identical member record.
             if (isForced && !dead.IsRemovalForced)
             {
-                var isUpgraded = await node.Members.ChangeAsync(
+                var isUpgraded = await node.Members.UpdateMembersAsync(
                     latest => latest.Members[nodeId] == dead ? [dead.WithNextVersion() with { IsRemovalForced = true }] : []);
                 if (isUpgraded)
                 {
@@ -224,14 +225,16 @@ internal sealed class RingChangeCoordinator(
     /// <returns>Whether the node is blocked, and if so, by what.</returns>
     private async Task<StepResult> StepAsync()
     {
-        if (!gossip.IsSynced || node.Members.OwnRecord is not { } own)
+        if (!gossip.HasCompletedInitialSync || node.Members.OwnRecord is not { } own)
         {
-            var stop = node.Members.OwnRecord is { State: MemberState.Left } ? leader.ApproveStop(node.Members.Current) : Approval.Granted;
+            var stop = node.Members.OwnRecord is { State: MemberState.Left }
+                ? leader.CheckCanStopAfterLeaving(node.Members.Current)
+                : Approval.Granted;
             return stop.IsDenied ? StepResult.Blocked(stop.Reason) : StepResult.Done;
         }
 
         var view = node.Members.Current;
-        if (view.ChangingMembers.FirstOrDefault(leader.IsLeaderOf) is { } change)
+        if (view.ChangingMembers.FirstOrDefault(leader.LeadsRingChangeOf) is { } change)
         {
             return await leader.StepAsync(view, change);
         }
@@ -241,14 +244,14 @@ internal sealed class RingChangeCoordinator(
             return ToStepResult(await JoinAsync(view, own));
         }
 
-        if (_isLeaveRequested && own is { State: MemberState.Ready, Phase: ChangePhase.None })
+        if (_isLeaveRequested && own is { State: MemberState.Ready, RingChangePhase: ChangePhase.None })
         {
             return ToStepResult(await LeaveAsync(view, own));
         }
 
         // No ring change is pending. If this node has inherited tokens from a member that left, write them into this node's own member
         // record.
-        await node.Members.ChangeAsync(latest =>
+        await node.Members.UpdateMembersAsync(latest =>
             RingPlans.AdoptTransferredTokens([.. latest.Members.Values], latest.Members[node.SelfId]) is { } updated ? [updated] : []);
         return StepResult.Done;
     }
@@ -273,7 +276,7 @@ internal sealed class RingChangeCoordinator(
         {
             // Another ring change is in progress, so wait. But if it belongs to the dead member that this node replaces, it can never
             // finish: remove that member to unblock the ring.
-            return changing.NodeId == node.Members.Options.Replaces && !changing.IsRemoved
+            return changing.NodeId == node.Members.Options.ReplacedNodeId && !changing.IsRemoved
                 ? await RemoveAsync(changing.NodeId, isForced: false)
                 : new RingChangeRejected($"A ring change for {changing.NodeId} is already in progress.");
         }
@@ -284,7 +287,7 @@ internal sealed class RingChangeCoordinator(
         }
 
         MemberRecord? dead = null;
-        if (node.Members.Options.Replaces is { } deadId && !view.Members.TryGetValue(deadId, out dead))
+        if (node.Members.Options.ReplacedNodeId is { } deadId && !view.Members.TryGetValue(deadId, out dead))
         {
             return new RingChangeRejected(
                 $"{node.SelfId} cannot replace {deadId}: the cluster has never had a member with that ID. Check Dynamo:Replaces.");
@@ -308,10 +311,10 @@ internal sealed class RingChangeCoordinator(
     private TimeSpan NextPollDelay()
     {
         var changing = node.Members.Current.ChangingMembers;
-        if (WaitReason is not null && !changing.Any(leader.IsLeaderOf))
+        if (WaitReason is not null && !changing.Any(leader.LeadsRingChangeOf))
         {
             // Back off for a random time, so that the nodes that wait for another change to finish do not all propose simultaneously.
-            return TimeSpan.FromMilliseconds(random.Next(1, node.Options.MaxChangeRetryMs + 1));
+            return TimeSpan.FromMilliseconds(random.Next(1, node.Options.MaxRingChangeBackoffMs + 1));
         }
 
         return changing.IsEmpty ? IdleInterval : PollInterval;

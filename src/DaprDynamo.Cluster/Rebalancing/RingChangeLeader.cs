@@ -25,9 +25,9 @@ internal sealed class RingChangeLeader(
     /// Checks whether this node may be stopped after leaving. The remaining members must know that it has left, and at least one must have
     /// persisted that, because they cannot ask this node once it is gone.
     /// </summary>
-    internal Approval ApproveStop(ClusterView view)
+    internal Approval CheckCanStopAfterLeaving(ClusterView view)
     {
-        if (barrier.CheckOlderRequestsFinished(view, view.Epoch) is { IsDenied: true } notDrained)
+        if (barrier.CheckOlderRequestsFinished(view, view.RingEpoch) is { IsDenied: true } notDrained)
         {
             return notDrained;
         }
@@ -41,7 +41,7 @@ internal sealed class RingChangeLeader(
     /// Returns whether this node leads the ring change that a member record describes. A member leads its own join, leave or rebalancing
     /// step. A removal is led by the responsive Ready member with the lowest ID.
     /// </summary>
-    internal bool IsLeaderOf(MemberRecord record)
+    internal bool LeadsRingChangeOf(MemberRecord record)
     {
         var leader = record.IsRemoved ? node.Members.Current.Members.Values.First(CanLeadRemoval) : record;
         return leader.NodeId == node.SelfId;
@@ -52,10 +52,10 @@ internal sealed class RingChangeLeader(
     internal async Task<StepResult> StepAsync(ClusterView view, MemberRecord change)
     {
         await PingUnconfirmedMembersAsync(view);
-        var isCopying = change.Phase == ChangePhase.Copying;
+        var isCopying = change.RingChangePhase == ChangePhase.Copying;
         ImmutableArray<string> downOwners = isCopying ? [.. view.Ring.ReplicaMoves.NewOwners.Where(barrier.IsDown)] : [];
         var approval = await ApproveNextPhaseAsync(view, change, downOwners);
-        if (MustAbort(view, change, downOwners))
+        if (MustAbortRingChange(view, change, downOwners))
         {
             await PublishAsync(
                 view, change, RingPlans.AbortRingChange(change),
@@ -91,9 +91,9 @@ internal sealed class RingChangeLeader(
     /// member is never aborted: it is the remedy for dead members, and several nodes may drive it concurrently and must all reach the same
     /// outcome.
     /// </summary>
-    private bool MustAbort(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners) =>
-        change is { IsRemoved: false, Phase: ChangePhase.Copying }
-        && (!downOwners.IsEmpty || barrier.CheckSourcesAvailable(view).IsDenied || barrier.AreRemainingOwnersDown(view));
+    private bool MustAbortRingChange(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners) =>
+        change is { IsRemoved: false, RingChangePhase: ChangePhase.Copying }
+        && (!downOwners.IsEmpty || barrier.CheckCopySourcesAreUp(view).IsDenied || barrier.AreRemainingOwnersDown(view));
 
     /// <summary>
     /// Publishes the next version of the member record that describes a ring change, unless another leader has already advanced that
@@ -104,13 +104,13 @@ internal sealed class RingChangeLeader(
         // Collect the member records to publish. If this step completes the replacement of a dead member, also publish that member's
         // record, marked as removed.
         ImmutableArray<MemberRecord> records = [next];
-        if (next is { Phase: ChangePhase.None, Replaces: { } deadId }
+        if (next is { RingChangePhase: ChangePhase.None, Replaces: { } deadId }
             && view.Members.TryGetValue(deadId, out var dead) && RingPlans.MarkReplaced(dead, next) is { } replaced)
         {
             records = [next, replaced];
         }
 
-        var isPublished = await node.Members.ChangeAsync(latest => latest.Members[change.NodeId] == change ? records : []);
+        var isPublished = await node.Members.UpdateMembersAsync(latest => latest.Members[change.NodeId] == change ? records : []);
         if (isPublished)
         {
             node.Logger.LogInformation("{Member}: {Step}", change.NodeId, description);
@@ -128,22 +128,24 @@ internal sealed class RingChangeLeader(
     /// </summary>
     private Task<PeerResponse[]> PingUnconfirmedMembersAsync(ClusterView view)
     {
-        return Task.WhenAll(RingChangeBarrier.Voters(view)
+        return Task.WhenAll(RingChangeBarrier.MembersThatMustConfirm(view)
             .Where(nodeId => nodeId != node.SelfId && !detector.IsSuspect(nodeId) && !HasConfirmed(nodeId))
             .Select(nodeId => replicas.PingAsync(view, nodeId, CancellationToken.None)));
 
-        bool HasConfirmed(string nodeId) => barrier.HasFinishedOlderRequests(nodeId, view.Epoch)
-            && (!view.Ring.ReplicaMoves.NewOwners.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view.Epoch));
+        bool HasConfirmed(string nodeId) => barrier.HasFinishedOlderRequests(nodeId, view.RingEpoch)
+            && (!view.Ring.ReplicaMoves.NewOwners.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch));
     }
 
     private async Task<Approval> ApproveNextPhaseAsync(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners)
     {
-        if (barrier.CheckOlderRequestsFinished(view, view.Epoch) is { IsDenied: true } notDrained)
+        if (barrier.CheckOlderRequestsFinished(view, view.RingEpoch) is { IsDenied: true } notDrained)
         {
             return notDrained;
         }
 
-        return change.Phase == ChangePhase.Copying ? ApproveSwitchToNewOwners(view, change, downOwners) : await ApproveFinishAsync(change);
+        return change.RingChangePhase == ChangePhase.Copying
+            ? ApproveSwitchToNewOwners(view, change, downOwners)
+            : await ApproveFinishAsync(change);
     }
 
     /// <summary>Checks that reads may move to the new owners: the change is durable, and all data has been transferred.</summary>
@@ -154,7 +156,7 @@ internal sealed class RingChangeLeader(
             return Approval.Denied("More than half of the members failed to save the ring change. Their disks may be full.");
         }
 
-        if (!change.IsRemovalForced && barrier.CheckSourcesAvailable(view) is { IsDenied: true } sourcesDown)
+        if (!change.IsRemovalForced && barrier.CheckCopySourcesAreUp(view) is { IsDenied: true } sourcesDown)
         {
             return sourcesDown;
         }
@@ -169,7 +171,9 @@ internal sealed class RingChangeLeader(
             : Approval.Granted;
 
         bool HasCopied(string nodeId) =>
-            nodeId == node.SelfId ? transfer.CopiedEpoch == view.Epoch : barrier.HasCopiedGainedPartitions(nodeId, view.Epoch);
+            nodeId == node.SelfId
+                ? transfer.LastTransferredRingEpoch == view.RingEpoch
+                : barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch);
     }
 
     /// <summary>Checks that a leaving node has delivered all its hints, because each may be one of the W copies of a write.</summary>

@@ -16,7 +16,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     internal static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
-    private string? _holderId;
+    private string? _leaseHolderId;
     private long _grantedAt;
     private ulong _grantedAtEpoch;
 
@@ -29,7 +29,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     /// </summary>
     internal Approval Approve(PrepareChange request)
     {
-        var validation = Validate(request);
+        var validation = ValidateProposedRingChange(request);
         return validation.IsDenied ? validation : GrantLease(request.SenderId);
     }
 
@@ -41,9 +41,9 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     {
         lock (_lock)
         {
-            if (_holderId == proposerId)
+            if (_leaseHolderId == proposerId)
             {
-                _holderId = null;
+                _leaseHolderId = null;
             }
         }
 
@@ -54,7 +54,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     /// Checks a proposed ring change against this node's view of the cluster. It does not check whether another proposer holds this node's
     /// lease.
     /// </summary>
-    private Approval Validate(PrepareChange request)
+    private Approval ValidateProposedRingChange(PrepareChange request)
     {
         var view = table.Current;
         var proposed = request.Proposed;
@@ -63,7 +63,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             return Approval.Denied($"A ring change for {other.NodeId} is already in progress.");
         }
 
-        if (request.Epoch != view.Epoch)
+        if (request.RingEpoch != view.RingEpoch)
         {
             return Approval.Denied($"{table.SelfId} has a different version of the ring.");
         }
@@ -124,14 +124,14 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
         lock (_lock)
         {
             // A lease also ends when the ring epoch advances: either the approved ring change has started, or its proposal is outdated.
-            var epoch = table.Current.Epoch;
-            var isLeased = _holderId is not null && _grantedAtEpoch == epoch && time.GetElapsedTime(_grantedAt) < LeaseDuration;
-            if (isLeased && _holderId != proposerId)
+            var epoch = table.Current.RingEpoch;
+            var isLeased = _leaseHolderId is not null && _grantedAtEpoch == epoch && time.GetElapsedTime(_grantedAt) < LeaseDuration;
+            if (isLeased && _leaseHolderId != proposerId)
             {
-                return Approval.Denied($"{table.SelfId} reports that {_holderId} is already starting a ring change.");
+                return Approval.Denied($"{table.SelfId} reports that {_leaseHolderId} is already starting a ring change.");
             }
 
-            _holderId = proposerId;
+            _leaseHolderId = proposerId;
             _grantedAt = time.GetTimestamp();
             _grantedAtEpoch = epoch;
             return Approval.Granted;

@@ -33,14 +33,16 @@ internal sealed class RingChangeProposer(
             return new RingChangeRejected(feasibility.Reason);
         }
 
-        var request = new PrepareChange(proposed, planned.Ring.NewRing.Digest, isForced) { SenderId = node.SelfId, Epoch = view.Epoch };
+        var request =
+            new PrepareChange(proposed, planned.Ring.NewRing.Digest, isForced) { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
         var ownVote = leases.Approve(request);
         if (ownVote.IsDenied)
         {
             return new RingChangeRejected(ownVote.Reason);
         }
 
-        var voterIds = RingChangeBarrier.Voters(planned).Where(nodeId => nodeId != node.SelfId && !barrier.IsDown(nodeId)).ToList();
+        var voterIds =
+            RingChangeBarrier.MembersThatMustConfirm(planned).Where(nodeId => nodeId != node.SelfId && !barrier.IsDown(nodeId)).ToList();
         var responses = await SendToAllAsync(view, voterIds, request);
         var votes = CountVotes(planned, voterIds, responses, isForced, startedAt);
         if (votes.IsDenied)
@@ -52,7 +54,7 @@ internal sealed class RingChangeProposer(
             return new RingChangeRejected(votes.Reason);
         }
 
-        var isPublished = await node.Members.ChangeAsync(latest => isForced || IsStillValid(latest) ? [proposed] : []);
+        var isPublished = await node.Members.UpdateMembersAsync(latest => isForced || IsStillValid(latest) ? [proposed] : []);
         if (!isPublished)
         {
             return new RingChangeRejected("The ring changed while this change was being prepared.");
@@ -64,7 +66,7 @@ internal sealed class RingChangeProposer(
         return new RingChangeStarted(proposed.NodeId);
 
         bool IsStillValid(ClusterView latest) =>
-            latest.Epoch == view.Epoch && latest.ChangingMembers.All(record => record.NodeId == proposed.NodeId);
+            latest.RingEpoch == view.RingEpoch && latest.ChangingMembers.All(record => record.NodeId == proposed.NodeId);
     }
 
     private Task<PeerResponse[]> SendToAllAsync(ClusterView view, List<string> nodeIds, PeerRequest request) => Task.WhenAll(
@@ -92,7 +94,7 @@ internal sealed class RingChangeProposer(
             return Approval.Denied($"{downId} is down, but this change would move data to it. Start or remove that node first.");
         }
 
-        return isForced ? Approval.Granted : barrier.CheckSourcesAvailable(planned);
+        return isForced ? Approval.Granted : barrier.CheckCopySourcesAreUp(planned);
     }
 
     /// <summary>
@@ -100,10 +102,10 @@ internal sealed class RingChangeProposer(
     /// out. The leave must wait for it, because the leaving member may hold Paxos promises and accepted proposals that no other member has.
     /// </summary>
     /// <returns>That member's ID; null if there is none.</returns>
-    private string? FindMemberDependingOn(ClusterView view, string leaverId) => RingChangeBarrier.Voters(view)
+    private string? FindMemberDependingOn(ClusterView view, string leaverId) => RingChangeBarrier.MembersThatMustConfirm(view)
         .Where(nodeId => nodeId != leaverId && !barrier.IsDown(nodeId))
         .FirstOrDefault(nodeId =>
-            !barrier.HasFinishedOlderRequests(nodeId, view.Epoch) || statuses[nodeId]!.AwaitedOwners.Contains(leaverId));
+            !barrier.HasFinishedOlderRequests(nodeId, view.RingEpoch) || statuses[nodeId]!.PreviousOwnersToCopyFrom.Contains(leaverId));
 
     private Approval CountVotes(ClusterView planned, List<string> voterIds, PeerResponse[] responses, bool isForced, long startedAt)
     {

@@ -66,7 +66,7 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
     /// </summary>
     private async Task<bool> MergeRegistersAsync(RecordsPulled page, CancellationToken stopping)
     {
-        await registers.RaiseHighestDroppedBallotAsync(page.DroppedUpTo);
+        await registers.RaiseHighestDroppedBallotAsync(page.HighestDroppedBallotNumber);
         return await MergeInBatchesAsync(page.Registers, ApplyAsync, stopping);
     }
 
@@ -122,7 +122,7 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
                 // Give up only after too many consecutive rounds in which nothing was merged. If every busy round counted, a large page on
                 // a busy disk would start over forever.
                 stalledRounds = results.Contains(MergeResult.Merged) ? 0 : stalledRounds + 1;
-                if (stalledRounds > node.Options.Capacity.TransferRetries)
+                if (stalledRounds > node.Options.Capacity.MaxTransferOverloadRetries)
                 {
                     return false;
                 }

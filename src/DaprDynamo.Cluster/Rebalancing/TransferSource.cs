@@ -27,7 +27,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
             return new PeerFailure(PeerFailureKind.Refused, "Unknown partition.");
         }
 
-        if (ledger.NeedsRefill(request.Partition))
+        if (ledger.NeedsRefillAfterDataLoss(request.Partition))
         {
             return new PeerFailure(PeerFailureKind.NotCopied,
                 "The node cannot send this partition, because it has not finished copying the partition from other nodes.");
@@ -48,7 +48,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
             }
 
             var page = await ReadPageAsync(request, cancellationToken);
-            return page.IsLast ? page with { HasReceipts = await HasReceiptsAsync(request.Partition, cancellationToken) } : page;
+            return page.IsLastPage ? page with { HasReceipts = await HasReceiptsAsync(request.Partition, cancellationToken) } : page;
         }
         finally
         {
@@ -66,14 +66,14 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
     private async Task<RecordsPulled> ReadPageAsync(PullRecords request, CancellationToken cancellationToken)
     {
         var page = ImmutableArray.CreateBuilder<KeyValuePair<Key, DottedVersionVectorSet>>();
-        var maxRecords = node.Options.Capacity.PageRecords;
-        var limit = Math.Min(node.Options.Capacity.TransferReadRecords, maxRecords);
+        var maxRecords = node.Options.Capacity.MaxRecordsPerPage;
+        var limit = Math.Min(node.Options.Capacity.RecordsInFirstTransferRead, maxRecords);
         var after = request.After;
         var sizeBytes = 0L;
 
         // The order of the reads matters, because the keys can change concurrently. Read the keys' Paxos state first and their records
-        // second, so that a proposal that is committed in between is found in the record. Read DroppedUpTo (the highest ballot of any
-        // deleted Paxos state) last, so that it covers the promises of state that is deleted in between.
+        // second, so that a proposal that is committed in between is found in the record. Read HighestDroppedBallotNumber (the highest
+        // ballot of any deleted Paxos state) last, so that it covers the promises of state that is deleted in between.
         var (pageRegisters, upTo, hasCorrupt) = await ReadRegistersAsync(request, cancellationToken);
         while (sizeBytes < node.Options.TransferPageSizeBytes)
         {
@@ -112,16 +112,16 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
 
         RecordsPulled Page(bool isLast) => new(page.ToImmutable(), isLast)
         {
-            IsIncomplete = hasCorrupt || ledger.IncompleteCopies.ContainsKey(request.Partition),
+            MayLackRecords = hasCorrupt || ledger.IncompleteCopies.ContainsKey(request.Partition),
             Registers = [.. pageRegisters],
-            DroppedUpTo = registers.HighestDroppedBallotNumber,
+            HighestDroppedBallotNumber = registers.HighestDroppedBallotNumber,
         };
 
         async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadAsync(Key? after, int limit)
         {
             try
             {
-                return await records.ReadCompletePageAsync(request.Partition, after, limit, cancellationToken);
+                return await records.ReadPageOrThrowIfCorruptAsync(request.Partition, after, limit, cancellationToken);
             }
             catch (StoreCorruptException corruption) when (corruption.Key is not null && request.SkipsCorrupt)
             {
@@ -148,7 +148,8 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
         while (true)
         {
             var batch =
-                await registers.ReadPageAsync(request.Partition, after, node.Options.Capacity.TransferReadRecords, cancellationToken);
+                await registers.ReadPageAsync(
+                    request.Partition, after, node.Options.Capacity.RecordsInFirstTransferRead, cancellationToken);
             foreach (var (key, register) in batch)
             {
                 after = key;
@@ -166,13 +167,13 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
 
                 found.Add(new(key, register));
                 sizeBytes += OwnershipTransfer.SizeBytesOf(key, register);
-                if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= node.Options.Capacity.PageRecords)
+                if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= node.Options.Capacity.MaxRecordsPerPage)
                 {
                     return (found, key, hasCorrupt);
                 }
             }
 
-            if (batch.Count < node.Options.Capacity.TransferReadRecords)
+            if (batch.Count < node.Options.Capacity.RecordsInFirstTransferRead)
             {
                 return (found, null, hasCorrupt);
             }

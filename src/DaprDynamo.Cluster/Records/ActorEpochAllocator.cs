@@ -34,7 +34,7 @@ internal sealed class ActorEpochAllocator
         var source = new ActorEpochAllocator(store, limits, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
         try
         {
-            await source.EnsureAvailableAsync();
+            await source.EnsureEpochsReservedAsync();
         }
         catch (StoreFullException)
         {
@@ -49,11 +49,11 @@ internal sealed class ActorEpochAllocator
     /// Completes when enough actor epochs (numbers that keep this node's write IDs unique) are reserved on disk for all writes that can be
     /// in flight. Await it before calling <see cref="Allocate"/>.
     /// </summary>
-    internal Task EnsureAvailableAsync()
+    internal Task EnsureEpochsReservedAsync()
     {
         lock (_lock)
         {
-            if (_highestReservedEpoch - _lastAllocatedEpoch > _limits.SpareEpochs)
+            if (_highestReservedEpoch - _lastAllocatedEpoch > _limits.MinSpareActorEpochs)
             {
                 return Task.CompletedTask;
             }
@@ -90,7 +90,7 @@ internal sealed class ActorEpochAllocator
         ulong target;
         lock (_lock)
         {
-            target = _highestReservedEpoch + _limits.EpochsPerBlock;
+            target = _highestReservedEpoch + _limits.ActorEpochsPerBlock;
         }
 
         var bytes = new byte[sizeof(ulong)];

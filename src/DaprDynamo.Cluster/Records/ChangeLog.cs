@@ -59,7 +59,7 @@ internal sealed class ChangeLog(TimeProvider time, WatchLimits limits)
         ClearAndRenumber(_ => after);
         while (PackedChange.TryRead(ref entries, out var change))
         {
-            Add(Key.FromUtf8(change.Key), change.Digest, change.Traits);
+            Add(Key.FromUtf8(change.Key), change.RecordDigestOrExpiryMs, change.Flags);
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed class ChangeLog(TimeProvider time, WatchLimits limits)
 
 /// <summary>One page of a change log.</summary>
 /// <param name="Changes">The entries, as consecutive <see cref="PackedChange"/> values.</param>
-/// <param name="UpTo">The number of the last entry that was scanned.</param>
-/// <param name="IsMissing">Whether some of the requested entries are no longer retained.</param>
+/// <param name="LastScannedEntry">The number of the last entry that was scanned.</param>
+/// <param name="WasLogTruncated">Whether some of the requested entries are no longer retained.</param>
 /// <param name="HasMore">Whether there is another page.</param>
-internal readonly record struct LoggedChanges(ReadOnlyMemory<byte> Changes, long UpTo, bool IsMissing, bool HasMore);
+internal readonly record struct LoggedChanges(ReadOnlyMemory<byte> Changes, long LastScannedEntry, bool WasLogTruncated, bool HasMore);

@@ -39,7 +39,7 @@ internal sealed class ChangeRecorder
     /// <param name="after">The record after the change; null if it was removed.</param>
     /// <param name="digest">The digest of <paramref name="after"/>.</param>
     /// <param name="cause">Why the record changed.</param>
-    internal void OnChanged(Key key, StoredRecord? before, StoredRecord? after, ulong digest, MergeCause cause)
+    internal void OnRecordChanged(Key key, StoredRecord? before, StoredRecord? after, ulong digest, MergeCause cause)
     {
         var loggedUpToMs = Expiries.OnRecordChanged(key, VersionsOf(before), VersionsOf(after));
         var isCopy = cause == MergeCause.Transfer && before is null;
@@ -52,7 +52,7 @@ internal sealed class ChangeRecorder
     /// <summary>
     /// Logs an update that failed with an unknown outcome. The new record may have been stored, so watches must read the key again.
     /// </summary>
-    internal void OnPossiblyChanged(Key key, StoredRecord? before, StoredRecord? after)
+    internal void OnWriteOutcomeUnknown(Key key, StoredRecord? before, StoredRecord? after)
     {
         Expiries.ScheduleScanForExpiries(key, VersionsOf(after));
 
@@ -77,7 +77,7 @@ internal sealed class ChangeRecorder
     private void Append(Key key, DottedVersionVectorSet before, DottedVersionVectorSet after, ulong digest, long loggedUpToMs)
     {
         var mayExpire = before.EarliestExpiresAtMs != 0 || after.EarliestExpiresAtMs != 0;
-        var nowMs = mayExpire && _clusterTime.Read() is { IsKnown: true } time ? time.Ms : 0;
+        var nowMs = mayExpire && _clusterTime.Read() is { IsKnown: true } time ? time.UnixTimeMs : 0;
         var previous = before.WithoutExpired(nowMs);
         var hasNewWrites = !after.IsEmpty && !after.Context.Equals(before.Context);
         if (after.WithoutExpired(nowMs).IsLive)

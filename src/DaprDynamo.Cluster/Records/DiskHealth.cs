@@ -11,7 +11,7 @@ namespace DaprDynamo.Cluster.Records;
 internal sealed class DiskHealth(TimeProvider time)
 {
     /// <summary>How long a disk counts as full after a write found no space.</summary>
-    private static readonly TimeSpan FullStateDuration = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan DiskFullStateDuration = TimeSpan.FromSeconds(6);
 
     private volatile CancellationTokenSource _stallTokenSource = new();
     private Error? _failure;
@@ -22,12 +22,12 @@ internal sealed class DiskHealth(TimeProvider time)
     // a store may serve each kind on its own thread, and one kind may stall alone.
     internal DiskActivity RecordWriteActivity { get; } = new();
 
-    internal DiskActivity OtherWriteActivity { get; } = new();
+    internal DiskActivity NonRecordWriteActivity { get; } = new();
 
     internal DiskActivity ReadActivity { get; } = new();
 
     /// <summary>Cancelled when the disk stalls, and replaced when it recovers.</summary>
-    internal CancellationToken StallToken => _stallTokenSource.Token;
+    internal CancellationToken CancelledOnStall => _stallTokenSource.Token;
 
     internal bool IsStalled => _stallTokenSource.IsCancellationRequested;
 
@@ -56,13 +56,13 @@ internal sealed class DiskHealth(TimeProvider time)
                 return DiskState.Failing;
             }
 
-            var wasRecentlyFull = _lastDiskFullError is { } full && time.GetElapsedTime(full.At) < FullStateDuration;
+            var wasRecentlyFull = _lastDiskFullError is { } full && time.GetElapsedTime(full.At) < DiskFullStateDuration;
             return wasRecentlyFull ? DiskState.Full : DiskState.Healthy;
         }
     }
 
     /// <summary>Describes the fault for an operator; null unless the disk is stalled or failing.</summary>
-    internal string? Problem
+    internal string? FaultDescription
     {
         get
         {

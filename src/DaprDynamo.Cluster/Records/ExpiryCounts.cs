@@ -5,12 +5,12 @@ internal sealed class ExpiryCounts
 {
     private const long MinuteMs = 60_000;
 
-    private readonly SortedDictionary<long, long> _byMinute = [];
+    private readonly SortedDictionary<long, long> _recordCountByExpiryMinute = [];
 
     /// <summary>
     /// Updates the counts when a record's expiry time changes. Both times are in milliseconds since 1970; 0 means no expiry.
     /// </summary>
-    internal void Move(long fromMs, long toMs)
+    internal void OnExpiryChanged(long fromMs, long toMs)
     {
         if (fromMs != toMs)
         {
@@ -24,7 +24,7 @@ internal sealed class ExpiryCounts
     internal long CountExpired(long nowMs)
     {
         var expired = 0L;
-        foreach (var (minute, count) in _byMinute)
+        foreach (var (minute, count) in _recordCountByExpiryMinute)
         {
             if ((minute + 1) * MinuteMs > nowMs)
             {
@@ -45,14 +45,14 @@ internal sealed class ExpiryCounts
         }
 
         var minute = expiresAtMs / MinuteMs;
-        var total = _byMinute.GetValueOrDefault(minute) + count;
+        var total = _recordCountByExpiryMinute.GetValueOrDefault(minute) + count;
         if (total == 0)
         {
-            _byMinute.Remove(minute);
+            _recordCountByExpiryMinute.Remove(minute);
         }
         else
         {
-            _byMinute[minute] = total;
+            _recordCountByExpiryMinute[minute] = total;
         }
     }
 }

@@ -8,44 +8,45 @@ namespace DaprDynamo.Cluster.Records;
 /// Adds an entry to the change log when a stored value expires, because expiry itself writes nothing. The queue holds one item per value.
 /// <para>
 /// Invariant: each stored value whose expiry has not been logged is either queued, or expires no earlier than the time from which its
-/// partition's expiries may be missing (<see cref="_earliestMissingExpiryMs"/>), or is about to be found by a running scan. At startup, and
-/// after the queue has overflowed, a scan of the partition loads what is missing. If expiries are skipped instead, the change log is marked
-/// as having lost entries.
+/// partition's expiries may be missing (<see cref="_earliestUnloadedExpiryMsByPartition"/>), or is about to be found by a running scan. At
+/// startup, and after the queue has overflowed, a scan of the partition loads what is missing. If expiries are skipped instead, the change
+/// log is marked as having lost entries.
 /// </para>
 /// Times are cluster time, in milliseconds since 1970. Thread-safe.
 /// </summary>
 internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxSizeBytes)
 {
-    private const long Never = long.MaxValue;
+    private const long NoMissingExpiry = long.MaxValue;
 
     private readonly Lock _lock = new();
     private readonly ExpirySet _items = new();
     private readonly List<ExpiryScan> _scans = [];
 
     // For each partition, the earliest expiry time of any stored value that may not have been loaded into the queue.
-    private readonly long[] _earliestMissingExpiryMs = new long[space.Count];
+    private readonly long[] _earliestUnloadedExpiryMsByPartition = new long[space.Count];
 
     // Values that expire up to this time are not written to the change log: they were logged before a restart, or deliberately skipped.
-    private long _skippedUpToMs;
+    private long _ignoreExpiriesUpToMs;
 
     // The cluster time, in milliseconds since 1970, up to which the queued expiries have been processed.
-    private long _advancedToMs;
-    private long _latestLoggedMs;
+    private long _processedUpToMs;
+    private long _latestLoggedExpiryMs;
     private volatile bool _hasOverflowed;
 
     /// <summary>Whether expiries were dropped because the queue was full, and partition scans have not reloaded all of them yet.</summary>
     internal bool HasOverflowed => _hasOverflowed;
 
     /// <summary>
-    /// The cluster time up to which all expiries have been written to the change log; 0 before <see cref="SkipTo"/> is first called.
+    /// The cluster time up to which all expiries have been written to the change log; 0 before <see cref="SkipExpiriesUpTo"/> is first
+    /// called.
     /// </summary>
-    internal long LoggedUpToMs
+    internal long ExpiriesLoggedUpToMs
     {
         get
         {
             lock (_lock)
             {
-                return Enumerable.Range(0, space.Count).Min(GetPartitionLoggedUpToMs);
+                return Enumerable.Range(0, space.Count).Min(GetExpiriesLoggedUpToMs);
             }
         }
     }
@@ -63,11 +64,11 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         var partition = space.PartitionOf(key);
         lock (_lock)
         {
-            var loggedUpToMs = GetPartitionLoggedUpToMs(partition);
+            var loggedUpToMs = GetExpiriesLoggedUpToMs(partition);
             foreach (var sibling in before.Siblings.Where(
                 sibling => sibling.ExpiresAtMs > loggedUpToMs && !ContainsValueWithSameExpiry(after, sibling)))
             {
-                _items.Remove(new(key, sibling), cancelIfAbsent: sibling.ExpiresAtMs < _earliestMissingExpiryMs[partition]);
+                _items.Remove(new(key, sibling), cancelIfAbsent: sibling.ExpiresAtMs < _earliestUnloadedExpiryMsByPartition[partition]);
                 EvictOverflow();
             }
 
@@ -91,10 +92,10 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         var partition = space.PartitionOf(key);
         lock (_lock)
         {
-            var loggedUpToMs = GetPartitionLoggedUpToMs(partition);
+            var loggedUpToMs = GetExpiriesLoggedUpToMs(partition);
             foreach (var sibling in record.Siblings.Where(sibling => sibling.ExpiresAtMs > loggedUpToMs))
             {
-                MarkMissing(partition, sibling.ExpiresAtMs);
+                MarkExpiriesAsNotLoaded(partition, sibling.ExpiresAtMs);
             }
         }
     }
@@ -103,7 +104,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     /// Dequeues the expiries that are due by <paramref name="timeMs"/>, and adds them to the change log that watches read.
     /// </summary>
     /// <returns>False if <paramref name="limit"/> items were processed and more are due.</returns>
-    internal bool AdvanceTo(long timeMs, int limit)
+    internal bool PublishExpiriesDueBy(long timeMs, int limit)
     {
         lock (_lock)
         {
@@ -115,20 +116,20 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
                 }
 
                 var item = _items.TakeEarliest();
-                Log(item);
+                AppendExpiryToChangeLog(item);
             }
 
-            _advancedToMs = Math.Max(_advancedToMs, timeMs);
+            _processedUpToMs = Math.Max(_processedUpToMs, timeMs);
             return true;
         }
     }
 
     /// <summary>Skips all expiries up to the given time: they will not be written to the change log.</summary>
-    internal void SkipTo(long timeMs)
+    internal void SkipExpiriesUpTo(long timeMs)
     {
         lock (_lock)
         {
-            _skippedUpToMs = timeMs;
+            _ignoreExpiriesUpToMs = timeMs;
         }
     }
 
@@ -140,22 +141,22 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     {
         lock (_lock)
         {
-            if (nowMs >= Math.Max(_skippedUpToMs, _advancedToMs))
+            if (nowMs >= Math.Max(_ignoreExpiriesUpToMs, _processedUpToMs))
             {
                 return;
             }
 
-            if (_latestLoggedMs > nowMs)
+            if (_latestLoggedExpiryMs > nowMs)
             {
                 log.MarkEntriesLost();
-                _latestLoggedMs = 0;
+                _latestLoggedExpiryMs = 0;
             }
 
-            _skippedUpToMs = Math.Min(_skippedUpToMs, nowMs);
-            _advancedToMs = Math.Min(_advancedToMs, nowMs);
+            _ignoreExpiriesUpToMs = Math.Min(_ignoreExpiriesUpToMs, nowMs);
+            _processedUpToMs = Math.Min(_processedUpToMs, nowMs);
             for (var partition = 0; partition < space.Count; partition++)
             {
-                MarkMissing(partition, nowMs + 1);
+                MarkExpiriesAsNotLoaded(partition, nowMs + 1);
             }
         }
     }
@@ -167,7 +168,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     {
         lock (_lock)
         {
-            return _earliestMissingExpiryMs[partition] <= _advancedToMs;
+            return _earliestUnloadedExpiryMsByPartition[partition] <= _processedUpToMs;
         }
     }
 
@@ -176,9 +177,9 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     {
         lock (_lock)
         {
-            var scan = new ExpiryScan(this, partition, _earliestMissingExpiryMs[partition]);
+            var scan = new ExpiryScan(this, partition, _earliestUnloadedExpiryMsByPartition[partition]);
             _scans.Add(scan);
-            _earliestMissingExpiryMs[partition] = Never;
+            _earliestUnloadedExpiryMsByPartition[partition] = NoMissingExpiry;
             return scan;
         }
     }
@@ -187,13 +188,13 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     /// Queues an expiry that a partition scan has found. If it is already due, it is written to the change log directly, because a full
     /// queue could otherwise drop it on every scan.
     /// </summary>
-    internal void Load(ExpiryItem item)
+    internal void AddScannedExpiry(ExpiryItem item)
     {
         lock (_lock)
         {
-            if (item.ExpiresAtMs <= _advancedToMs)
+            if (item.ExpiresAtMs <= _processedUpToMs)
             {
-                Log(item);
+                AppendExpiryToChangeLog(item);
                 return;
             }
 
@@ -213,10 +214,10 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
             _scans.Remove(scan);
             if (!isComplete)
             {
-                MarkMissing(scan.Partition, scan.FromMs);
+                MarkExpiriesAsNotLoaded(scan.Partition, scan.EarliestMissingExpiryMs);
             }
 
-            if (_scans.Count == 0 && !_earliestMissingExpiryMs.AsSpan().ContainsAnyExcept(Never))
+            if (_scans.Count == 0 && !_earliestUnloadedExpiryMsByPartition.AsSpan().ContainsAnyExcept(NoMissingExpiry))
             {
                 _hasOverflowed = false;
             }
@@ -226,18 +227,18 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     private static bool ContainsValueWithSameExpiry(DottedVersionVectorSet record, Sibling value) =>
         record.Siblings.Any(sibling => sibling.Dot == value.Dot && sibling.ExpiresAtMs == value.ExpiresAtMs);
 
-    private long GetPartitionLoggedUpToMs(int partition)
+    private long GetExpiriesLoggedUpToMs(int partition)
     {
-        var missingFromMs = _earliestMissingExpiryMs[partition];
+        var missingFromMs = _earliestUnloadedExpiryMsByPartition[partition];
         foreach (var scan in _scans)
         {
             if (scan.Partition == partition)
             {
-                missingFromMs = Math.Min(missingFromMs, scan.FromMs);
+                missingFromMs = Math.Min(missingFromMs, scan.EarliestMissingExpiryMs);
             }
         }
 
-        return Math.Max(_skippedUpToMs, Math.Min(_advancedToMs, missingFromMs - 1));
+        return Math.Max(_ignoreExpiriesUpToMs, Math.Min(_processedUpToMs, missingFromMs - 1));
     }
 
     /// <summary>
@@ -249,20 +250,20 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         while (_items.SizeBytes > maxSizeBytes)
         {
             var latest = _items.TakeLatest();
-            MarkMissing(space.PartitionOf(latest.Key), latest.ExpiresAtMs);
+            MarkExpiriesAsNotLoaded(space.PartitionOf(latest.Key), latest.ExpiresAtMs);
             _hasOverflowed = true;
         }
     }
 
-    private void MarkMissing(int partition, long fromMs) =>
-        _earliestMissingExpiryMs[partition] = Math.Min(_earliestMissingExpiryMs[partition], fromMs);
+    private void MarkExpiriesAsNotLoaded(int partition, long fromMs) =>
+        _earliestUnloadedExpiryMsByPartition[partition] = Math.Min(_earliestUnloadedExpiryMsByPartition[partition], fromMs);
 
-    private void Log(ExpiryItem item)
+    private void AppendExpiryToChangeLog(ExpiryItem item)
     {
-        if (!item.IsCancellation && item.ExpiresAtMs > _skippedUpToMs)
+        if (!item.IsCancellation && item.ExpiresAtMs > _ignoreExpiriesUpToMs)
         {
             log.Add(item.Key, (ulong)item.ExpiresAtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry);
-            _latestLoggedMs = Math.Max(_latestLoggedMs, item.ExpiresAtMs);
+            _latestLoggedExpiryMs = Math.Max(_latestLoggedExpiryMs, item.ExpiresAtMs);
         }
     }
 }

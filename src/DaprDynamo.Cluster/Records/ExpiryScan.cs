@@ -14,19 +14,19 @@ internal sealed class ExpiryScan(ExpiryQueue queue, int partition, long fromMs) 
     internal int Partition => partition;
 
     /// <summary>The earliest expiry that may be missing from the queue, in milliseconds since 1970.</summary>
-    internal long FromMs => fromMs;
+    internal long EarliestMissingExpiryMs => fromMs;
 
     /// <summary>
-    /// Adds the expiry times of a record's values to the expiry queue. Skips times before <see cref="FromMs"/>, because the queue is not
-    /// missing any of those.
+    /// Adds the expiry times of a record's values to the expiry queue. Skips times before <see cref="EarliestMissingExpiryMs"/>, because
+    /// the queue is not missing any of those.
     /// </summary>
-    internal void Load(Key key, DottedVersionVectorSet record)
+    internal void EnqueueExpiriesOf(Key key, DottedVersionVectorSet record)
     {
         foreach (var sibling in record.Siblings)
         {
             if (sibling.ExpiresAtMs != 0 && sibling.ExpiresAtMs >= fromMs)
             {
-                queue.Load(new(key, sibling));
+                queue.AddScannedExpiry(new(key, sibling));
             }
         }
     }

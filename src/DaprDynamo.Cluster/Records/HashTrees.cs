@@ -48,13 +48,13 @@ internal sealed class HashTrees(PartitionSpace space)
             Task unblocked;
             lock (tree)
             {
-                if (tree.Unblocked is null)
+                if (tree.UpdatesUnblocked is null)
                 {
                     tree.UpdatesInFlight++;
                     return;
                 }
 
-                unblocked = tree.Unblocked.Task;
+                unblocked = tree.UpdatesUnblocked.Task;
             }
 
             await unblocked;
@@ -70,7 +70,7 @@ internal sealed class HashTrees(PartitionSpace space)
         lock (tree)
         {
             tree.Tree = tree.Tree?.WithRecordChange(key, before.Digest, after.Digest);
-            tree.Expiries.Move(before.ExpiresAtMs, after.ExpiresAtMs);
+            tree.Expiries.OnExpiryChanged(before.ExpiresAtMs, after.ExpiresAtMs);
             if (before != after)
             {
                 tree.DirtyKeys?.Add(key);
@@ -104,7 +104,7 @@ internal sealed class HashTrees(PartitionSpace space)
         lock (tree)
         {
             tree.UpdatesInFlight--;
-            drained = tree.UpdatesInFlight == 0 ? tree.Drained : null;
+            drained = tree.UpdatesInFlight == 0 ? tree.InFlightUpdatesDrained : null;
         }
 
         drained?.TrySetResult();
@@ -149,7 +149,7 @@ internal sealed class HashTrees(PartitionSpace space)
         }
     }
 
-    /// <summary>Blocks new updates of a partition until <see cref="EndBuilding"/>, and waits for those in flight.</summary>
+    /// <summary>Blocks new updates of a partition until <see cref="FinishTreeBuild"/>, and waits for those in flight.</summary>
     /// <returns>The keys that were updated since the build began.</returns>
     internal async Task<IReadOnlyCollection<Key>> BlockUpdatesAsync(int partition)
     {
@@ -157,9 +157,9 @@ internal sealed class HashTrees(PartitionSpace space)
         Task drained;
         lock (tree)
         {
-            tree.Unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            tree.Drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            drained = tree.UpdatesInFlight == 0 ? Task.CompletedTask : tree.Drained.Task;
+            tree.UpdatesUnblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            tree.InFlightUpdatesDrained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            drained = tree.UpdatesInFlight == 0 ? Task.CompletedTask : tree.InFlightUpdatesDrained.Task;
         }
 
         await drained;
@@ -168,27 +168,28 @@ internal sealed class HashTrees(PartitionSpace space)
 
     /// <summary>
     /// Builds a partition's Merkle tree from the records that a scan has found, and lets blocked record updates continue. If
-    /// <paramref name="found"/> is null, the scan has failed, and the partition is left without a tree.
+    /// <paramref name="scannedRecords"/> is null, the scan has failed, and the partition is left without a tree.
     /// </summary>
-    internal void EndBuilding(int partition, IReadOnlyDictionary<Key, RecordSummary>? found)
+    internal void FinishTreeBuild(int partition, IReadOnlyDictionary<Key, RecordSummary>? scannedRecords)
     {
         var tree = _partitions[partition];
-        var built = found?.Aggregate(HashTree.Empty, static (tree, pair) => tree.WithRecordChange(pair.Key, before: 0, pair.Value.Digest));
+        var built =
+            scannedRecords?.Aggregate(HashTree.Empty, static (tree, pair) => tree.WithRecordChange(pair.Key, before: 0, pair.Value.Digest));
         var expiries = new ExpiryCounts();
-        foreach (var summary in found?.Values ?? [])
+        foreach (var summary in scannedRecords?.Values ?? [])
         {
-            expiries.Move(0, summary.ExpiresAtMs);
+            expiries.OnExpiryChanged(0, summary.ExpiresAtMs);
         }
 
         TaskCompletionSource? unblocked;
         lock (tree)
         {
-            unblocked = tree.Unblocked;
+            unblocked = tree.UpdatesUnblocked;
             tree.Tree = built;
             tree.Expiries = expiries;
             tree.DirtyKeys = null;
-            tree.Unblocked = null;
-            tree.Drained = null;
+            tree.UpdatesUnblocked = null;
+            tree.InFlightUpdatesDrained = null;
         }
 
         unblocked?.TrySetResult();
@@ -209,9 +210,9 @@ internal sealed class HashTrees(PartitionSpace space)
         /// <summary>
         /// Completes when the build of the partition's Merkle tree stops blocking record updates; null while updates are not blocked.
         /// </summary>
-        public TaskCompletionSource? Unblocked { get; set; }
+        public TaskCompletionSource? UpdatesUnblocked { get; set; }
 
         /// <summary>Completes when no update is in flight any more; null unless updates are blocked.</summary>
-        public TaskCompletionSource? Drained { get; set; }
+        public TaskCompletionSource? InFlightUpdatesDrained { get; set; }
     }
 }

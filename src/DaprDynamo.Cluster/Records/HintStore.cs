@@ -57,14 +57,14 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
         return versions;
     }
 
-    internal async ValueTask<StoredRecord?> ChangeAsync(string ownerId, Key key, RecordChange change)
+    internal async ValueTask<StoredRecord?> UpdateHintAsync(string ownerId, Key key, RecordChange change)
     {
         Interlocked.Increment(ref _changesInFlight);
         try
         {
             var update = new RecordTransaction.HintUpdate(change);
             var after = await store.ChangeHintAsync(ownerId, key, update.ApplyToRecord, CancellationToken.None);
-            if (after is not null && !ReferenceEquals(update.Before, after))
+            if (after is not null && !ReferenceEquals(update.RecordBeforeUpdate, after))
             {
                 recorder.OnHintStored(key, after.Versions);
             }
@@ -100,7 +100,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
             {
                 // Delete the corrupt hint with an update that returns its input: the store passes a corrupt hint as null, and returning
                 // null removes it.
-                await ChangeAsync(ownerId, key, current => current);
+                await UpdateHintAsync(ownerId, key, current => current);
             }
         }
     }
@@ -108,15 +108,15 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     /// <summary>
     /// Returns whether this node stores a hint whose target replica and key satisfy the two predicates. It scans the hints page by page.
     /// </summary>
-    internal async ValueTask<bool> AnyAsync(
-        Func<string, bool> matchesOwner, Func<Key, bool> matchesKey, int pageHints, CancellationToken cancellationToken)
+    internal async ValueTask<bool> HasMatchingHintAsync(
+        Func<string, bool> matchesOwner, Func<Key, bool> matchesKey, int hintsPerPage, CancellationToken cancellationToken)
     {
         foreach (var ownerId in (await CountAsync()).Keys.Where(matchesOwner))
         {
             var afterSequence = 0L;
             while (true)
             {
-                var (page, _) = await ReadPageDroppingCorruptAsync(ownerId, afterSequence, pageHints, cancellationToken);
+                var (page, _) = await ReadPageDroppingCorruptAsync(ownerId, afterSequence, hintsPerPage, cancellationToken);
                 if (page.Count == 0)
                 {
                     break;
@@ -136,7 +136,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
 
     /// <summary>Removes a delivered hint, unless another write has been merged into it since it was read.</summary>
     internal ValueTask<StoredRecord?> RemoveAsync(string ownerId, Hint delivered) =>
-        ChangeAsync(ownerId, delivered.Key, current => delivered.Record.Versions.Equals(current?.Versions) ? null : current);
+        UpdateHintAsync(ownerId, delivered.Key, current => delivered.Record.Versions.Equals(current?.Versions) ? null : current);
 
     /// <summary>
     /// Returns whether this node stores a hint for a key, or is currently writing one for any of the given target replicas. It looks up

@@ -8,12 +8,12 @@ namespace DaprDynamo.Cluster.Records;
 /// The primary key of a stored receipt (the outcome of an idempotent write). Request IDs are never 0, so a key with ID 0 serves as a cursor
 /// that precedes all receipts at its ring position.
 /// </summary>
-/// <param name="Position">The ring position of the key that the request wrote.</param>
+/// <param name="RingPosition">The ring position of the key that the request wrote.</param>
 /// <param name="RequestId">The ID of the request.</param>
-public readonly record struct ReceiptKey(ulong Position, ulong RequestId) : IComparable<ReceiptKey>
+public readonly record struct ReceiptKey(ulong RingPosition, ulong RequestId) : IComparable<ReceiptKey>
 {
     /// <summary>Orders receipt keys by ring position, then by request ID.</summary>
-    public int CompareTo(ReceiptKey other) => (Position, RequestId).CompareTo((other.Position, other.RequestId));
+    public int CompareTo(ReceiptKey other) => (RingPosition, RequestId).CompareTo((other.RingPosition, other.RequestId));
 
     /// <summary>Returns whether the left key sorts before the right one.</summary>
     public static bool operator <(ReceiptKey left, ReceiptKey right) => left.CompareTo(right) < 0;
@@ -58,8 +58,8 @@ public sealed record StoredReceipt(ulong Position, Receipt Receipt, long StoredA
 
 /// <summary>The result of looking up a key's receipts (stored outcomes of idempotent writes).</summary>
 /// <param name="Matches">The receipts with the requested IDs.</param>
-/// <param name="HasAny">Whether the key has any receipt, requested or not.</param>
-public readonly record struct ReceiptLookup(ImmutableArray<Receipt> Matches, bool HasAny);
+/// <param name="KeyHasAnyReceipt">Whether the key has any receipt, requested or not.</param>
+public readonly record struct ReceiptLookup(ImmutableArray<Receipt> Matches, bool KeyHasAnyReceipt);
 
 /// <summary>
 /// Stores receipts: the outcomes of idempotent writes, from which retries are answered. Each is a separate row, so that adding one costs

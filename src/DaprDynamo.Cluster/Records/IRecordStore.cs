@@ -28,29 +28,29 @@ public interface IRecordStore : IAsyncDisposable
 {
     /// <summary>
     /// The storage generation: a random number that is part of every dot that this node issues, so that a node that lost its data never
-    /// reuses a dot. It is chosen when the data directory is created, and replaced by <see cref="ChangeGenerationAsync"/>.
+    /// reuses a dot. It is chosen when the data directory is created, and replaced by <see cref="SetStorageGenerationAsync"/>.
     /// </summary>
-    ulong Generation { get; }
+    ulong StorageGeneration { get; }
 
     /// <summary>The stored outcomes (receipts) of idempotent writes, from which retries are answered.</summary>
     IReceiptStore Receipts { get; }
 
     /// <summary>Why the store accepts no more changes until it is reopened; null if it has not failed permanently.</summary>
-    string? Failure => null;
+    string? PermanentFailureReason => null;
 
     /// <summary>
     /// The number of internal maintenance steps, such as log flushes, that the store has completed. Record updates may have to wait for
     /// such work, so while this number increases, the disk is slow rather than stalled.
     /// </summary>
-    long MaintenanceSteps => 0;
+    long CompletedMaintenanceStepCount => 0;
 
     /// <summary>
-    /// Replaces the <see cref="Generation"/>, and completes when the new one is durable. It takes effect immediately, even if the write
-    /// then fails.
+    /// Replaces the <see cref="StorageGeneration"/>, and completes when the new one is durable. It takes effect immediately, even if the
+    /// write then fails.
     /// </summary>
     /// <param name="generation">A random number from 1 to 2^63 - 1.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    ValueTask ChangeGenerationAsync(ulong generation, CancellationToken cancellationToken);
+    ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken);
 
     /// <summary>Reads a key's durable record; null if there is none.</summary>
     ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken);

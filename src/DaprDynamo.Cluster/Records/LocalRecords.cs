@@ -28,7 +28,7 @@ internal sealed class LocalRecords(
         Unknown,
     }
 
-    internal ulong Generation => store.Generation;
+    internal ulong StorageGeneration => store.StorageGeneration;
 
     /// <summary>The number of updates that this process has made to stored records and to Paxos state.</summary>
     internal long ChangeCount => Interlocked.Read(ref _changeCount);
@@ -37,7 +37,7 @@ internal sealed class LocalRecords(
     /// Increments <see cref="ChangeCount"/>, which drives the counter that detects a disk restored from a backup. Call it for updates that
     /// change only a Paxos register, because a restored disk would lack those too.
     /// </summary>
-    internal void CountChange() => Interlocked.Increment(ref _changeCount);
+    internal void IncrementChangeCount() => Interlocked.Increment(ref _changeCount);
 
     /// <summary>The hash tree of each partition.</summary>
     internal HashTrees Trees { get; } = new(space);
@@ -46,17 +46,17 @@ internal sealed class LocalRecords(
     internal TombstoneQueue Tombstones { get; } = new(space, time, clusterTime, tombstoneGraceMs, limits);
 
     /// <summary>Writes record changes to the change log, from which watches learn of them.</summary>
-    internal ChangeRecorder Recorder { get; } = new(space, time, clusterTime, watchLimits);
+    internal ChangeRecorder ChangeLogRecorder { get; } = new(space, time, clusterTime, watchLimits);
 
     /// <summary>The keys that were found corrupt and await repair.</summary>
-    internal CorruptKeySet CorruptKeys { get; } = new(time, limits.CorruptKeys);
+    internal CorruptKeySet CorruptKeys { get; } = new(time, limits.MaxCorruptKeysAwaitingRepair);
 
     /// <summary>
     /// Switches to a new random storage generation. It is part of every dot that this node issues, so future dots cannot collide with
     /// earlier ones; see <see cref="Actor"/>.
     /// </summary>
     internal Task RenewStorageGenerationAsync(Random random) =>
-        store.ChangeGenerationAsync((ulong)random.NextInt64(1, long.MaxValue), CancellationToken.None).AsTask();
+        store.SetStorageGenerationAsync((ulong)random.NextInt64(1, long.MaxValue), CancellationToken.None).AsTask();
 
     internal async ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken)
     {
@@ -84,9 +84,9 @@ internal sealed class LocalRecords(
         while (true)
         {
             var started = time.GetTimestamp();
-            var page = await ReadPageAsync(partition, after, limits.PageRecords, cancellationToken);
+            var page = await ReadPageAsync(partition, after, limits.MaxRecordsPerPage, cancellationToken);
             yield return page;
-            if (page.Count < limits.PageRecords)
+            if (page.Count < limits.MaxRecordsPerPage)
             {
                 yield break;
             }
@@ -98,7 +98,7 @@ internal sealed class LocalRecords(
 
     /// <summary>Reads one page of a partition for a caller that must not miss any record, such as a partition transfer.</summary>
     /// <exception cref="StoreCorruptException">A record of the page is corrupt, and has not been repaired yet.</exception>
-    internal async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadCompletePageAsync(
+    internal async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageOrThrowIfCorruptAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
         try
@@ -120,7 +120,7 @@ internal sealed class LocalRecords(
     {
         var found = await store.ScanKeysAsync(partition, after, limit, cancellationToken);
         var live = found.Keys.Where(key => !clusterTime.HasPassed(key.ExpiresAtMs)).ToList();
-        return live.Count == found.Keys.Count ? found : new(live, found.Deleted + found.Keys.Count - live.Count, found.ScannedUpTo);
+        return live.Count == found.Keys.Count ? found : new(live, found.TombstoneCount + found.Keys.Count - live.Count, found.ScannedUpTo);
     }
 
     /// <summary>Returns the entry that represents a key in a key listing; null if the key has no value, or has certainly expired.</summary>
@@ -142,16 +142,16 @@ internal sealed class LocalRecords(
     /// <param name="key">The key.</param>
     /// <param name="change">Computes the new record from the stored one.</param>
     /// <param name="cause">The source of the update, which determines whether it is logged for watches.</param>
-    internal ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, MergeCause cause = MergeCause.Write) =>
+    internal ValueTask<StoredRecord?> UpdateRecordAsync(Key key, RecordChange change, MergeCause cause = MergeCause.Write) =>
         RunTransactionAsync(key, new RecordTransaction.Update(change), cause);
 
     /// <summary>
     /// Updates a key's stored values (record) and its Paxos state (register) in one transaction. The update must not remove the record.
     /// </summary>
-    internal ValueTask<StoredRecord?> ChangeWithRegisterAsync(Key key, RegisterChange change) =>
+    internal ValueTask<StoredRecord?> UpdateRecordAndRegisterAsync(Key key, RegisterChange change) =>
         RunTransactionAsync(key, new RecordTransaction.UpdateWithRegister(change));
 
-    /// <summary>Like <see cref="ChangeWithRegisterAsync"/>, but returns the result that the callback computed.</summary>
+    /// <summary>Like <see cref="UpdateRecordAndRegisterAsync"/>, but returns the result that the callback computed.</summary>
     internal async ValueTask<TResult> ChangeWithRegisterAndResultAsync<TResult>(Key key, Func<StoredKey, KeyUpdate<TResult>> decide)
     {
         var update = new RecordTransaction.UpdateWithResult<TResult>(decide);
@@ -228,7 +228,7 @@ internal sealed class LocalRecords(
 
             // Report the restored record as a transfer, which adds no change log entry: it comes from the other replicas, which have
             // already logged it.
-            Recorder.OnChanged(key, before: null, record, digest: 0, MergeCause.Transfer);
+            ChangeLogRecorder.OnRecordChanged(key, before: null, record, digest: 0, MergeCause.Transfer);
         }
 
         return outcome == UpdateOutcome.Changed;
@@ -236,7 +236,7 @@ internal sealed class LocalRecords(
 
     private async Task RemoveAllRecordsAsync(int partition, CancellationToken cancellationToken)
     {
-        var page = await ReadPageAsync(partition, after: null, limits.PageRecords, cancellationToken);
+        var page = await ReadPageAsync(partition, after: null, limits.MaxRecordsPerPage, cancellationToken);
         while (page.Count > 0 || CorruptKeys.Keys.Count > 0)
         {
             await Task.WhenAll(page.Select(pair => RemoveAsync(pair.Key, _ => true).AsTask()));
@@ -246,13 +246,14 @@ internal sealed class LocalRecords(
                 CorruptKeys.Remove(key);
             }
 
-            page = await ReadPageAsync(partition, after: null, limits.PageRecords, cancellationToken);
+            page = await ReadPageAsync(partition, after: null, limits.MaxRecordsPerPage, cancellationToken);
         }
     }
 
     private async Task RemoveAllRegistersAsync(int partition, CancellationToken cancellationToken)
     {
-        while (await store.ReadRegistersAsync(partition, after: null, limits.PageRecords, cancellationToken) is { Count: > 0 } registers)
+        while (await store.ReadRegistersAsync(
+            partition, after: null, limits.MaxRecordsPerPage, cancellationToken) is { Count: > 0 } registers)
         {
             await Task.WhenAll(registers.Select(pair =>
                 store.ChangeRegisterAsync(pair.Key, stored => stored with { Register = null }, cancellationToken).AsTask()));
@@ -278,7 +279,7 @@ internal sealed class LocalRecords(
             }
 
             outcome = transaction.HasChangedRecord ? UpdateOutcome.Changed : UpdateOutcome.Unchanged;
-            return transaction.After;
+            return transaction.RecordAfterUpdate;
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
@@ -305,18 +306,18 @@ internal sealed class LocalRecords(
                 Trees.EndUpdateWithoutChange(partition);
                 break;
             case UpdateOutcome.Unknown:
-                CountChange();
+                IncrementChangeCount();
                 Trees.EndUpdateAndDiscardTree(partition, key);
-                Recorder.OnPossiblyChanged(key, transaction.Before, transaction.After);
+                ChangeLogRecorder.OnWriteOutcomeUnknown(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate);
                 break;
             case UpdateOutcome.Changed:
-                CountChange();
-                var after = RecordSummary.Of(key, transaction.After);
-                Trees.EndUpdate(partition, key, RecordSummary.Of(key, transaction.Before), after);
-                Recorder.OnChanged(key, transaction.Before, transaction.After, after.Digest, cause);
-                if (transaction.After is not null)
+                IncrementChangeCount();
+                var after = RecordSummary.Of(key, transaction.RecordAfterUpdate);
+                Trees.EndUpdate(partition, key, RecordSummary.Of(key, transaction.RecordBeforeUpdate), after);
+                ChangeLogRecorder.OnRecordChanged(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate, after.Digest, cause);
+                if (transaction.RecordAfterUpdate is not null)
                 {
-                    Tombstones.AddIfNewlyReapable(key, transaction.Before, transaction.After);
+                    Tombstones.AddIfNewlyReapable(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate);
                 }
 
                 break;

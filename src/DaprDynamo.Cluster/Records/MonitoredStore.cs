@@ -8,68 +8,70 @@ namespace DaprDynamo.Cluster.Records;
 /// </summary>
 internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRecordStore
 {
-    public ulong Generation => store.Generation;
+    public ulong StorageGeneration => store.StorageGeneration;
 
     // Returns the store's receipts (outcomes of idempotent writes) without monitoring calls to them. Those calls accompany accesses to
     // Paxos registers, which are monitored and reveal the same disk faults.
     public IReceiptStore Receipts => store.Receipts;
 
-    public string? Failure => store.Failure;
+    public string? PermanentFailureReason => store.PermanentFailureReason;
 
-    public long MaintenanceSteps => store.MaintenanceSteps;
+    public long CompletedMaintenanceStepCount => store.CompletedMaintenanceStepCount;
 
     public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken) =>
         disk.IsStalled
             ? RejectAsStalled<StoredRecord?>()
-            : Track(store.ChangeAsync(key, change, cancellationToken), disk.RecordWriteActivity);
+            : TrackDiskHealth(store.ChangeAsync(key, change, cancellationToken), disk.RecordWriteActivity);
 
     public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken) =>
         disk.IsStalled
             ? RejectAsStalled<StoredKey>()
-            : Track(store.ChangeRegisterAsync(key, change, cancellationToken), disk.RecordWriteActivity);
+            : TrackDiskHealth(store.ChangeRegisterAsync(key, change, cancellationToken), disk.RecordWriteActivity);
 
     public ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken) =>
         disk.IsStalled
             ? RejectAsStalled<bool>()
-            : Track(store.ReplaceCorruptAsync(key, record, cancellationToken), disk.RecordWriteActivity);
+            : TrackDiskHealth(store.ReplaceCorruptAsync(key, record, cancellationToken), disk.RecordWriteActivity);
 
     public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken) =>
         disk.IsStalled
             ? RejectAsStalled<StoredRecord?>()
-            : Track(store.ChangeHintAsync(ownerId, key, change, cancellationToken), disk.OtherWriteActivity);
+            : TrackDiskHealth(store.ChangeHintAsync(ownerId, key, change, cancellationToken), disk.NonRecordWriteActivity);
 
     public async ValueTask WriteMetadataAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
-        await Track(AwaitAndReturnTrueAsync(store.WriteMetadataAsync(name, value, cancellationToken)), disk.OtherWriteActivity);
+        await TrackDiskHealth(
+            AwaitAndReturnTrueAsync(store.WriteMetadataAsync(name, value, cancellationToken)), disk.NonRecordWriteActivity);
 
-    public async ValueTask ChangeGenerationAsync(ulong generation, CancellationToken cancellationToken) =>
-        await Track(AwaitAndReturnTrueAsync(store.ChangeGenerationAsync(generation, cancellationToken)), disk.OtherWriteActivity);
+    public async ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken) =>
+        await TrackDiskHealth(
+            AwaitAndReturnTrueAsync(store.SetStorageGenerationAsync(generation, cancellationToken)), disk.NonRecordWriteActivity);
 
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
-        Track(store.ReadAsync(key, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ReadAsync(key, cancellationToken), disk.ReadActivity);
 
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
-        Track(store.ReadRegisterAsync(key, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ReadRegisterAsync(key, cancellationToken), disk.ReadActivity);
 
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>
-        Track(store.ReadRegistersAsync(partition, after, limit, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ReadRegistersAsync(partition, after, limit, cancellationToken), disk.ReadActivity);
 
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null) =>
-        Track(store.ReadPageAsync(partition, after, limit, cancellationToken, onCorrupt), disk.ReadActivity);
+        TrackDiskHealth(store.ReadPageAsync(partition, after, limit, cancellationToken, onCorrupt), disk.ReadActivity);
 
     public ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken) =>
-        Track(store.ScanKeysAsync(partition, after, limit, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ScanKeysAsync(partition, after, limit, cancellationToken), disk.ReadActivity);
 
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
-        Track(store.ReadHintAsync(ownerId, key, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ReadHintAsync(ownerId, key, cancellationToken), disk.ReadActivity);
 
     public ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(
         string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
-        Track(store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken), disk.ReadActivity);
 
     public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken) =>
-        Track(store.ReadMetadataAsync(name, cancellationToken), disk.ReadActivity);
+        TrackDiskHealth(store.ReadMetadataAsync(name, cancellationToken), disk.ReadActivity);
 
     // Counts the hints without monitoring the call for disk faults, because the counts come from memory.
     public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync(CancellationToken cancellationToken) =>
@@ -93,14 +95,14 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
     /// Reports a store call's progress and errors to <see cref="DiskHealth"/>. A call that has already completed successfully is not
     /// reported, because it was served from memory and says nothing about the disk.
     /// </summary>
-    private ValueTask<T> Track<T>(ValueTask<T> call, DiskActivity activity) => call.IsCompletedSuccessfully
+    private ValueTask<T> TrackDiskHealth<T>(ValueTask<T> call, DiskActivity activity) => call.IsCompletedSuccessfully
         ? call
         : AwaitAndReportToDiskHealthAsync(call, activity);
 
     private async ValueTask<T> AwaitAndReportToDiskHealthAsync<T>(ValueTask<T> call, DiskActivity activity)
     {
         var hasReachedDisk = true;
-        activity.Begin();
+        activity.RecordCallStarted();
         try
         {
             return await call;
@@ -124,7 +126,7 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
         }
         finally
         {
-            activity.End(hasReachedDisk);
+            activity.RecordCallEnded(hasReachedDisk);
         }
     }
 }

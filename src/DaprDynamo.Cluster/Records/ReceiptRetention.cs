@@ -21,9 +21,9 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
     private static readonly TimeSpan MaxSweepInterval = TimeSpan.FromHours(1);
 
     private readonly long _startedAt = time.GetTimestamp();
-    private readonly long _startedAtMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+    private readonly long _startedAtUnixMs = time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private long NowMs => _startedAtMs + (long)time.GetElapsedTime(_startedAt).TotalMilliseconds;
+    private long NowMs => _startedAtUnixMs + (long)time.GetElapsedTime(_startedAt).TotalMilliseconds;
 
     internal StoredReceipt AddTimestamp(ulong position, Receipt receipt) => new(position, receipt, NowMs);
 
@@ -85,7 +85,7 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
             // receipts that were stored before a restart, while the clock was wrongly ahead. It is a day in the future, so that receipts
             // added while this call waits for a stalled disk are not deleted.
             var oldestMs = NowMs - limits.ReceiptRetentionMs;
-            var retained = oldestMs >= _startedAtMs ? (oldestMs, NowMs + MaxClockErrorMs) : (oldestMs - MaxClockErrorMs, long.MaxValue);
+            var retained = oldestMs >= _startedAtUnixMs ? (oldestMs, NowMs + MaxClockErrorMs) : (oldestMs - MaxClockErrorMs, long.MaxValue);
             cursor = await store.DeleteExpiredAsync(after, limits.ReceiptsPerPage, retained, stopping);
             await throttle.PauseAfterStepAsync(started, stopping);
         }

@@ -10,12 +10,12 @@ internal abstract class RecordTransaction
     internal abstract bool IncludesRegister { get; }
 
     /// <summary>The key's stored record before the update; null if the key had no record, or the update has not run yet.</summary>
-    internal StoredRecord? Before { get; private set; }
+    internal StoredRecord? RecordBeforeUpdate { get; private set; }
 
     /// <summary>The key's stored record after the update; null if the key then has no record, or the update has not run yet.</summary>
-    internal StoredRecord? After { get; private set; }
+    internal StoredRecord? RecordAfterUpdate { get; private set; }
 
-    internal bool HasChangedRecord => !ReferenceEquals(Before, After);
+    internal bool HasChangedRecord => !ReferenceEquals(RecordBeforeUpdate, RecordAfterUpdate);
 
     /// <summary>
     /// Applies the update to a key's stored record alone, without its Paxos state. The method is passed to the store as a
@@ -29,9 +29,9 @@ internal abstract class RecordTransaction
     /// </summary>
     internal StoredKey Apply(StoredKey current)
     {
-        Before = current.Record;
+        RecordBeforeUpdate = current.Record;
         var next = ComputeNextState(current);
-        After = next.Record;
+        RecordAfterUpdate = next.Record;
         return next;
     }
 

@@ -22,7 +22,7 @@ internal sealed class RegisterStore
 
     private readonly IRecordStore _store;
     private readonly LocalRecords _records;
-    private readonly AsyncSerializer _serializer = new();
+    private readonly AsyncSerializer _droppedBallotSaveLock = new();
 
     // For each key with an accepted but uncommitted proposal, the ID of the newest one. IDs are compared because a key's updates can
     // complete out of order, and an older update must not overwrite or remove a newer entry.
@@ -93,7 +93,7 @@ internal sealed class RegisterStore
         List<KeyValuePair<Key, Register?>> page = [.. stored.Select(pair => KeyValuePair.Create(pair.Key, TryDecode(pair.Value)))];
         foreach (var (key, register) in page.Where(static pair => pair.Value is { Accepted: not null }))
         {
-            TrackInProgress(key, register!);
+            TrackInProgressProposal(key, register!);
         }
 
         return page;
@@ -117,10 +117,10 @@ internal sealed class RegisterStore
             throw;
         }
 
-        TrackInProgress(key, transaction.Update.Register);
+        TrackInProgressProposal(key, transaction.Update.Register);
         if (transaction.HasChanged)
         {
-            _records.CountChange();
+            _records.IncrementChangeCount();
         }
 
         return transaction.Update.Result;
@@ -129,12 +129,12 @@ internal sealed class RegisterStore
     /// <summary>
     /// Updates a key's Paxos state (register) and its stored values (record) in one transaction; see <see cref="ChangeAsync"/>.
     /// </summary>
-    internal async ValueTask<TResult> ChangeWithRecordAsync<TResult>(
+    internal async ValueTask<TResult> ChangeRegisterAndRecordAsync<TResult>(
         Key key, Func<Register, StoredRecord?, RegisterAndRecordUpdate<TResult>> decide)
     {
         var transaction = new RegisterAndRecordTransaction<TResult>(this, key, decide);
-        await _records.ChangeWithRegisterAsync(key, transaction.Apply);
-        TrackInProgress(key, transaction.Update.Register);
+        await _records.UpdateRecordAndRegisterAsync(key, transaction.Apply);
+        TrackInProgressProposal(key, transaction.Update.Register);
         return transaction.Update.Result;
     }
 
@@ -149,7 +149,7 @@ internal sealed class RegisterStore
     /// <summary>Replaces a key's stored Paxos state with a restored one, provided that the stored state is still corrupt.</summary>
     internal async ValueTask ReplaceCorruptAsync(Key key, Register restored)
     {
-        await _records.ChangeWithRegisterAsync(key, current =>
+        await _records.UpdateRecordAndRegisterAsync(key, current =>
             current.Register is { } stored && TryDecode(stored) is null ? WithRegister(key, current, Register.Empty, restored) : current);
 
         // Merge the restored Paxos state (register) into itself. This writes nothing to disk, but if the state holds an accepted proposal,
@@ -175,7 +175,7 @@ internal sealed class RegisterStore
             return Task.CompletedTask;
         }
 
-        return _serializer.RunAsync(() => SaveHighestDroppedBallotAsync(number));
+        return _droppedBallotSaveLock.RunAsync(() => SaveHighestDroppedBallotAsync(number));
     }
 
     /// <summary>
@@ -189,7 +189,8 @@ internal sealed class RegisterStore
             : TryDecode(stored) ?? throw CreateCorruptException(key);
 
     internal static StoreCorruptException CreateCorruptException(Key key) =>
-        new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.") { Key = key, IsRegister = true };
+        new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.") { Key =
+            key, IsPaxosStateCorrupt = true };
 
     internal static StoredRegister Encode(Register register) => new(RegisterCodec.Encode(register)) { Decoded = register };
 
@@ -235,13 +236,13 @@ internal sealed class RegisterStore
         ? current
         : current with { Register = Encode(after), NewReceipts = Retention.SelectNewReceipts(key, before, after) };
 
-    private void TrackInProgress(Key key, Register register)
+    private void TrackInProgressProposal(Key key, Register register)
     {
         if (register.Accepted is { Id: var id })
         {
             _inProgressProposalIds.AddOrUpdate(key, static (_, id) => id, static (_, tracked, id) => tracked > id ? tracked : id, id);
         }
-        else if (_inProgressProposalIds.TryGetValue(key, out var tracked) && tracked <= register.Committed)
+        else if (_inProgressProposalIds.TryGetValue(key, out var tracked) && tracked <= register.LastCommittedProposalId)
         {
             _inProgressProposalIds.TryRemove(KeyValuePair.Create(key, tracked));
         }

@@ -10,8 +10,8 @@ namespace DaprDynamo.Cluster.Records;
 internal readonly record struct RegisterUpdate<TResult>(Register Register, TResult Result);
 
 /// <summary>
-/// What a callback of <see cref="RegisterStore.ChangeWithRecordAsync"/> returns: the key's new Paxos register and record, and a result for
-/// the caller.
+/// What a callback of <see cref="RegisterStore.ChangeRegisterAndRecordAsync"/> returns: the key's new Paxos register and record, and a
+/// result for the caller.
 /// </summary>
 /// <param name="Register">The register to store; the same object as before to leave it unchanged.</param>
 /// <param name="Record">The record to store; the same object as before to leave it unchanged.</param>

@@ -27,7 +27,7 @@ public sealed class StoreCorruptException(string message, Exception? cause = nul
     /// <summary>
     /// Whether the corrupt data is the Paxos state (register) of <see cref="Key"/>, rather than its stored values (record).
     /// </summary>
-    public bool IsRegister { get; init; }
+    public bool IsPaxosStateCorrupt { get; init; }
 }
 
 /// <summary>The stored data is intact but incompatible: it has another partition count, or is from another program or version.</summary>

@@ -6,14 +6,14 @@ namespace DaprDynamo.Cluster.Records;
 
 /// <summary>A key's record, with the local metadata that one node stores for it.</summary>
 /// <param name="Versions">The siblings and their causal context. Only this part is replicated.</param>
-/// <param name="Epoch">
+/// <param name="ActorEpoch">
 /// The actor epoch: a number that is part of the version ID of each write of this key that this node coordinates; 0 if it has coordinated
 /// none since it began to store the record. It is never replicated, and is deleted with the record; <see cref="Actor"/> explains why.
 /// </param>
 /// <param name="ChangedAtMs">
 /// When this node last changed the record, in milliseconds since 1970 by its wall clock. It is never used to order writes.
 /// </param>
-public sealed record StoredRecord(DottedVersionVectorSet Versions, ulong Epoch, long ChangedAtMs)
+public sealed record StoredRecord(DottedVersionVectorSet Versions, ulong ActorEpoch, long ChangedAtMs)
 {
     /// <summary>
     /// Whether the record will be reaped unless the key is written again: it is a tombstone, or all its values have a TTL.

@@ -33,7 +33,7 @@ internal enum ReapDelayReason
 /// </summary>
 internal sealed class TombstoneQueue
 {
-    private const long Never = long.MaxValue;
+    private const long NeverDueMs = long.MaxValue;
 
     private readonly TimeProvider _time;
     private readonly ClusterTime _clusterTime;
@@ -78,15 +78,15 @@ internal sealed class TombstoneQueue
             for (var number = 0; number < _partitions.Length; number++)
             {
                 var partition = _partitions[number];
-                if (isOwned(number) && !partition.IsOwned)
+                if (isOwned(number) && !partition.IsOwnedByThisNode)
                 {
                     // This node has just become responsible for reaping this partition's tombstones, so it has not queued them yet.
                     // Schedule a scan to find them.
-                    partition.IsFullyQueued = false;
+                    partition.AreAllTombstonesQueued = false;
                     partition.ScanDueMs = NowMs;
                 }
 
-                partition.IsOwned = isOwned(number);
+                partition.IsOwnedByThisNode = isOwned(number);
             }
         }
     }
@@ -120,7 +120,7 @@ internal sealed class TombstoneQueue
     /// Returns whether a dequeued record's grace period has elapsed. The result is false if the key was deleted again, or its TTL was
     /// extended, after it was queued.
     /// </summary>
-    internal bool IsDue(StoredRecord record)
+    internal bool IsDueForReaping(StoredRecord record)
     {
         var ageMs = AgeMs(record);
         var wasClockSetBack = ageMs < 0 && record.Versions.IsTombstone;
@@ -183,8 +183,8 @@ internal sealed class TombstoneQueue
                 return null;
             }
 
-            furthestBehind.Item.IsFullyQueued = HasCapacity(factor: 2);
-            furthestBehind.Item.ScanDueMs = Never;
+            furthestBehind.Item.AreAllTombstonesQueued = HasCapacity(usageMultiplier: 2);
+            furthestBehind.Item.ScanDueMs = NeverDueMs;
             return furthestBehind.Index;
         }
     }
@@ -192,7 +192,7 @@ internal sealed class TombstoneQueue
     /// <summary>
     /// Counts the queued tombstones whose reaping was delayed for the given reason: those that are due now, and those that are due later.
     /// </summary>
-    internal (int Due, int Later) CountOf(ReapDelayReason reason)
+    internal (int Due, int Later) CountDelayedBy(ReapDelayReason reason)
     {
         lock (_lock)
         {
@@ -229,31 +229,32 @@ internal sealed class TombstoneQueue
         // Compute from the cluster time how long ago the value expired. While the cluster time is unknown, its estimate may be years
         // behind, so treat a negative age as 0. Otherwise reaping the record could be postponed far beyond the grace period.
         var now = _clusterTime.Read();
-        var ageMs = now.Ms - record.Versions.ExpiresAtMs;
+        var ageMs = now.UnixTimeMs - record.Versions.ExpiresAtMs;
         return now.IsKnown ? ageMs : Math.Max(0, ageMs);
     }
 
     private bool IsSlotDue(long slot) => slot * _slotLengthMs <= NowMs;
 
     /// <summary>
-    /// Returns whether the queue's entry count and size in bytes, each multiplied by <paramref name="factor"/>, are below their limits.
+    /// Returns whether the queue's entry count and size in bytes, each multiplied by <paramref name="usageMultiplier"/>, are below their
+    /// limits.
     /// </summary>
-    private bool HasCapacity(int factor) =>
-        (long)_count * factor < _limits.WaitingTombstones && _sizeBytes * factor < _limits.WaitingTombstonesSizeBytes;
+    private bool HasCapacity(int usageMultiplier) =>
+        (long)_count * usageMultiplier < _limits.MaxQueuedTombstones && _sizeBytes * usageMultiplier < _limits.MaxTombstoneQueueSizeBytes;
 
     private void Add(Key key, long afterMs, ReapDelayReason reason)
     {
         var partition = _partitions[_space.PartitionOf(key)];
         lock (_lock)
         {
-            if (!partition.IsOwned || (reason != ReapDelayReason.GracePeriod && _keysAwaitingRetry.Contains(key)))
+            if (!partition.IsOwnedByThisNode || (reason != ReapDelayReason.GracePeriod && _keysAwaitingRetry.Contains(key)))
             {
                 return;
             }
 
             var dueMs = NowMs + Math.Max(0, afterMs);
-            partition.IsFullyQueued &= HasCapacity(factor: 1);
-            if (!partition.IsFullyQueued)
+            partition.AreAllTombstonesQueued &= HasCapacity(usageMultiplier: 1);
+            if (!partition.AreAllTombstonesQueued)
             {
                 // The queue is full, so schedule a scan of the partition to find this tombstone later. Run the scan somewhat after the
                 // tombstone becomes due for reaping, so that one scan finds many due tombstones.
@@ -280,12 +281,12 @@ internal sealed class TombstoneQueue
 
     private sealed class Partition
     {
-        public bool IsOwned { get; set; } = true;
+        public bool IsOwnedByThisNode { get; set; } = true;
 
         /// <summary>Whether all of the ring partition's tombstones are in the reaping queue. If not, a scan must find the others.</summary>
-        public bool IsFullyQueued { get; set; } = true;
+        public bool AreAllTombstonesQueued { get; set; } = true;
 
         /// <summary>When the partition must be scanned for tombstones that are not queued.</summary>
-        public long ScanDueMs { get; set; } = Never;
+        public long ScanDueMs { get; set; } = NeverDueMs;
     }
 }

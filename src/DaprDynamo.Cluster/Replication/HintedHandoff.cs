@@ -64,7 +64,7 @@ internal sealed class HintedHandoff(
 
             // Read a page of hints. If the replica that they are meant for is unreachable, read only the oldest hint: only hints past the
             // maximum age are processed then, and the oldest reaches that age first.
-            var page = await ReadPageAsync(ownerId, last, isDeliverable ? node.Options.Capacity.PageHints : 1, stopping);
+            var page = await ReadPageAsync(ownerId, last, isDeliverable ? node.Options.Capacity.MaxHintsPerPage : 1, stopping);
             if (page.Count == 0)
             {
                 return;
@@ -99,9 +99,9 @@ internal sealed class HintedHandoff(
     /// <summary>
     /// Reads a page of hints, and drops corrupt ones. Their owner gets those writes from the other replicas by anti-entropy.
     /// </summary>
-    private async Task<IReadOnlyList<Hint>> ReadPageAsync(string ownerId, long last, int limit, CancellationToken stopping)
+    private async Task<IReadOnlyList<Hint>> ReadPageAsync(string ownerId, long afterSequence, int limit, CancellationToken stopping)
     {
-        var (page, dropped) = await hints.ReadPageDroppingCorruptAsync(ownerId, last, limit, stopping);
+        var (page, dropped) = await hints.ReadPageDroppingCorruptAsync(ownerId, afterSequence, limit, stopping);
         if (dropped > 0)
         {
             node.Logger.LogWarning(
@@ -120,12 +120,12 @@ internal sealed class HintedHandoff(
         using var viewLease = epochs.AcquireViewLease();
         var isDelivered = false;
         var toOwner = false;
-        foreach (var group in GetRecipientGroups(viewLease.View, hint))
+        foreach (var group in GetRecipientReplicaSets(viewLease.View, hint))
         {
             toOwner = group.Contains(ownerId) && !detector.IsSuspect(ownerId);
             isDelivered = toOwner
                 ? await SendAsync(viewLease.View, ownerId, hint, readStartedAt)
-                : await RedirectAsync(viewLease.View, group, ownerId, hint, readStartedAt);
+                : await DeliverToOtherReplicasAsync(viewLease.View, group, ownerId, hint, readStartedAt);
             if (!isDelivered)
             {
                 node.Statistics.CountHintDeliveryFailed();
@@ -146,7 +146,7 @@ internal sealed class HintedHandoff(
     /// Returns the groups of replicas that must receive a hint before it is deleted: the current owners and, while the key moves, the
     /// future owners too. A leaving node excludes itself, and a group that is empty without it is skipped.
     /// </summary>
-    private IEnumerable<ImmutableArray<string>> GetRecipientGroups(ClusterView view, Hint hint)
+    private IEnumerable<ImmutableArray<string>> GetRecipientReplicaSets(ClusterView view, Hint hint)
     {
         var serving = view.PreferenceListOf(hint.Key).ReplicaIds;
         var next = view.Ring.NewRing.PreferenceListOf(view.Settings.Space.PartitionOf(hint.Key)).ReplicaIds;
@@ -156,7 +156,8 @@ internal sealed class HintedHandoff(
 
     /// <summary>Delivers a hint to the key's other replicas, instead of the replica for which it was stored (its owner).</summary>
     /// <returns>Whether enough replicas have stored the hinted write that the hint may be deleted.</returns>
-    private async Task<bool> RedirectAsync(ClusterView view, ImmutableArray<string> group, string ownerId, Hint hint, long readStartedAt)
+    private async Task<bool> DeliverToOtherReplicasAsync(
+        ClusterView view, ImmutableArray<string> group, string ownerId, Hint hint, long readStartedAt)
     {
         // Compute how many of the key's other replicas must store the hint's record before the hint may be deleted:
         // 1. Every replica that is not down.

@@ -67,7 +67,7 @@ internal sealed class QuorumRead
     /// Whether this read, as part of a bulk operation such as a batch, stopped before reaching its quorum. That happens if no memory could
     /// be reserved for the record, or if the result is no longer needed; see <see cref="RecordReservation"/>.
     /// </summary>
-    internal bool IsInterrupted => _operation.Reservation?.InterruptedAtSizeBytes is not null;
+    internal bool IsStoppedByMemoryReservation => _operation.Reservation?.SizeBytesToReserveOnRetry is not null;
 
     private FallbackReplicas Fallbacks => _fallbacks ??= new(_preferenceList, _detector, _node.SelfId, _node.Options.SloppyQuorum);
 
@@ -77,15 +77,15 @@ internal sealed class QuorumRead
         // 1. Contact as many replicas as the quorum needs.
         for (var i = 0; i < Progress.RequiredResponses; i++)
         {
-            SendToNext();
+            TrySendToNextCandidate();
         }
 
         while (Progress.Verdict == QuorumVerdict.Waiting)
         {
             if (await NextResponseAsync(cancellationToken) is var (nodeId, response))
             {
-                _operation.Reservation?.GrowOrInterrupt((response as ReplicaRead)?.Versions.ValuesSizeBytes ?? 0);
-                if (IsInterrupted)
+                _operation.Reservation?.GrowOrInterruptAttempt((response as ReplicaRead)?.Versions.ValuesSizeBytes ?? 0);
+                if (IsStoppedByMemoryReservation)
                 {
                     return;
                 }
@@ -97,7 +97,7 @@ internal sealed class QuorumRead
                 var needsMore = _pending.Count == 0 || Progress.Responses.Length + _pending.Count < Progress.RequiredResponses;
                 if (Progress.Verdict == QuorumVerdict.Waiting && needsMore)
                 {
-                    SendToNext();
+                    TrySendToNextCandidate();
                 }
             }
             else if (_operation.Deadline.HasPassed(_node.Time))
@@ -164,7 +164,7 @@ internal sealed class QuorumRead
         {
             var firstSuspect = _candidates.FindIndex(IsSuspect);
             _candidates.Insert(firstSuspect < 0 ? _candidates.Count : firstSuspect, fallback);
-            Progress = Progress.WithFallback();
+            Progress = Progress.WithFallbackCandidateAdded();
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed class QuorumRead
             AddFallback();
         }
 
-        var isSent = SendToNext(isHedge: true);
+        var isSent = TrySendToNextCandidate(isHedge: true);
         if (isSent)
         {
             _node.Statistics.CountHedge();
@@ -186,7 +186,7 @@ internal sealed class QuorumRead
 
     /// <summary>Sends the read to the next replica or fallback that has not been contacted yet.</summary>
     /// <returns>False if no such node is left.</returns>
-    private bool SendToNext(bool isHedge = false)
+    private bool TrySendToNextCandidate(bool isHedge = false)
     {
         if (_candidates is not [var next, ..])
         {
@@ -211,7 +211,8 @@ internal sealed class QuorumRead
         var call = _operation.Trace?.BeginCall(nodeId, CallKind.Read, isHedge: isHedge);
         // Do not pass the client's cancellation token: a response that arrives after a disconnect is still useful for read repair.
         var response = _operation.Reservation is { } reservation
-            ? _replicas.ReadInBulkAsync(_operation.View, nodeId, _operation.Key, _operation.Deadline, _operation.Bundler, reservation)
+            ? _replicas.ReadForBulkOperationAsync(
+                _operation.View, nodeId, _operation.Key, _operation.Deadline, _operation.Bundler, reservation)
             : _replicas.ReadAsync(_operation.View, nodeId, _operation.Key, _operation.Deadline, CancellationToken.None);
         return call?.AwaitAndRecordAsync(response) ?? response;
     }

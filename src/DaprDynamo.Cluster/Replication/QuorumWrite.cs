@@ -19,7 +19,7 @@ namespace DaprDynamo.Cluster.Replication;
 internal sealed class QuorumWrite
 {
     /// <summary>The timeout for storing a hint after the client's request has ended.</summary>
-    private static readonly TimeSpan LateHintTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BackgroundHintWriteTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeContext _node;
     private readonly ReplicaClient _replicas;
@@ -29,7 +29,7 @@ internal sealed class QuorumWrite
     private readonly string _replicaIdOfLocalCopy;
     private readonly long _readStartedAt;
     private readonly FallbackReplicas _fallbacks;
-    private readonly List<Attempt> _pending = [];
+    private readonly List<Attempt> _pendingAttempts = [];
     private readonly ResponseSignal _responseSignal;
 
     /// <param name="node">The coordinator.</param>
@@ -73,14 +73,14 @@ internal sealed class QuorumWrite
     internal WriteProgress Progress { get; private set; }
 
     /// <summary>Whether requests are still outstanding.</summary>
-    internal bool HasPendingRequests => _pending.Count > 0;
+    internal bool HasPendingRequests => _pendingAttempts.Count > 0;
 
     /// <summary>
     /// Returns the initial progress of a write: one acknowledgement, from the coordinator, which counts for the given replica.
     /// </summary>
-    internal static WriteProgress InitialProgress(RunningOperation operation, string servedId, string coordinatorId) =>
+    internal static WriteProgress InitialProgress(RunningOperation operation, string replicaIdOfLocalCopy, string coordinatorId) =>
         WriteProgress.Start(operation.View.WriteGroupsOf(operation.Key), operation.WriteQuorum)
-            .WithAcknowledgement(servedId, coordinatorId);
+            .WithAcknowledgement(replicaIdOfLocalCopy, coordinatorId);
 
     /// <summary>Sends the record to every other replica, or to its fallback. Call it once, before <see cref="RunAsync"/>.</summary>
     internal void SendToReplicas()
@@ -107,7 +107,7 @@ internal sealed class QuorumWrite
                 // The quorum is not reached yet. For each slow replica, also send the write to a fallback node as a hint. Give up on a
                 // replica if it and all fallbacks tried for it are both slow and suspected to be down.
                 HedgeSlowAttempts();
-                AbandonSuspects();
+                MarkUnresponsiveReplicasFailed();
             }
         }
     }
@@ -119,7 +119,7 @@ internal sealed class QuorumWrite
     internal async Task FinishReplicationAsync()
     {
         using var lease = _operation.Reservation?.ReserveForBackgroundWork(_versions.ValuesSizeBytes);
-        while (_pending.Count > 0)
+        while (_pendingAttempts.Count > 0)
         {
             await WaitForResponseAsync(Deadline.Never);
             await ProcessResponsesAsync();
@@ -137,19 +137,19 @@ internal sealed class QuorumWrite
             }
         }
 
-        Add(new Attempt(replicaId, replicaId, MergeAsync(replicaId), SlowAt));
+        Add(new Attempt(replicaId, replicaId, SendWriteToReplicaAsync(replicaId), NewHedgeDeadline));
     }
 
     /// <summary>The time at which an attempt that starts now counts as slow.</summary>
-    private Deadline SlowAt => Deadline.After(_detector.MaxHedgeDelay, _node.Time);
+    private Deadline NewHedgeDeadline => Deadline.After(_detector.MaxHedgeDelay, _node.Time);
 
     private void Add(Attempt attempt)
     {
-        _pending.Add(attempt);
+        _pendingAttempts.Add(attempt);
         _responseSignal.RaiseOnCompletion(attempt.Response);
     }
 
-    private Task<PeerResponse> MergeAsync(string replicaId)
+    private Task<PeerResponse> SendWriteToReplicaAsync(string replicaId)
     {
         var call = _operation.Trace?.BeginCall(replicaId, CallKind.Write);
         var response = _replicas.MergeAsync(
@@ -177,20 +177,20 @@ internal sealed class QuorumWrite
 
         _node.Statistics.CountFallbackWrite();
         var isClientWaiting = !_operation.Deadline.HasPassed(_node.Time) && Progress.Verdict == QuorumVerdict.Waiting;
-        var deadline = isClientWaiting ? _operation.Deadline : Deadline.After(LateHintTimeout, _node.Time);
-        Add(new Attempt(replicaId, fallbackId, StoreHintAsync(fallbackId, replicaId, deadline, isHedge), SlowAt));
+        var deadline = isClientWaiting ? _operation.Deadline : Deadline.After(BackgroundHintWriteTimeout, _node.Time);
+        Add(new Attempt(replicaId, fallbackId, StoreHintAsync(fallbackId, replicaId, deadline, isHedge), NewHedgeDeadline));
         return true;
     }
 
     private async Task ProcessResponsesAsync()
     {
-        while (_pending.Find(static attempt => attempt.Response.IsCompleted) is { } attempt)
+        while (_pendingAttempts.Find(static attempt => attempt.Response.IsCompleted) is { } attempt)
         {
-            _pending.Remove(attempt);
+            _pendingAttempts.Remove(attempt);
             var response = await attempt.Response;
             if (response is ReplicaMerged)
             {
-                Progress = Progress.WithAcknowledgement(attempt.ReplicaId, attempt.HolderId);
+                Progress = Progress.WithAcknowledgement(attempt.ReplicaId, attempt.TargetNodeId);
             }
             else
             {
@@ -202,7 +202,7 @@ internal sealed class QuorumWrite
     private void HandleFailure(Attempt attempt, PeerResponse failure)
     {
         var isAcknowledged = Progress.AcknowledgedReplicas.Contains(attempt.ReplicaId);
-        var hasOtherAttempt = _pending.Exists(other => other.ReplicaId == attempt.ReplicaId);
+        var hasOtherAttempt = _pendingAttempts.Exists(other => other.ReplicaId == attempt.ReplicaId);
         if (isAcknowledged || hasOtherAttempt)
         {
             return;
@@ -229,7 +229,7 @@ internal sealed class QuorumWrite
             return false;
         }
 
-        if (attempt.HolderId != attempt.ReplicaId)
+        if (attempt.TargetNodeId != attempt.ReplicaId)
         {
             return TrySendHint(attempt.ReplicaId);
         }
@@ -237,14 +237,14 @@ internal sealed class QuorumWrite
         // Retry the overloaded replica after a pause. Keep the time at which the first attempt would have counted as slow (SlowAt), so that
         // the write is also sent to a fallback node if the replica stays overloaded.
         var retry = MergeAfterDelayAsync(attempt.ReplicaId);
-        Add(new Attempt(attempt.ReplicaId, attempt.ReplicaId, retry, attempt.SlowAt) { MayHedge = attempt.MayHedge });
+        Add(new Attempt(attempt.ReplicaId, attempt.ReplicaId, retry, attempt.HedgeDeadline) { MayHedge = attempt.MayHedge });
         return true;
     }
 
     private async Task<PeerResponse> MergeAfterDelayAsync(string replicaId)
     {
         await Task.Delay(ReplicaClient.OverloadRetryDelay, _node.Time, CancellationToken.None);
-        return await MergeAsync(replicaId);
+        return await SendWriteToReplicaAsync(replicaId);
     }
 
     /// <summary>
@@ -253,7 +253,7 @@ internal sealed class QuorumWrite
     /// </summary>
     private void HedgeSlowAttempts()
     {
-        foreach (var attempt in _pending.Where(attempt => attempt.MayHedge && attempt.SlowAt.HasPassed(_node.Time)).ToList())
+        foreach (var attempt in _pendingAttempts.Where(attempt => attempt.MayHedge && attempt.HedgeDeadline.HasPassed(_node.Time)).ToList())
         {
             attempt.MayHedge = false;
             var isSent = TrySendHint(attempt.ReplicaId, isHedge: true);
@@ -264,11 +264,12 @@ internal sealed class QuorumWrite
         }
     }
 
-    private void AbandonSuspects()
+    private void MarkUnresponsiveReplicasFailed()
     {
-        foreach (var attempt in _pending)
+        foreach (var attempt in _pendingAttempts)
         {
-            if (IsUnresponsive(attempt) && !_pending.Exists(other => other.ReplicaId == attempt.ReplicaId && !IsUnresponsive(other)))
+            if (IsUnresponsive(attempt)
+                && !_pendingAttempts.Exists(other => other.ReplicaId == attempt.ReplicaId && !IsUnresponsive(other)))
             {
                 Progress = Progress.WithFailure(attempt.ReplicaId);
             }
@@ -276,11 +277,11 @@ internal sealed class QuorumWrite
     }
 
     private bool IsUnresponsive(Attempt attempt) =>
-        attempt.HolderId != _node.SelfId && attempt.SlowAt.HasPassed(_node.Time) && _detector.IsSuspect(attempt.HolderId);
+        attempt.TargetNodeId != _node.SelfId && attempt.HedgeDeadline.HasPassed(_node.Time) && _detector.IsSuspect(attempt.TargetNodeId);
 
     private async Task WaitForResponseAsync(Deadline until)
     {
-        while (!_pending.Exists(static attempt => attempt.Response.IsCompleted) && !until.HasPassed(_node.Time))
+        while (!_pendingAttempts.Exists(static attempt => attempt.Response.IsCompleted) && !until.HasPassed(_node.Time))
         {
             await _responseSignal.WaitAsync(until, CancellationToken.None);
         }
@@ -289,9 +290,9 @@ internal sealed class QuorumWrite
     private Deadline NextCheckDeadline()
     {
         var until = _operation.Deadline;
-        foreach (var attempt in _pending)
+        foreach (var attempt in _pendingAttempts)
         {
-            until = until.Min(attempt.MayHedge ? attempt.SlowAt : Deadline.After(FailureDetector.PollInterval, _node.Time));
+            until = until.Min(attempt.MayHedge ? attempt.HedgeDeadline : Deadline.After(FailureDetector.PollInterval, _node.Time));
         }
 
         return until;
@@ -302,11 +303,11 @@ internal sealed class QuorumWrite
     {
         public string ReplicaId => replicaId;
 
-        public string HolderId => holderId;
+        public string TargetNodeId => holderId;
 
         public Task<PeerResponse> Response => response;
 
-        public Deadline SlowAt => slowAt;
+        public Deadline HedgeDeadline => slowAt;
 
         public bool MayHedge { get; set; } = true;
     }

@@ -21,7 +21,7 @@ internal sealed class ReadCoordinator(NodeContext node, ReplicaClient replicas, 
         var read = new QuorumRead(node, replicas, detector, operation);
         await read.RunAsync(cancellationToken);
         var progress = read.Progress;
-        if (read.IsInterrupted || !read.HasBackgroundWork)
+        if (read.IsStoppedByMemoryReservation || !read.HasBackgroundWork)
         {
             return progress;
         }

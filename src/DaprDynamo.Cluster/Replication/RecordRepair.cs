@@ -28,7 +28,7 @@ internal sealed class RecordRepair(
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan SummaryLogInterval = TimeSpan.FromMinutes(1);
 
     private long? _summaryLoggedAt;
     private int _repairedSinceLastLog;
@@ -72,7 +72,7 @@ internal sealed class RecordRepair(
                 // Store the fetched record only if it exists and this node is still a replica. Otherwise just remove the corrupt record,
                 // which a former replica would drop anyway.
                 var shouldStore = !versions.IsEmpty && view.IsReplica(node.SelfId, key);
-                var record = shouldStore ? new StoredRecord(versions, Epoch: 0, node.Time.GetUtcNow().ToUnixTimeMilliseconds()) : null;
+                var record = shouldStore ? new StoredRecord(versions, ActorEpoch: 0, node.Time.GetUtcNow().ToUnixTimeMilliseconds()) : null;
                 var isReplaced = await records.ReplaceCorruptAsync(key, record);
                 if (isReplaced)
                 {
@@ -118,9 +118,9 @@ internal sealed class RecordRepair(
         ClusterView view, Key key, Deadline deadline, OperationTrace? trace, CancellationToken stopping)
     {
         // Ask all other members except those that are being removed or replaced, which will never respond.
-        var others = RingChangeBarrier.Voters(view).Where(nodeId => nodeId != node.SelfId).ToList();
+        var others = RingChangeBarrier.MembersThatMustConfirm(view).Where(nodeId => nodeId != node.SelfId).ToList();
         var owners = others.Where(nodeId => view.IsReplica(nodeId, key)).ToList();
-        if (view.Placement.Members.IsEmpty || owners.Exists(detector.IsSuspect))
+        if (view.ReadPlacement.Members.IsEmpty || owners.Exists(detector.IsSuspect))
         {
             return null;
         }
@@ -180,7 +180,7 @@ internal sealed class RecordRepair(
     {
         var left = records.CorruptKeys.Keys.Count;
         var hasCorruption = left > 0 || Volatile.Read(ref _repairedSinceLastLog) > 0;
-        if (hasCorruption && (_summaryLoggedAt is not { } loggedAt || node.Time.GetElapsedTime(loggedAt) >= LogInterval))
+        if (hasCorruption && (_summaryLoggedAt is not { } loggedAt || node.Time.GetElapsedTime(loggedAt) >= SummaryLogInterval))
         {
             _summaryLoggedAt = node.Time.GetTimestamp();
             node.Logger.LogWarning(

@@ -45,7 +45,7 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
             return false;
         }
 
-        var highest = Math.Max(first.MergedRegister.Promised.Number, registers.HighestDroppedBallotNumber);
+        var highest = Math.Max(first.MergedRegister.PromisedBallot.Number, registers.HighestDroppedBallotNumber);
         var fence = Ballot.HighestWithNumber(first.IsMajorityCorrupt ? highest + BallotsSkippedIfMajorityCorrupt : highest);
         var second = await CollectRegistersAsync(view, new(key, fence), deadline, stopping);
         if (second is null || second.IsMajorityCorrupt != first.IsMajorityCorrupt)
@@ -83,11 +83,12 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
     /// <summary>Sends a Paxos prepare request to the key's other replicas, and merges the Paxos states that they return.</summary>
     /// <returns>The merged state. Null if any of those replicas neither returns its complete state nor reports that its state is
     /// corrupt.</returns>
-    private async Task<Collected?> CollectRegistersAsync(
+    private async Task<CollectedRegisters?> CollectRegistersAsync(
         ClusterView view, PrepareRequest request, Deadline deadline, CancellationToken stopping)
     {
-        var others = RingChangeBarrier.Voters(view).Where(nodeId => nodeId != node.SelfId && view.IsReplica(nodeId, request.Key)).ToList();
-        if (view.Placement.Members.IsEmpty || others.Exists(detector.IsSuspect))
+        var others = RingChangeBarrier.MembersThatMustConfirm(view)
+            .Where(nodeId => nodeId != node.SelfId && view.IsReplica(nodeId, request.Key)).ToList();
+        if (view.ReadPlacement.Members.IsEmpty || others.Exists(detector.IsSuspect))
         {
             return null;
         }
@@ -102,7 +103,8 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
             {
                 // Use a peer's Paxos state for the key if the peer has fully copied the partition, or is a new owner that is still copying
                 // it. The latter is safe, because this repair also asks the old owners from which that peer copies.
-                case AcceptorResponse { IsGranted: true } grant when grant.IsComplete || view.Ring.IsBeingAcquiredBy(nodeId, partition):
+                case AcceptorResponse { IsGranted: true } grant when grant.HasCompletePartitionCopy
+                    || view.Ring.IsBeingAcquiredBy(nodeId, partition):
                     joined = joined.Merge(grant.Register);
                     break;
                 case PeerFailure { IsRegisterCorrupt: true }:
@@ -138,5 +140,5 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
             node.SelfId);
     }
 
-    private sealed record Collected(Register MergedRegister, bool IsMajorityCorrupt);
+    private sealed record CollectedRegisters(Register MergedRegister, bool IsMajorityCorrupt);
 }

@@ -26,7 +26,7 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// <summary>
     /// The slot that this read's result occupies in the size-limited batch response; null unless the operation is a read in a batch.
     /// </summary>
-    internal IResponseSlot? Slot { get; init; }
+    internal IResponseSlot? BatchResponseSlot { get; init; }
 
     /// <summary>
     /// The memory that the current attempt has reserved for the key's record; null unless the operation is part of a batch, listing or

@@ -56,13 +56,13 @@ internal sealed class WriteCoordinator(
 
         // Keep the batch's outgoing peer requests buffered during the local write. Its other writes are waiting for the disk too, so their
         // replication requests can then share messages.
-        using (operation.Bundler?.Hold())
+        using (operation.Bundler?.BeginBuffering())
         {
             // Step 1: write to the local store. If this node is a fallback for an unreachable replica, the write is stored as a hint.
             var readStartedAt = node.Time.GetTimestamp();
             var servedId = GetReplicaIdOfLocalCopy(operation);
             local = await ChangeLocallyAsync(operation, servedId, change);
-            if (local.Seen is null)
+            if (local.CausalContext is null)
             {
                 var unchanged = QuorumWrite.InitialProgress(operation, servedId, node.SelfId);
                 return new(unchanged, local.Versions, VersionVector.Empty, Applied: false);
@@ -84,7 +84,7 @@ internal sealed class WriteCoordinator(
             background.TryStart(write.FinishReplicationAsync);
         }
 
-        return new(progress, local.Versions, local.Seen, Applied: true);
+        return new(progress, local.Versions, local.CausalContext, Applied: true);
     }
 
     /// <summary>
@@ -100,22 +100,23 @@ internal sealed class WriteCoordinator(
             : primaries.FirstOrDefault(detector.IsSuspect, primaries[0]);
     }
 
-    private async Task<LocalResult> ChangeLocallyAsync(RunningOperation operation, string servedId, VersionsChange change)
+    private async Task<LocalResult> ChangeLocallyAsync(RunningOperation operation, string replicaIdOfLocalCopy, VersionsChange change)
     {
-        var isReplica = servedId == node.SelfId;
-        using var call = operation.Trace?.BeginCall(node.SelfId, isReplica ? CallKind.Write : CallKind.Hint, isReplica ? null : servedId);
+        var isReplica = replicaIdOfLocalCopy == node.SelfId;
+        using var call =
+            operation.Trace?.BeginCall(node.SelfId, isReplica ? CallKind.Write : CallKind.Hint, isReplica ? null : replicaIdOfLocalCopy);
         if (!isReplica && !await hints.HasCapacityAsync())
         {
             throw new StoreBusyException("The node has reached its hint limit (Dynamo:MaxHints).");
         }
 
-        await epochs.EnsureAvailableAsync();
+        await epochs.EnsureEpochsReservedAsync();
         var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var local = new LocalChange(change, node.SelfId, records, epochs, changedAtMs);
+        var local = new LocalRecordUpdate(change, node.SelfId, records, epochs, changedAtMs);
         var started = node.Time.GetTimestamp();
         var stored = isReplica
             ? await ChangeRecordAsync(operation, local.Apply)
-            : await hints.ChangeAsync(servedId, operation.Key, local.Apply);
+            : await hints.UpdateHintAsync(replicaIdOfLocalCopy, operation.Key, local.Apply);
         node.ClientLatency.AddWrite(node.Time.GetElapsedTime(started));
         call?.Response = ReplicaMerged.Instance;
         return new(stored?.Versions ?? DottedVersionVectorSet.Empty, local.Result?.Seen);
@@ -126,7 +127,7 @@ internal sealed class WriteCoordinator(
     {
         try
         {
-            return await records.ChangeAsync(operation.Key, change);
+            return await records.UpdateRecordAsync(operation.Key, change);
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
@@ -138,19 +139,19 @@ internal sealed class WriteCoordinator(
             }
         }
 
-        return await records.ChangeAsync(operation.Key, change);
+        return await records.UpdateRecordAsync(operation.Key, change);
     }
 
     /// <summary>The result of applying a client's write on the coordinator, before it is replicated.</summary>
     /// <param name="Versions">The coordinator's versions after the change.</param>
-    /// <param name="Seen">The client's causal context after the change; null if the change was rejected.</param>
-    private readonly record struct LocalResult(DottedVersionVectorSet Versions, VersionVector? Seen);
+    /// <param name="CausalContext">The client's causal context after the change; null if the change was rejected.</param>
+    private readonly record struct LocalResult(DottedVersionVectorSet Versions, VersionVector? CausalContext);
 
     /// <summary>
     /// Wraps a <see cref="VersionsChange"/> as a store update callback. Such a callback can return only the new record, so this class keeps
     /// the full result in <see cref="Result"/>. The store may run the callback more than once, and commits the result of the last run.
     /// </summary>
-    private sealed class LocalChange(
+    private sealed class LocalRecordUpdate(
         VersionsChange change, string nodeId, LocalRecords records, ActorEpochAllocator epochs, long changedAtMs)
     {
         private ulong _actorEpoch;
@@ -162,7 +163,7 @@ internal sealed class WriteCoordinator(
 
         internal StoredRecord? Apply(StoredRecord? current)
         {
-            _actorEpoch = current?.Epoch ?? 0;
+            _actorEpoch = current?.ActorEpoch ?? 0;
             var before = current?.Versions ?? DottedVersionVectorSet.Empty;
             Result = change(before, GetActor);
             return Result is { Versions: var after } && !after.Equals(before) ? new StoredRecord(after, _actorEpoch, changedAtMs) : current;
@@ -179,7 +180,7 @@ internal sealed class WriteCoordinator(
                 _actorEpoch = epochs.Allocate();
             }
 
-            return new Actor(nodeId, records.Generation, _actorEpoch);
+            return new Actor(nodeId, records.StorageGeneration, _actorEpoch);
         }
     }
 }

@@ -9,8 +9,8 @@ namespace DaprDynamo.Cluster.Scheduling;
 internal sealed class BackgroundWork(int maxTasks, ILogger logger)
 {
     private readonly Lock _lock = new();
-    private int _running;
-    private TaskCompletionSource? _idle;
+    private int _runningTaskCount;
+    private TaskCompletionSource? _allTasksCompleted;
 
     /// <summary>Starts a task, and logs any exception that it throws.</summary>
     /// <returns>False if the limit of concurrent tasks is reached.</returns>
@@ -18,12 +18,12 @@ internal sealed class BackgroundWork(int maxTasks, ILogger logger)
     {
         lock (_lock)
         {
-            if (_running >= maxTasks)
+            if (_runningTaskCount >= maxTasks)
             {
                 return false;
             }
 
-            _running++;
+            _runningTaskCount++;
         }
 
         _ = RunAsync(work);
@@ -35,13 +35,13 @@ internal sealed class BackgroundWork(int maxTasks, ILogger logger)
     {
         lock (_lock)
         {
-            if (_running == 0)
+            if (_runningTaskCount == 0)
             {
                 return Task.CompletedTask;
             }
 
-            _idle ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _idle.Task;
+            _allTasksCompleted ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _allTasksCompleted.Task;
         }
     }
 
@@ -64,11 +64,11 @@ internal sealed class BackgroundWork(int maxTasks, ILogger logger)
         {
             lock (_lock)
             {
-                _running--;
-                if (_running == 0)
+                _runningTaskCount--;
+                if (_runningTaskCount == 0)
                 {
-                    _idle?.TrySetResult();
-                    _idle = null;
+                    _allTasksCompleted?.TrySetResult();
+                    _allTasksCompleted = null;
                 }
             }
         }

@@ -51,7 +51,7 @@ internal sealed class ClusterTime
     private readonly Dictionary<string, Sample> _samples = new(StringComparer.Ordinal);
     private IReadOnlyCollection<string>? _peers;
     private long _jumpDetectedAt = long.MinValue;
-    private bool _wasEverKnown;
+    private bool _wasClusterTimeEverKnown;
     private volatile Estimate _estimate;
 
     internal ClusterTime(TimeProvider time)
@@ -62,7 +62,7 @@ internal sealed class ClusterTime
     }
 
     /// <summary>The time, in milliseconds since 1970. Only an estimate unless <see cref="IsKnown"/>.</summary>
-    internal long NowMs => Read().Ms;
+    internal long NowMs => Read().UnixTimeMs;
 
     /// <summary>Whether the time may be used to assign and evaluate expiries.</summary>
     internal bool IsKnown => Read().IsKnown;
@@ -78,7 +78,7 @@ internal sealed class ClusterTime
         {
             lock (_lock)
             {
-                TrackWallClock();
+                TrackWallClockDrift();
                 UpdateOffset();
                 estimate = _estimate;
             }
@@ -93,7 +93,7 @@ internal sealed class ClusterTime
 
     /// <summary>
     /// Returns the record without the values that have certainly expired. While the cluster time is unknown, no value is removed, so check
-    /// <see cref="TimeReading.CanEvaluate"/> before returning the result to a client.
+    /// <see cref="TimeReading.CanDetermineExpiry"/> before returning the result to a client.
     /// </summary>
     internal DottedVersionVectorSet WithoutExpired(DottedVersionVectorSet record) =>
         record.EarliestExpiresAtMs == 0 ? record : Read().WithoutExpired(record);
@@ -106,7 +106,7 @@ internal sealed class ClusterTime
     {
         lock (_lock)
         {
-            var local = TrackWallClock();
+            var local = TrackWallClockDrift();
             var roundTrip = _time.GetElapsedTime(sentAt, local.Timestamp);
 
             // Use the peer's clock sample only if the round trip was short, and began after the last jump of the local clock. A jump may
@@ -126,7 +126,7 @@ internal sealed class ClusterTime
         lock (_lock)
         {
             _peers = peers;
-            var now = TrackWallClock().Timestamp;
+            var now = TrackWallClockDrift().Timestamp;
             foreach (var (nodeId, sample) in _samples)
             {
                 if (!peers.Contains(nodeId) || _time.GetElapsedTime(sample.ReceivedAt, now) > MaxSampleAge)
@@ -163,7 +163,7 @@ internal sealed class ClusterTime
         if (offsets.Count == members || agreeing * 2 > members)
         {
             _estimate = _estimate with { OffsetMs = median, IsKnown = true };
-            _wasEverKnown = true;
+            _wasClusterTimeEverKnown = true;
             return;
         }
 
@@ -171,14 +171,14 @@ internal sealed class ClusterTime
         // that jump would then still be right. Count this node plus the peers whose clocks match that estimate, and accept the estimate if
         // they are a majority.
         var confirming = 1 + peerOffsets.Count(offset => Math.Abs(offset - _estimate.OffsetMs) <= MaxDriftMs);
-        if (_wasEverKnown && confirming * 2 > members)
+        if (_wasClusterTimeEverKnown && confirming * 2 > members)
         {
             _estimate = _estimate with { IsKnown = true };
         }
     }
 
     /// <summary>Tracks the drift of the local wall clock, or discards the samples if it has jumped. The caller holds the lock.</summary>
-    private LocalClocks TrackWallClock()
+    private LocalClocks TrackWallClockDrift()
     {
         var local = ReadLocalClocks();
         var changeMs = local.WallOriginMs - _estimate.WallOriginMs;

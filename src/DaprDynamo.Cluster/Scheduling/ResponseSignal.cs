@@ -5,14 +5,14 @@ internal sealed class ResponseSignal
 {
     private readonly SharedTimer _timer;
     private readonly Lock _lock = new();
-    private readonly Action _raise;
+    private readonly Action _raiseSignalCallback;
     private TaskCompletionSource? _waiter;
     private bool _isRaised;
 
     internal ResponseSignal(SharedTimer timer)
     {
         _timer = timer;
-        _raise = Raise;
+        _raiseSignalCallback = Raise;
     }
 
     /// <summary>
@@ -23,7 +23,7 @@ internal sealed class ResponseSignal
     {
         if (!response.IsCompleted)
         {
-            response.GetAwaiter().UnsafeOnCompleted(_raise);
+            response.GetAwaiter().UnsafeOnCompleted(_raiseSignalCallback);
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class SharedTimer
     {
         _time = time;
         _timer = time.CreateTimer(
-            static self => ((SharedTimer)self!).CompleteOverdue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static self => ((SharedTimer)self!).CompleteOverdueWaiters(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Completes a wait at its deadline or up to one tick later, unless it has already completed.</summary>
@@ -33,7 +33,7 @@ internal sealed class SharedTimer
         }
     }
 
-    private void CompleteOverdue()
+    private void CompleteOverdueWaiters()
     {
         List<TaskCompletionSource> overdue = [];
         lock (_lock)

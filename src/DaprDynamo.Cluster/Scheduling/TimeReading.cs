@@ -3,17 +3,17 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Scheduling;
 
 /// <summary>One reading of <see cref="ClusterTime"/>. An operation takes all its decisions about expiry from a single reading.</summary>
-/// <param name="Ms">The time, in milliseconds since 1970. Only an estimate unless <paramref name="IsKnown"/>.</param>
+/// <param name="UnixTimeMs">The time, in milliseconds since 1970. Only an estimate unless <paramref name="IsKnown"/>.</param>
 /// <param name="IsKnown">Whether the time may be used to assign and evaluate expiries.</param>
-internal readonly record struct TimeReading(long Ms, bool IsKnown)
+internal readonly record struct TimeReading(long UnixTimeMs, bool IsKnown)
 {
     /// <summary>Whether it is certain which of the record's values have expired: the time is known, or none of them has a TTL.</summary>
-    internal bool CanEvaluate(DottedVersionVectorSet record) => IsKnown || record.EarliestExpiresAtMs == 0;
+    internal bool CanDetermineExpiry(DottedVersionVectorSet record) => IsKnown || record.EarliestExpiresAtMs == 0;
 
     /// <summary>Returns the record without the values that have certainly expired; the same object if there are none.</summary>
-    internal DottedVersionVectorSet WithoutExpired(DottedVersionVectorSet record) => IsKnown ? record.WithoutExpired(Ms) : record;
+    internal DottedVersionVectorSet WithoutExpired(DottedVersionVectorSet record) => IsKnown ? record.WithoutExpired(UnixTimeMs) : record;
 
     /// <summary>Whether an expiry has certainly passed.</summary>
     /// <param name="expiresAtMs">The expiry, in milliseconds since 1970; 0 for none.</param>
-    internal bool HasPassed(long expiresAtMs) => IsKnown && expiresAtMs != 0 && expiresAtMs <= Ms;
+    internal bool HasPassed(long expiresAtMs) => IsKnown && expiresAtMs != 0 && expiresAtMs <= UnixTimeMs;
 }

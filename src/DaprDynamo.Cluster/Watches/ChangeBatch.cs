@@ -28,14 +28,14 @@ public sealed record KeyChange(Key Key, ChangeKind Kind, RecordTag? Tag);
 
 /// <summary>The events that a watch stream emits together.</summary>
 /// <param name="Changes">The events; none for a keep-alive.</param>
-/// <param name="UpTo">The position from which a client can resume once it has processed this batch; null if changes may have been
+/// <param name="ResumePosition">The position from which a client can resume once it has processed this batch; null if changes may have been
 /// missed.</param>
-public sealed record ChangeBatch(ImmutableArray<KeyChange> Changes, ChangePosition? UpTo)
+public sealed record ChangeBatch(ImmutableArray<KeyChange> Changes, ChangePosition? ResumePosition)
 {
     /// <summary>
     /// Whether changes may have been missed, so that the client must list the keys again. Such a batch is the last one of its stream.
     /// </summary>
-    public bool IsGap => UpTo is null;
+    public bool IsGap => ResumePosition is null;
 
     internal static ChangeBatch Gap { get; } = new([], null);
 }

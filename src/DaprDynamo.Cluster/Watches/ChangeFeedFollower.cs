@@ -75,7 +75,9 @@ internal sealed class ChangeFeedFollower(NodeContext node, ChangeLogClient logs,
         {
             while (hub.Feeds.GetValueOrDefault(nodeId) is { } feed)
             {
-                var delay = feed.Segment == 0 ? await SkipToTailAsync(nodeId, detached) : await PollAsync(nodeId, feed.Position, detached);
+                var delay = feed.GapFreeSegmentNumber == 0
+                    ? await SkipToTailAsync(nodeId, detached)
+                    : await PollAsync(nodeId, feed.Position, detached);
                 await Task.Delay(delay, node.Time, detached);
             }
         }
@@ -97,14 +99,14 @@ internal sealed class ChangeFeedFollower(NodeContext node, ChangeLogClient logs,
             return RetryDelay;
         }
 
-        if (page.IsTruncated)
+        if (page.WasLogTruncated)
         {
             return await SkipToTailAsync(nodeId, detached);
         }
 
         try
         {
-            hub.OnPage(nodeId, page, requestedAt);
+            hub.OnChangeLogPage(nodeId, page, requestedAt);
         }
         catch (InvalidDataException malformed)
         {

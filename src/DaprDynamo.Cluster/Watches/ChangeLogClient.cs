@@ -12,7 +12,7 @@ internal sealed class ChangeLogClient(NodeContext node, ReplicaClient replicas, 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
     /// <summary>The timeout for asking a member where its change log currently ends. It is short, because a client is waiting.</summary>
-    private static readonly TimeSpan TailTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TailPositionRequestTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Reads the page of a member's change log that follows the given position. If there are no new entries, waits up to
@@ -21,13 +21,14 @@ internal sealed class ChangeLogClient(NodeContext node, ReplicaClient replicas, 
     /// <returns>The page; null if the request failed.</returns>
     internal Task<ChangesRead?> ReadAsync(
         string nodeId, FeedPosition after, Key? prefix, int waitMs, CancellationToken cancellationToken) =>
-        SendAsync(nodeId, new(after.Feed, after.Number, prefix, waitMs), Timeout, cancellationToken);
+        SendAsync(nodeId, new(after.FeedId, after.Number, prefix, waitMs), Timeout, cancellationToken);
 
     /// <summary>Returns the position of the end of a member's change log; null if the request failed.</summary>
     internal async Task<FeedPosition?> ReadTailAsync(string nodeId, CancellationToken cancellationToken)
     {
-        var tail = await SendAsync(nodeId, new(Feed: 0, ReadChanges.Tail, Prefix: null, WaitMs: 0), TailTimeout, cancellationToken);
-        return tail is null ? null : new(tail.Feed, tail.UpTo);
+        var tail = await SendAsync(
+            nodeId, new(FeedId: 0, ReadChanges.TailPositionOnly, Prefix: null, WaitMs: 0), TailPositionRequestTimeout, cancellationToken);
+        return tail is null ? null : new(tail.FeedId, tail.LastScannedEntry);
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ internal sealed class ChangeLogServer(NodeContext node, ChangeLog log, Immutable
     /// A special change log position that requests all entries that a member has logged since its process last started. In contrast, the
     /// default position also requests the entries that it saved before restarting.
     /// </summary>
-    internal static readonly FeedPosition StartOfCurrentProcessRun = new(Feed: 0, Number: 1);
+    internal static readonly FeedPosition StartOfCurrentProcessRun = new(FeedId: 0, Number: 1);
 
     private readonly CancellationTokenSource _stopping = new();
     private long _lastReadAt = node.Time.GetTimestamp();
@@ -38,15 +38,18 @@ internal sealed class ChangeLogServer(NodeContext node, ChangeLog log, Immutable
     internal async Task<PeerResponse> ReadAsync(ReadChanges request, Deadline deadline, CancellationToken cancellationToken)
     {
         Volatile.Write(ref _lastReadAt, node.Time.GetTimestamp());
-        var feed = node.Clock.Session;
-        if (request.After == ReadChanges.Tail)
+        var feed = node.Clock.ProcessRunId;
+        if (request.AfterEntryNumber == ReadChanges.TailPositionOnly)
         {
             return new ChangesRead(feed, log.LastEntryNumber, default) { UptimeMs = node.Clock.Now.ClockMs };
         }
 
-        var isContinuous = request.Feed == feed || earlierFeeds.Any(end => end.Feed == request.Feed && request.After <= end.Number);
-        var skipped = new FeedPosition(request.Feed, request.After) == StartOfCurrentProcessRun ? earlierFeeds.LastOrDefault().Number : 0;
-        var after = isContinuous ? request.After : skipped;
+        var isContinuous = request.FeedId == feed
+            || earlierFeeds.Any(end => end.FeedId == request.FeedId && request.AfterEntryNumber <= end.Number);
+        var skipped = new FeedPosition(request.FeedId, request.AfterEntryNumber) == StartOfCurrentProcessRun
+            ? earlierFeeds.LastOrDefault().Number
+            : 0;
+        var after = isContinuous ? request.AfterEntryNumber : skipped;
         if (request.WaitMs > 0 && isContinuous && !_stopping.IsCancellationRequested)
         {
             var timeoutMs = Math.Min(request.WaitMs, deadline.Remaining(node.Time).TotalMilliseconds / 2);
@@ -54,9 +57,9 @@ internal sealed class ChangeLogServer(NodeContext node, ChangeLog log, Immutable
         }
 
         var page = log.Read(after, request.Prefix is { } prefix ? prefix.Utf8.Span : [], node.Options.Watches.PageSizeBytes);
-        return new ChangesRead(feed, page.UpTo, page.Changes)
+        return new ChangesRead(feed, page.LastScannedEntry, page.Changes)
         {
-            IsTruncated = page.IsMissing || skipped > 0 || (request.Feed != 0 && !isContinuous),
+            WasLogTruncated = page.WasLogTruncated || skipped > 0 || (request.FeedId != 0 && !isContinuous),
             HasMore = page.HasMore,
             UptimeMs = node.Clock.Now.ClockMs,
         };

@@ -15,7 +15,7 @@ internal sealed class ChangeLogStore
 {
     private const string MetadataName = "change-log";
     private const int MaxSavedProcessRuns = 16;
-    private static readonly TimeSpan MaxWaitBeforeSave = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWaitForPendingWrites = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -32,7 +32,7 @@ internal sealed class ChangeLogStore
         _recorder = recorder;
         _mustDeleteSavedLog = saved is not null;
         EarlierRunEndPositions = saved?.Feeds ?? [];
-        ExpiriesLoggedUpToMs = saved?.ExpiriesUpToMs ?? 0;
+        ExpiriesLoggedUpToMs = saved?.ExpiriesLoggedUpToMs ?? 0;
     }
 
     /// <summary>
@@ -54,9 +54,9 @@ internal sealed class ChangeLogStore
         var saved = await ReadAsync(store, cancellationToken);
         if (saved is not null)
         {
-            recorder.Log.Restore(saved.After, saved.Entries.Span);
+            recorder.Log.Restore(saved.PrecedingEntryNumber, saved.Entries.Span);
         }
-        else if (node.Members.WasMember)
+        else if (node.Members.WasMemberBeforeStartup)
         {
             // The node has been a member before, but did not save its change log when it stopped. Mark the earlier entries as lost, so that
             // even a watch that reads the log from the beginning learns that some are missing.
@@ -82,12 +82,12 @@ internal sealed class ChangeLogStore
     /// Saves the change log to disk during shutdown, after the last write to the store. If saving fails, the node tells watches after its
     /// restart that log entries were lost, as it does after a crash.
     /// </summary>
-    /// <param name="lastWork">Completes when all work that could still write to the store has finished.</param>
-    internal async Task SaveAfterAsync(Task lastWork)
+    /// <param name="pendingWrites">Completes when all work that could still write to the store has finished.</param>
+    internal async Task SaveAfterAsync(Task pendingWrites)
     {
         try
         {
-            await lastWork.WaitAsync(MaxWaitBeforeSave, _node.Time, CancellationToken.None);
+            await pendingWrites.WaitAsync(MaxWaitForPendingWrites, _node.Time, CancellationToken.None);
         }
         catch (TimeoutException)
         {
@@ -96,7 +96,7 @@ internal sealed class ChangeLogStore
             // lost unnoticed. That is acceptable: all client requests have already completed, so no client's write depends on those
             // entries.
             await SaveAsync();
-            await lastWork;
+            await pendingWrites;
         }
 
         await SaveAsync();
@@ -111,9 +111,9 @@ internal sealed class ChangeLogStore
         }
 
         _lastSavedEntryNumber = last;
-        var expiriesUpToMs = Math.Max(ExpiriesLoggedUpToMs, _recorder.Expiries.LoggedUpToMs);
-        var (after, entries) = _recorder.Log.ReadNewestEntries(_node.Options.Watches.SavedLogSizeBytes);
-        var feeds = EarlierRunEndPositions.Append(new(_node.Clock.Session, last)).TakeLast(MaxSavedProcessRuns);
+        var expiriesUpToMs = Math.Max(ExpiriesLoggedUpToMs, _recorder.Expiries.ExpiriesLoggedUpToMs);
+        var (after, entries) = _recorder.Log.ReadNewestEntries(_node.Options.Watches.MaxSavedChangeLogSizeBytes);
+        var feeds = EarlierRunEndPositions.Append(new(_node.Clock.ProcessRunId, last)).TakeLast(MaxSavedProcessRuns);
         var saved = new SavedChangeLog([.. feeds], expiriesUpToMs, after, entries);
         try
         {

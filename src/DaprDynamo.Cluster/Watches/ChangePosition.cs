@@ -21,10 +21,10 @@ public sealed class ChangePosition
 
     private string? _text;
 
-    internal ChangePosition(ImmutableSortedDictionary<string, FeedPosition> feeds) => Feeds = feeds;
+    internal ChangePosition(ImmutableSortedDictionary<string, FeedPosition> feeds) => FeedPositionsByNode = feeds;
 
     /// <summary>The position in each member's change log, keyed by node ID.</summary>
-    public ImmutableSortedDictionary<string, FeedPosition> Feeds { get; }
+    public ImmutableSortedDictionary<string, FeedPosition> FeedPositionsByNode { get; }
 
     internal static ChangePosition Of(IEnumerable<KeyValuePair<string, FeedPosition>> feeds) =>
         new(feeds.ToImmutableSortedDictionary(StringComparer.Ordinal));
@@ -79,7 +79,7 @@ public sealed class ChangePosition
     {
         var bytes = new ArrayBufferWriter<byte>();
         bytes.Write([Version]);
-        foreach (var (nodeId, (feed, number)) in Feeds)
+        foreach (var (nodeId, (feed, number)) in FeedPositionsByNode)
         {
             var part = bytes.GetSpan(1 + nodeId.Length + (2 * sizeof(ulong)));
             part[0] = (byte)Encoding.ASCII.GetBytes(nodeId, part[1..]);

@@ -36,36 +36,36 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     /// </summary>
     private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(5);
 
-    private readonly PrefixWatch _watch = new(node.Options.Watches.PendingKeys);
-    private readonly PendingKeys _pending = new();
-    private readonly EmittedStates _emitted = new(node.Options.Watches.EmittedKeys);
-    private readonly List<(PendingKeys.Item Item, Task<KeyState?> State)> _reads = [];
-    private Deadline _nextCatchUpAt;
-    private Deadline _nextTrimAt;
+    private readonly PrefixWatch _watch = new(node.Options.Watches.MaxPendingKeysPerStream);
+    private readonly PendingKeys _pendingKeys = new();
+    private readonly EmittedStates _emittedKeyStates = new(node.Options.Watches.MaxDeduplicatedKeysPerStream);
+    private readonly List<(PendingKeys.PendingKey Item, Task<KeyState?> State)> _reads = [];
+    private Deadline _nextCatchUpReadAt;
+    private Deadline _nextEmittedStatesTrimAt;
     private bool _hasUnreadableKey;
 
-    private bool HasCapacity => _pending.Count < node.Options.Watches.PendingKeys;
+    private bool HasCapacity => _pendingKeys.Count < node.Options.Watches.MaxPendingKeysPerStream;
 
     /// <summary>Runs the stream; see <see cref="WatchService.ReadChangesAsync"/>. Call it once.</summary>
     internal async IAsyncEnumerable<ChangeBatch> ReadAsync(
         ChangePosition? from, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var registration = hub.Add(_watch, prefix?.Utf8 ?? default);
-        await hub.WhenPollingLogsAsync(cancellationToken);
-        await AwaitNewMembersAsync(from, cancellationToken);
+        await hub.WaitUntilLogPollingStartsAsync(cancellationToken);
+        await WaitForUnknownMembersAsync(from, cancellationToken);
         var writeQuorum = node.Members.Current.Settings.Quorum.WriteQuorum;
-        var feeds = hub.Take(_watch).Feeds;
+        var feeds = hub.TakeBufferedChanges(_watch).Feeds;
         var cursor = new StreamCursor(from, feeds, writeQuorum, ContainsAllReplicasOfAnyPartition, node.Time.GetTimestamp());
         Deadline? keepAlive = null;
-        while (!hub.IsInterrupted && !_hasUnreadableKey)
+        while (!hub.IsDisconnectedFromCluster && !_hasUnreadableKey)
         {
             if (HasCapacity)
             {
-                _pending.BeginRound(cursor.Position);
+                _pendingKeys.BeginBatch(cursor.Position);
                 await ReceiveAsync(cursor, cancellationToken);
             }
 
-            if (cursor.HasGap)
+            if (cursor.MayHaveMissedChanges)
             {
                 yield return ChangeBatch.Gap;
                 yield break;
@@ -73,10 +73,10 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
             var events = await CompleteReadsAsync();
             StartReads();
-            TrimEmitted();
+            TrimDuplicateFilterIfDue();
             if (!events.IsEmpty || keepAlive is null || keepAlive.Value.HasPassed(node.Time))
             {
-                yield return new(events, _pending.ResumePosition ?? cursor.Position);
+                yield return new(events, _pendingKeys.ResumePosition ?? cursor.Position);
                 keepAlive = Deadline.After(KeepAliveInterval, node.Time);
             }
 
@@ -88,10 +88,10 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     /// Waits briefly until this node follows the change logs of all members that the client's resume position names. One of them may have
     /// joined so recently that this node does not know it yet, and the stream would wrongly conclude that it has left.
     /// </summary>
-    private async Task AwaitNewMembersAsync(ChangePosition? from, CancellationToken cancellationToken)
+    private async Task WaitForUnknownMembersAsync(ChangePosition? from, CancellationToken cancellationToken)
     {
         var deadline = Deadline.After(MaxWaitForMembers, node.Time);
-        while (from is not null && from.Feeds.Keys.Any(IsNew) && !deadline.HasPassed(node.Time))
+        while (from is not null && from.FeedPositionsByNode.Keys.Any(IsNew) && !deadline.HasPassed(node.Time))
         {
             await _watch.Changed.WaitAsync(deadline.Remaining(node.Time), node.Time, cancellationToken);
         }
@@ -101,7 +101,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     }
 
     private bool ContainsAllReplicasOfAnyPartition(IReadOnlyCollection<string> nodeIds) => Enumerable.Range(0, node.Space.Count)
-        .Any(partition => node.Members.Current.Placement.PreferenceListOf(partition).ReplicaIds.All(nodeIds.Contains));
+        .Any(partition => node.Members.Current.ReadPlacement.PreferenceListOf(partition).ReplicaIds.All(nodeIds.Contains));
 
     /// <summary>
     /// Queues the changed keys that the <see cref="WatchHub"/> has buffered for this stream. Also reads one page directly from each
@@ -109,14 +109,14 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     /// </summary>
     private async Task ReceiveAsync(StreamCursor cursor, CancellationToken cancellationToken)
     {
-        var (changes, feeds) = hub.Take(_watch);
+        var (changes, feeds) = hub.TakeBufferedChanges(_watch);
         cursor.UpdateFromHubPositions(feeds, hasOverflowed: changes is null, node.Time.GetTimestamp());
         foreach (var (key, change) in changes ?? [])
         {
-            _pending.Add(key, change);
+            _pendingKeys.Add(key, change);
         }
 
-        if (cursor.IsCaughtUpWithoutLoss || !_nextCatchUpAt.HasPassed(node.Time))
+        if (cursor.IsCaughtUpWithoutLoss || !_nextCatchUpReadAt.HasPassed(node.Time))
         {
             return;
         }
@@ -127,48 +127,48 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
         {
             if (await request is not { } page)
             {
-                _nextCatchUpAt = Deadline.After(RetryDelay, node.Time);
+                _nextCatchUpReadAt = Deadline.After(RetryDelay, node.Time);
                 continue;
             }
 
-            AddEntries([nodeId], page.Changes.Span);
-            cursor.OnPage(nodeId, page, node.Time.GetTimestamp());
+            AddChangeLogEntries([nodeId], page.Changes.Span);
+            cursor.AdvancePastLogPage(nodeId, page, node.Time.GetTimestamp());
         }
     }
 
-    private void AddEntries(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
+    private void AddChangeLogEntries(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
     {
         var nowMs = node.ClusterTime.NowMs;
         while (PackedChange.TryRead(ref entries, out var entry))
         {
-            _pending.Add(Key.FromUtf8(entry.Key), PendingChange.Of(entry, reporter, nowMs));
+            _pendingKeys.Add(Key.FromUtf8(entry.Key), PendingChange.Of(entry, reporter, nowMs));
         }
     }
 
     private void StartReads()
     {
         // Limit the concurrent key reads. Retries of failed reads may be slow, so they may use only half of that limit.
-        var limit = node.Options.Watches.ConcurrentReads;
+        var limit = node.Options.Watches.MaxConcurrentReadsPerStream;
         var hadCapacity = HasCapacity;
-        var retries = _reads.Count(static read => read.Item.FailingSince is not null);
+        var retries = _reads.Count(static read => read.Item.FirstReadFailureAt is not null);
         while (_reads.Count < limit)
         {
-            var item = _pending.Take(node.Time.GetTimestamp(), mayRetry: retries * 2 < limit);
+            var item = _pendingKeys.TakeNextDue(node.Time.GetTimestamp(), mayRetry: retries * 2 < limit);
             if (item is null)
             {
                 break;
             }
 
-            if (!_emitted.NeedsRead(item.Key, item.Change))
+            if (!_emittedKeyStates.MustReadChangedKey(item.Key, item.Change))
             {
-                _pending.Complete(item);
+                _pendingKeys.Complete(item);
                 continue;
             }
 
             var state = states.ReadAsync(item.Key);
             state.GetAwaiter().UnsafeOnCompleted(_watch.Changed.Raise);
             _reads.Add((item, state));
-            retries += item.FailingSince is null ? 0 : 1;
+            retries += item.FirstReadFailureAt is null ? 0 : 1;
         }
 
         if (HasCapacity && !hadCapacity)
@@ -184,20 +184,21 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
         {
             _reads.Remove(read);
             var state = await read.State;
-            if (state is null || !EmittedStates.IsConclusive(read.Item.Change, state, isRetry: read.Item.FailingSince is not null))
+            if (state is null
+                || !EmittedStates.DoesReadIncludeChange(read.Item.Change, state, isRetry: read.Item.FirstReadFailureAt is not null))
             {
-                _pending.Defer(read.Item, node.Time.GetTimestamp(), Deadline.After(RetryDelay, node.Time).Timestamp);
-                _hasUnreadableKey |= node.Time.GetElapsedTime(read.Item.FailingSince!.Value) > MaxKeyUnreadableTime;
+                _pendingKeys.Defer(read.Item, node.Time.GetTimestamp(), Deadline.After(RetryDelay, node.Time).Timestamp);
+                _hasUnreadableKey |= node.Time.GetElapsedTime(read.Item.FirstReadFailureAt!.Value) > MaxKeyUnreadableTime;
                 continue;
             }
 
-            var change = _emitted.Emit(read.Item.Key, read.Item.Change, state);
+            var change = _emittedKeyStates.CreateEventIfChanged(read.Item.Key, read.Item.Change, state);
             if (change is not null)
             {
                 events.Add(change);
             }
 
-            _pending.Complete(read.Item);
+            _pendingKeys.Complete(read.Item);
         }
 
         return events.DrainToImmutable();
@@ -207,12 +208,12 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     /// Shrinks the stream's memory of emitted events, which suppresses duplicates, to this stream's share of the node's budget. Otherwise
     /// every long-lived stream would hold a megabyte.
     /// </summary>
-    private void TrimEmitted()
+    private void TrimDuplicateFilterIfDue()
     {
-        if (_nextTrimAt.HasPassed(node.Time))
+        if (_nextEmittedStatesTrimAt.HasPassed(node.Time))
         {
-            _emitted.Trim(node.Options.Watches.RetainedKeys / hub.WatchCount);
-            _nextTrimAt = Deadline.After(TrimInterval, node.Time);
+            _emittedKeyStates.Trim(node.Options.Watches.MaxKeysForEventDeduplication / hub.WatchCount);
+            _nextEmittedStatesTrimAt = Deadline.After(TrimInterval, node.Time);
         }
     }
 
@@ -222,12 +223,12 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     /// </summary>
     private TimeSpan ComputeWaitTimeout(StreamCursor cursor, Deadline keepAlive)
     {
-        if (cursor.IsCaughtUpWithoutLoss && !_pending.HasKeysAwaitingRetry)
+        if (cursor.IsCaughtUpWithoutLoss && !_pendingKeys.HasKeysAwaitingRetry)
         {
             return keepAlive.Remaining(node.Time);
         }
 
-        var hasNextPage = HasCapacity && _nextCatchUpAt.HasPassed(node.Time) && cursor.LogsToCatchUp.Count > 0;
+        var hasNextPage = HasCapacity && _nextCatchUpReadAt.HasPassed(node.Time) && cursor.LogsToCatchUp.Count > 0;
         return hasNextPage ? TimeSpan.Zero : RetryDelay;
     }
 }

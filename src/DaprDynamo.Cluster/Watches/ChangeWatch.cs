@@ -31,7 +31,7 @@ internal sealed class SingleKeyWatch : ChangeWatch
 /// </summary>
 internal sealed class PrefixWatch(int maxKeys) : ChangeWatch
 {
-    private Dictionary<Key, PendingChange>? _changes;
+    private Dictionary<Key, PendingChange>? _pendingChangeByKey;
     private bool _hasOverflowed;
 
     internal override void OnKeyChanged(Key key, PendingChange change)
@@ -41,11 +41,11 @@ internal sealed class PrefixWatch(int maxKeys) : ChangeWatch
             return;
         }
 
-        _changes ??= [];
-        _changes[key] = _changes.TryGetValue(key, out var earlier) ? earlier.Merge(change) : change;
-        if (_changes.Count > maxKeys)
+        _pendingChangeByKey ??= [];
+        _pendingChangeByKey[key] = _pendingChangeByKey.TryGetValue(key, out var earlier) ? earlier.Merge(change) : change;
+        if (_pendingChangeByKey.Count > maxKeys)
         {
-            _changes = null;
+            _pendingChangeByKey = null;
             _hasOverflowed = true;
         }
 
@@ -54,10 +54,10 @@ internal sealed class PrefixWatch(int maxKeys) : ChangeWatch
 
     /// <summary>Removes and returns the buffered key changes.</summary>
     /// <returns>The changes; null if the buffer has overflowed since the previous call, so that some changes were lost.</returns>
-    internal IEnumerable<KeyValuePair<Key, PendingChange>>? Take()
+    internal IEnumerable<KeyValuePair<Key, PendingChange>>? TakeBufferedChanges()
     {
-        var taken = _hasOverflowed ? null : _changes ?? Enumerable.Empty<KeyValuePair<Key, PendingChange>>();
-        _changes = null;
+        var taken = _hasOverflowed ? null : _pendingChangeByKey ?? Enumerable.Empty<KeyValuePair<Key, PendingChange>>();
+        _pendingChangeByKey = null;
         _hasOverflowed = false;
         return taken;
     }

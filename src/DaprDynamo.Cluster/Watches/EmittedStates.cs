@@ -26,32 +26,32 @@ internal sealed class EmittedStates(int minKeys)
     /// Whether an earlier read failed or was inconclusive. A read from any majority then suffices, because the members that logged the
     /// change may be unreachable.
     /// </param>
-    internal static bool IsConclusive(PendingChange change, KeyState state, bool isRetry)
+    internal static bool DoesReadIncludeChange(PendingChange change, KeyState state, bool isRetry)
     {
         var responded = change.Reporters.Count(state.Responders.Contains);
-        var includesChange = responded == change.Reporters.Length || (state.HasMajority && (responded > 0 || isRetry));
+        var includesChange = responded == change.Reporters.Length || (state.WasReadFromMajority && (responded > 0 || isRetry));
 
         // Check whether a value that another member has logged as expired is still unexpired by this node's clock, which can be slightly
         // behind. If so, the read does not reflect that expiry yet, and is inconclusive.
         var isExpiryAhead = state.Record.Siblings.Any(
-            sibling => sibling.ExpiresAtMs > state.Time.Ms && sibling.ExpiresAtMs <= change.ExpiredAtMs);
-        return includesChange && !isExpiryAhead && state.Time.CanEvaluate(state.Record);
+            sibling => sibling.ExpiresAtMs > state.ExpiryEvaluatedAt.UnixTimeMs && sibling.ExpiresAtMs <= change.ExpiredAtMs);
+        return includesChange && !isExpiryAhead && state.ExpiryEvaluatedAt.CanDetermineExpiry(state.Record);
     }
 
     /// <summary>Returns whether a key that appeared in a change log must be read, to decide which watch event to emit.</summary>
     /// <returns>False if the change only extends a TTL, or results in the state that was last emitted.</returns>
-    internal bool NeedsRead(Key key, PendingChange change) =>
-        change.Reason != ChangeReason.Renewal && (change.Digest == 0 || Find(key)?.Digest != change.Digest);
+    internal bool MustReadChangedKey(Key key, PendingChange change) =>
+        change.Reason != ChangeReason.Renewal && (change.RecordDigest == 0 || Find(key)?.Digest != change.RecordDigest);
 
     /// <summary>
     /// Returns the watch event to send for a key's newly read state, and remembers that state as the last one sent to the client. The read
-    /// must have passed <see cref="IsConclusive"/>.
+    /// must have passed <see cref="DoesReadIncludeChange"/>.
     /// </summary>
     /// <returns>Null if no event is needed, because the client already knows this state.</returns>
-    internal KeyChange? Emit(Key key, PendingChange change, KeyState state)
+    internal KeyChange? CreateEventIfChanged(Key key, PendingChange change, KeyState state)
     {
         var last = Find(key);
-        var next = last is not null && IsOlder(state.Record, last.Record) ? last.WithExpiryEvaluatedAt(state.Time) : state;
+        var next = last is not null && IsOlder(state.Record, last.Record) ? last.WithExpiryEvaluatedAt(state.ExpiryEvaluatedAt) : state;
 
         // Emit no event if both the ETag and the causal context equal those of the last event. An equal ETag alone is not enough: the key
         // may have changed and changed back, and a client that read the value in between needs an event.
@@ -90,7 +90,7 @@ internal sealed class EmittedStates(int minKeys)
             // Report Created instead of Updated if the value in the key's last event had expired before this write. The expiry time in that
             // event does not prove this, because the TTL may have been extended since. So also require the change log to say that the key
             // had no value before the write.
-            var hasExpired = !change.WasLive && !last.Record.WithoutExpired(next.Time.Ms).IsLive;
+            var hasExpired = !change.HadValueBeforeChange && !last.Record.WithoutExpired(next.ExpiryEvaluatedAt.UnixTimeMs).IsLive;
             return last.Tag is null || hasExpired ? ChangeKind.Created : ChangeKind.Updated;
         }
 
@@ -101,14 +101,14 @@ internal sealed class EmittedStates(int minKeys)
             return null;
         }
 
-        return change.WasLive ? ChangeKind.Updated : ChangeKind.Created;
+        return change.HadValueBeforeChange ? ChangeKind.Updated : ChangeKind.Created;
     }
 
     private static ChangeKind? GetEventKindIfKeyHasNoValue(PendingChange change, KeyState next)
     {
         // The read found no value, but no log entry reports a removal: either the read missed a new value, or the removal's entry is still
         // to come. Emit nothing until that entry arrives, because a tombstone does not show whether the value was deleted or expired.
-        if (!change.MayBeRemoval)
+        if (!change.MayHaveRemovedValue)
         {
             return null;
         }

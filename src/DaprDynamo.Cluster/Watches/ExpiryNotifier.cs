@@ -32,12 +32,12 @@ internal sealed class ExpiryNotifier(
 
     private bool _hasStarted;
 
-    internal async Task AdvanceAsync(CancellationToken stopping)
+    internal async Task RunExpiryLoggingLoopAsync(CancellationToken stopping)
     {
         while (true)
         {
             await Task.Delay(Interval, node.Time, stopping);
-            if (node.ClusterTime.Read() is not { IsKnown: true, Ms: var nowMs })
+            if (node.ClusterTime.Read() is not { IsKnown: true, UnixTimeMs: var nowMs })
             {
                 continue;
             }
@@ -47,18 +47,18 @@ internal sealed class ExpiryNotifier(
             var isDone = false;
             while (!isDone)
             {
-                isDone = queue.AdvanceTo(nowMs - ExpiryLoggingDelayMs, MaxExpiriesPerLockHold);
+                isDone = queue.PublishExpiriesDueBy(nowMs - ExpiryLoggingDelayMs, MaxExpiriesPerLockHold);
             }
         }
     }
 
-    internal async Task LoadAsync(CancellationToken stopping)
+    internal async Task RunQueueLoadingLoopAsync(CancellationToken stopping)
     {
         var throttle = new BackgroundThrottle(node.Time);
         while (true)
         {
             await Task.Delay(Interval, node.Time, stopping);
-            List<int> partitions = [.. Enumerable.Range(0, node.Space.Count).Where(NeedsScan)];
+            List<int> partitions = [.. Enumerable.Range(0, node.Space.Count).Where(NeedsExpiryScan)];
             if (partitions.Count == 0)
             {
                 continue;
@@ -69,7 +69,7 @@ internal sealed class ExpiryNotifier(
                 // The expiry queue has overflowed, but no watch has read this node's change log for a long time. Skip the overdue expiries
                 // instead of scanning the store for them. Mark the log as having lost entries, so that a watch that resumes from an older
                 // position learns that it has missed events.
-                queue.SkipTo(now.Ms - ExpiryLoggingDelayMs);
+                queue.SkipExpiriesUpTo(now.UnixTimeMs - ExpiryLoggingDelayMs);
                 log.MarkEntriesLost();
                 continue;
             }
@@ -107,7 +107,7 @@ internal sealed class ExpiryNotifier(
         _hasStarted = true;
         var startedAtMs = nowMs - node.Clock.Now.ClockMs - ExpiryLoggingDelayMs;
         var isRecent = startedAtMs - earlierUpToMs <= node.Options.Watches.LogRetentionMs;
-        queue.SkipTo(isRecent ? earlierUpToMs : startedAtMs);
+        queue.SkipExpiriesUpTo(isRecent ? earlierUpToMs : startedAtMs);
         if (earlierUpToMs != 0 && !isRecent)
         {
             log.MarkEntriesLost();
@@ -118,7 +118,7 @@ internal sealed class ExpiryNotifier(
     /// Returns whether a partition must be scanned for expiries that are missing from the queue. A partition whose Merkle tree is yet to be
     /// built is left out, because the build loads its expiries.
     /// </summary>
-    private bool NeedsScan(int partition) =>
+    private bool NeedsExpiryScan(int partition) =>
         _hasStarted && queue.NeedsScan(partition)
         && (trees.TreeOf(partition) is not null || !node.Members.Current.IsReplica(node.SelfId, partition));
 
@@ -131,7 +131,7 @@ internal sealed class ExpiryNotifier(
             {
                 foreach (var (key, record) in page)
                 {
-                    scan.Load(key, record.Versions);
+                    scan.EnqueueExpiriesOf(key, record.Versions);
                 }
             }
 

@@ -22,14 +22,14 @@ internal sealed class KeyState(
 
     internal ImmutableArray<string> Responders => responders;
 
-    internal bool HasMajority => hasMajority;
+    internal bool WasReadFromMajority => hasMajority;
 
-    internal TimeReading Time { get; } = time;
+    internal TimeReading ExpiryEvaluatedAt { get; } = time;
 
     /// <summary>The ETag of the values that have not expired; null if there are none.</summary>
-    internal RecordTag? Tag { get; } = RecordTag.Of(record.WithoutExpired(time.Ms));
+    internal RecordTag? Tag { get; } = RecordTag.Of(record.WithoutExpired(time.UnixTimeMs));
 
-    internal bool HasExpiredValues => !ReferenceEquals(Record.WithoutExpired(Time.Ms), Record);
+    internal bool HasExpiredValues => !ReferenceEquals(Record.WithoutExpired(ExpiryEvaluatedAt.UnixTimeMs), Record);
 
     /// <summary>Returns the same state with expiry evaluated at a later time.</summary>
     internal KeyState WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, hasMajority, later);

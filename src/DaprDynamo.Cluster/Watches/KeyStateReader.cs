@@ -38,10 +38,10 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
         var candidates = node.Options.SloppyQuorum ? view.PreferenceListOf(key).AllMemberIds : primaries;
         var reads = candidates.Where(nodeId => nodeId == node.SelfId || !detector.IsSuspect(nodeId)).Take(primaries.Length)
             .ToDictionary(static nodeId => nodeId, nodeId => replicas.ReadAsync(view, nodeId, key, deadline, CancellationToken.None));
-        var responses = await CollectAsync(reads, Deadline.After(MaxWaitForAllReplicas, node.Time), _ => false);
+        var responses = await CollectResponsesAsync(reads, Deadline.After(MaxWaitForAllReplicas, node.Time), _ => false);
         if (!HasMajority(responses))
         {
-            responses = await CollectAsync(reads, deadline, HasMajority);
+            responses = await CollectResponsesAsync(reads, deadline, HasMajority);
         }
 
         var records = responses.Where(static response => response.Value is ReplicaRead)
@@ -64,7 +64,7 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
             var writes = stale.ToDictionary(
                 static nodeId => nodeId,
                 nodeId => replicas.MergeAsync(view, nodeId, key, merged, MergeCause.ReadRepair, startedAt, deadline));
-            var written = await CollectAsync(writes, deadline, IsWrittenBack);
+            var written = await CollectResponsesAsync(writes, deadline, IsWrittenBack);
             if (!IsWrittenBack(written))
             {
                 return null;
@@ -85,7 +85,7 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
     /// <summary>
     /// Collects responses until all requests have completed, <paramref name="areEnough"/> returns true, or the deadline has passed.
     /// </summary>
-    private async Task<Dictionary<string, PeerResponse>> CollectAsync(
+    private async Task<Dictionary<string, PeerResponse>> CollectResponsesAsync(
         Dictionary<string, Task<PeerResponse>> requests, Deadline deadline, Func<Dictionary<string, PeerResponse>, bool> areEnough)
     {
         var responded = new ResponseSignal(node.TimeoutTimer);

@@ -6,7 +6,7 @@ namespace DaprDynamo.Cluster.Watches;
 /// Whether, and where, a watch stream has missed entries of a member's change log. The numbers are encoded in the event IDs that clients
 /// hold, and must not change.
 /// </summary>
-internal enum LogLoss
+internal enum ChangeLogLoss
 {
     None = 0,
 
@@ -21,21 +21,21 @@ internal enum LogLoss
 }
 
 /// <summary>
-/// Records in a watch's resume position that the stream has missed entries of a member's change log (<see cref="LogLoss"/>), without
+/// Records in a watch's resume position that the stream has missed entries of a member's change log (<see cref="ChangeLogLoss"/>), without
 /// changing the format of event IDs. The kind of loss goes into the top bits of the entry number. In addition, the bits of the feed ID,
 /// which identifies the member's process, are inverted. A node of release 0.2.0 therefore does not recognize the position: it ignores the
 /// entry number, reports missed entries, and reads the log again.
 /// </summary>
 internal static class LossMark
 {
-    private const int LossBitShift = 61;
+    private const int LogLossKindBitOffset = 61;
 
-    internal static FeedPosition EncodeLoss(FeedPosition at, LogLoss loss) =>
-        loss == LogLoss.None ? at : new(~at.Feed, at.Number | ((long)loss << LossBitShift));
+    internal static FeedPosition EncodeLoss(FeedPosition at, ChangeLogLoss loss) =>
+        loss == ChangeLogLoss.None ? at : new(~at.FeedId, at.Number | ((long)loss << LogLossKindBitOffset));
 
-    internal static (FeedPosition At, LogLoss Loss) DecodeLoss(FeedPosition marked)
+    internal static (FeedPosition At, ChangeLogLoss Loss) DecodeLoss(FeedPosition marked)
     {
-        var loss = (LogLoss)(marked.Number >> LossBitShift);
-        return (loss == LogLoss.None ? marked : new(~marked.Feed, marked.Number & ((1L << LossBitShift) - 1)), loss);
+        var loss = (ChangeLogLoss)(marked.Number >> LogLossKindBitOffset);
+        return (loss == ChangeLogLoss.None ? marked : new(~marked.FeedId, marked.Number & ((1L << LogLossKindBitOffset) - 1)), loss);
     }
 }

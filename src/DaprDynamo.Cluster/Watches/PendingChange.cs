@@ -26,7 +26,7 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     /// The hash of the key's record, if all the merged change log entries report the same one; 0 if they differ, or if one of them reports
     /// none.
     /// </summary>
-    internal ulong Digest { get; init; }
+    internal ulong RecordDigest { get; init; }
 
     /// <summary>
     /// The latest time at which one of the key's values expired, according to the merged log entries, in milliseconds since 1970; 0 if they
@@ -35,10 +35,10 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     internal long ExpiredAtMs { get; init; }
 
     /// <summary>Whether all of the merged log entries report that the key had a value before their change.</summary>
-    internal bool WasLive { get; init; }
+    internal bool HadValueBeforeChange { get; init; }
 
     /// <summary>Whether any of the change log entries merged into this pending change may have left the key without a value.</summary>
-    internal bool MayBeRemoval { get; init; }
+    internal bool MayHaveRemovedValue { get; init; }
 
     /// <summary>Creates a pending change from one entry of a member's change log.</summary>
     /// <param name="entry">A log entry.</param>
@@ -46,18 +46,20 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     /// <param name="nowMs">The cluster time, in milliseconds since 1970.</param>
     internal static PendingChange Of(in PackedChange entry, ImmutableArray<string> reporter, long nowMs)
     {
-        var wasLive = entry.Traits.HasFlag(ChangeTraits.WasLive);
-        var change = new PendingChange(entry.Traits.HasFlag(ChangeTraits.IsRenewal) ? ChangeReason.Renewal : ChangeReason.Write, reporter)
+        var wasLive = entry.Flags.HasFlag(ChangeTraits.WasLive);
+        var change = new PendingChange(entry.Flags.HasFlag(ChangeTraits.IsRenewal) ? ChangeReason.Renewal : ChangeReason.Write, reporter)
         {
-            WasLive = wasLive,
-            MayBeRemoval = wasLive && !entry.Traits.HasFlag(ChangeTraits.HasValue),
+            HadValueBeforeChange = wasLive,
+            MayHaveRemovedValue = wasLive && !entry.Flags.HasFlag(ChangeTraits.HasValue),
         };
-        if (!entry.Traits.HasFlag(ChangeTraits.IsExpiry))
+        if (!entry.Flags.HasFlag(ChangeTraits.IsExpiry))
         {
-            return change with { Digest = entry.Digest };
+            return change with { RecordDigest = entry.RecordDigestOrExpiryMs };
         }
 
-        return change with { Reason = ChangeReason.Expiry, ExpiredAtMs = entry.Digest == 0 ? nowMs + MaxClockSkewMs : (long)entry.Digest };
+        return change with { Reason = ChangeReason.Expiry, ExpiredAtMs = entry.RecordDigestOrExpiryMs == 0
+            ? nowMs + MaxClockSkewMs
+            : (long)entry.RecordDigestOrExpiryMs };
     }
 
     /// <summary>
@@ -66,10 +68,10 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     /// </summary>
     internal PendingChange Merge(PendingChange other) => new(Reason > other.Reason ? Reason : other.Reason, MergeReporters(other))
     {
-        Digest = Digest == other.Digest ? Digest : 0,
+        RecordDigest = RecordDigest == other.RecordDigest ? RecordDigest : 0,
         ExpiredAtMs = Math.Max(ExpiredAtMs, other.ExpiredAtMs),
-        WasLive = WasLive && other.WasLive,
-        MayBeRemoval = MayBeRemoval || other.MayBeRemoval,
+        HadValueBeforeChange = HadValueBeforeChange && other.HadValueBeforeChange,
+        MayHaveRemovedValue = MayHaveRemovedValue || other.MayHaveRemovedValue,
     };
 
     private ImmutableArray<string> MergeReporters(PendingChange other) =>

@@ -9,53 +9,53 @@ namespace DaprDynamo.Cluster.Watches;
 /// </summary>
 internal sealed class PendingKeys
 {
-    private readonly Dictionary<Key, Item> _waiting = [];
+    private readonly Dictionary<Key, PendingKey> _waitingItemByKey = [];
     private readonly HashSet<Key> _keysBeingRead = [];
-    private readonly Queue<Item> _ready = new();
-    private readonly Queue<Item> _deferred = new();
-    private readonly Queue<Round> _rounds = new();
-    private Round? _currentRound;
+    private readonly Queue<PendingKey> _keysReadyToRead = new();
+    private readonly Queue<PendingKey> _keysAwaitingRetry = new();
+    private readonly Queue<ChangedKeyBatch> _keyBatches = new();
+    private ChangedKeyBatch? _currentBatch;
 
     /// <summary>How many keys wait for a read.</summary>
-    internal int Count => _waiting.Count;
+    internal int Count => _waitingItemByKey.Count;
 
     /// <summary>Whether any key waits for a retry.</summary>
-    internal bool HasKeysAwaitingRetry => _deferred.Count > 0;
+    internal bool HasKeysAwaitingRetry => _keysAwaitingRetry.Count > 0;
 
     /// <summary>
     /// The position from which a client can safely resume: just before the oldest log entry whose key has not been processed. Null if all
     /// keys have been processed.
     /// </summary>
-    internal ChangePosition? ResumePosition => _rounds.TryPeek(out var oldest) ? oldest.StartPosition : null;
+    internal ChangePosition? ResumePosition => _keyBatches.TryPeek(out var oldest) ? oldest.StartPosition : null;
 
     /// <summary>
-    /// Starts a new group of changed keys. <paramref name="before"/> is the stream position just before their log entries. Until all keys
-    /// of the group have been processed, clients are given no later position to resume from, so that they cannot miss one.
+    /// Starts a new group of changed keys. <paramref name="startPosition"/> is the stream position just before their log entries. Until all
+    /// keys of the group have been processed, clients are given no later position to resume from, so that they cannot miss one.
     /// </summary>
-    internal void BeginRound(ChangePosition before) => _currentRound = new(before);
+    internal void BeginBatch(ChangePosition startPosition) => _currentBatch = new(startPosition);
 
     internal void Add(Key key, PendingChange change)
     {
-        if (_waiting.GetValueOrDefault(key) is { } waiting)
+        if (_waitingItemByKey.GetValueOrDefault(key) is { } waiting)
         {
             waiting.Change = waiting.Change.Merge(change);
             return;
         }
 
-        var round = _currentRound ?? throw new InvalidOperationException("No round has begun.");
+        var round = _currentBatch ?? throw new InvalidOperationException("No round has begun.");
         if (round.UnprocessedKeyCount == 0)
         {
-            _rounds.Enqueue(round);
+            _keyBatches.Enqueue(round);
         }
 
         round.UnprocessedKeyCount++;
-        var item = new Item(key, round) { Change = change };
-        _waiting.Add(key, item);
+        var item = new PendingKey(key, round) { Change = change };
+        _waitingItemByKey.Add(key, item);
 
         // Only one read per key runs at a time. That keeps the key's events in order, and stops a hot key from occupying all reads.
         if (!_keysBeingRead.Contains(key))
         {
-            _ready.Enqueue(item);
+            _keysReadyToRead.Enqueue(item);
         }
     }
 
@@ -66,66 +66,66 @@ internal sealed class PendingKeys
     /// <param name="now">The current timestamp.</param>
     /// <param name="mayRetry">Whether a deferred key whose retry is due may be returned.</param>
     /// <returns>Null if no key is due.</returns>
-    internal Item? Take(long now, bool mayRetry)
+    internal PendingKey? TakeNextDue(long now, bool mayRetry)
     {
-        var queue = mayRetry && HasKeysAwaitingRetry && _deferred.Peek().RetryAt <= now ? _deferred : _ready;
+        var queue = mayRetry && HasKeysAwaitingRetry && _keysAwaitingRetry.Peek().RetryAt <= now ? _keysAwaitingRetry : _keysReadyToRead;
         if (queue.Count == 0)
         {
             return null;
         }
 
         var item = queue.Dequeue();
-        _waiting.Remove(item.Key);
+        _waitingItemByKey.Remove(item.Key);
         _keysBeingRead.Add(item.Key);
         return item;
     }
 
-    internal void Complete(Item item)
+    internal void Complete(PendingKey item)
     {
         _keysBeingRead.Remove(item.Key);
-        Release(item.Round);
-        if (_waiting.GetValueOrDefault(item.Key) is { } next)
+        CountKeyAsProcessed(item.Batch);
+        if (_waitingItemByKey.GetValueOrDefault(item.Key) is { } next)
         {
-            _ready.Enqueue(next);
+            _keysReadyToRead.Enqueue(next);
         }
     }
 
-    internal void Defer(Item item, long now, long retryAt)
+    internal void Defer(PendingKey item, long now, long retryAt)
     {
         _keysBeingRead.Remove(item.Key);
-        if (_waiting.GetValueOrDefault(item.Key) is { } next)
+        if (_waitingItemByKey.GetValueOrDefault(item.Key) is { } next)
         {
             // The key changed again while the failed read was in flight. Merge the new change into the item that will be retried. The item
             // keeps its own, earlier stream position, so that a client that resumes the stream misses neither change.
             item.Change = item.Change.Merge(next.Change);
-            Release(next.Round);
+            CountKeyAsProcessed(next.Batch);
         }
 
-        item.FailingSince ??= now;
+        item.FirstReadFailureAt ??= now;
         item.RetryAt = retryAt;
-        _waiting[item.Key] = item;
-        _deferred.Enqueue(item);
+        _waitingItemByKey[item.Key] = item;
+        _keysAwaitingRetry.Enqueue(item);
     }
 
-    private void Release(Round round)
+    private void CountKeyAsProcessed(ChangedKeyBatch round)
     {
         round.UnprocessedKeyCount--;
-        while (_rounds.TryPeek(out var oldest) && oldest.UnprocessedKeyCount == 0)
+        while (_keyBatches.TryPeek(out var oldest) && oldest.UnprocessedKeyCount == 0)
         {
-            _rounds.Dequeue();
+            _keyBatches.Dequeue();
         }
     }
 
-    internal sealed class Item(Key key, Round round)
+    internal sealed class PendingKey(Key key, ChangedKeyBatch round)
     {
         internal Key Key => key;
 
         internal PendingChange Change { get; set; }
 
-        internal Round Round => round;
+        internal ChangedKeyBatch Batch => round;
 
         /// <summary>When a read of the key first failed; null if none has.</summary>
-        internal long? FailingSince { get; set; }
+        internal long? FirstReadFailureAt { get; set; }
 
         internal long RetryAt { get; set; }
     }
@@ -134,7 +134,7 @@ internal sealed class PendingKeys
     /// The changed keys that were queued together, with the stream position from before their log entries. The stream cannot report a later
     /// resume position until all of them have been processed.
     /// </summary>
-    internal sealed class Round(ChangePosition before)
+    internal sealed class ChangedKeyBatch(ChangePosition before)
     {
         internal ChangePosition StartPosition => before;
 

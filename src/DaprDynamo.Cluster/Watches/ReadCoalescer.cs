@@ -33,7 +33,7 @@ internal sealed class ReadCoalescer<TKey, T>(Func<TKey, Task<T?>> readAsync, Bac
         {
             if (_inFlight.TryGetValue(key, out var current))
             {
-                if (!current.HasBegun)
+                if (!current.HasReadStarted)
                 {
                     return current.Task;
                 }
@@ -66,7 +66,7 @@ internal sealed class ReadCoalescer<TKey, T>(Func<TKey, Task<T?>> readAsync, Bac
                 await Task.Delay(CoalescingDelay, time, CancellationToken.None);
                 lock (_lock)
                 {
-                    read.HasBegun = true;
+                    read.HasReadStarted = true;
                 }
 
                 result = await readAsync(key);
@@ -105,7 +105,7 @@ internal sealed class ReadCoalescer<TKey, T>(Func<TKey, Task<T?>> readAsync, Bac
 
     private sealed class SharedRead() : TaskCompletionSource<T?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        internal bool HasBegun { get; set; }
+        internal bool HasReadStarted { get; set; }
 
         internal SharedRead? Next { get; set; }
     }

@@ -6,10 +6,12 @@ namespace DaprDynamo.Cluster.Watches;
 /// <summary>The newest part of a change log, as it is persisted during a graceful shutdown.</summary>
 /// <param name="Feeds">The last log position of each process run whose entries the log continues, oldest first, ending with this
 /// run.</param>
-/// <param name="ExpiriesUpToMs">The time up to which all expiries were logged, in milliseconds since 1970; 0 if it was never known.</param>
-/// <param name="After">The sequence number of the entry that precedes the first saved one.</param>
+/// <param name="ExpiriesLoggedUpToMs">The time up to which all expiries were logged, in milliseconds since 1970; 0 if it was never
+/// known.</param>
+/// <param name="PrecedingEntryNumber">The sequence number of the entry that precedes the first saved one.</param>
 /// <param name="Entries">The newest entries.</param>
-internal sealed record SavedChangeLog(ImmutableArray<FeedPosition> Feeds, long ExpiriesUpToMs, long After, ReadOnlyMemory<byte> Entries)
+internal sealed record SavedChangeLog(
+    ImmutableArray<FeedPosition> Feeds, long ExpiriesLoggedUpToMs, long PrecedingEntryNumber, ReadOnlyMemory<byte> Entries)
 {
     private const byte Version = 1;
 
@@ -43,8 +45,8 @@ internal sealed record SavedChangeLog(ImmutableArray<FeedPosition> Feeds, long E
             writer.Write(number);
         }
 
-        writer.Write(ExpiriesUpToMs);
-        writer.Write(After);
+        writer.Write(ExpiriesLoggedUpToMs);
+        writer.Write(PrecedingEntryNumber);
         writer.Write(Entries.Span);
         return bytes.ToArray();
     }

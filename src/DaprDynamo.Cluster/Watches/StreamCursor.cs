@@ -27,8 +27,8 @@ internal sealed class StreamCursor
     // uses this number instead of the write quorum W if it is lower, because such a small cluster acknowledges writes with fewer than W
     // replicas.
     private int _clusterSize;
-    private long _lastLossAt;
-    private IReadOnlyDictionary<string, FeedState>? _lastFeeds;
+    private long _lastMissedEntriesAt;
+    private IReadOnlyDictionary<string, FeedState>? _lastFeedStateByMember;
 
     /// <param name="from">The position from which the stream resumes; null to start at the positions in <paramref name="feeds"/>.</param>
     /// <param name="feeds">How far this node had read each member's change log when the stream subscribed. The stream receives all later
@@ -40,17 +40,19 @@ internal sealed class StreamCursor
         ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, int writeQuorum,
         Func<IReadOnlyCollection<string>, bool> containsWholeReplicaSet, long now)
     {
-        foreach (var (nodeId, marked) in from?.Feeds ?? feeds.Select(static feed => KeyValuePair.Create(feed.Key, feed.Value.Position)))
+        foreach (var (nodeId, marked) in from?.FeedPositionsByNode
+            ?? feeds.Select(static feed => KeyValuePair.Create(feed.Key, feed.Value.Position)))
         {
             var (at, loss) = LossMark.DecodeLoss(marked);
-            var segment = feeds.GetValueOrDefault(nodeId) is { } feed && feed.Position == at ? feed.Segment : 0;
-            _members.Add(nodeId, new() { Position = at, Loss = loss, Segment = segment, IsBehind = segment == 0 });
+            var segment = feeds.GetValueOrDefault(nodeId) is { } feed && feed.Position == at ? feed.GapFreeSegmentNumber : 0;
+            _members.Add(
+                nodeId, new() { Position = at, ChangeLogLoss = loss, GapFreeSegmentNumber = segment, HasUnreadLogEntries = segment == 0 });
         }
 
         _writeQuorum = writeQuorum;
         _containsWholeReplicaSet = containsWholeReplicaSet;
         _clusterSize = Math.Max(1, _members.Count);
-        _lastLossAt = now;
+        _lastMissedEntriesAt = now;
         UpdatePositionAndGapState();
     }
 
@@ -60,7 +62,7 @@ internal sealed class StreamCursor
     internal ChangePosition Position { get; private set; }
 
     /// <summary>Whether changes may have been missed.</summary>
-    internal bool HasGap { get; private set; }
+    internal bool MayHaveMissedChanges { get; private set; }
 
     /// <summary>
     /// Whether the watch stream has caught up with every member's change log, and has no unresolved loss of log entries that could hide a
@@ -74,8 +76,8 @@ internal sealed class StreamCursor
     /// </summary>
     internal IReadOnlyList<(string NodeId, FeedPosition After)> LogsToCatchUp =>
     [
-        .. _members.Where(static member => member.Value is { IsBehind: true, IsResponding: true })
-            .Select(member => (member.Key, member.Value.Position.Feed == 0 ? ChooseDefaultStartPosition() : member.Value.Position)),
+        .. _members.Where(static member => member.Value is { HasUnreadLogEntries: true, IsResponding: true })
+            .Select(member => (member.Key, member.Value.Position.FeedId == 0 ? ChooseDefaultStartPosition() : member.Value.Position)),
     ];
 
     /// <summary>
@@ -88,17 +90,17 @@ internal sealed class StreamCursor
     {
         // Return early if nothing has changed. That is the common case, because a stream is mostly woken by a completed key read, not by
         // new log entries.
-        if (IsCaughtUpWithoutLoss && !hasOverflowed && ReferenceEquals(feeds, _lastFeeds))
+        if (IsCaughtUpWithoutLoss && !hasOverflowed && ReferenceEquals(feeds, _lastFeedStateByMember))
         {
             return;
         }
 
-        _lastFeeds = feeds;
+        _lastFeedStateByMember = feeds;
         foreach (var nodeId in feeds.Keys.Where(nodeId => !_members.ContainsKey(nodeId)))
         {
             // Start to track a member that joined after the stream's position. The stream must read that member's change log from the
             // beginning.
-            _members.Add(nodeId, new() { IsBehind = true });
+            _members.Add(nodeId, new() { HasUnreadLogEntries = true });
         }
 
         foreach (var (nodeId, member) in _members)
@@ -114,10 +116,10 @@ internal sealed class StreamCursor
             }
         }
 
-        var areOthersRead = _members.All(member => member.Value.HasLeft || HasReadPastLatestLoss(member.Value, feeds[member.Key]));
+        var areOthersRead = _members.All(member => member.Value.HasLeft || HasReadPastMissedEntries(member.Value, feeds[member.Key]));
         if (areOthersRead && !LossesCauseGap())
         {
-            ClearLosses();
+            ClearMissedEntryFlags();
         }
 
         UpdatePositionAndGapState();
@@ -127,17 +129,17 @@ internal sealed class StreamCursor
     /// Advances the stream's position in a member's change log past a page of entries. The stream calls this for pages that it has fetched
     /// itself because it had fallen behind in that log (see <see cref="LogsToCatchUp"/>).
     /// </summary>
-    internal void OnPage(string nodeId, ChangesRead page, long now)
+    internal void AdvancePastLogPage(string nodeId, ChangesRead page, long now)
     {
         var member = _members[nodeId];
-        if (page.IsTruncated)
+        if (page.WasLogTruncated)
         {
             RecordMissedEntries(member, now);
         }
 
-        member.Position = new(page.Feed, page.UpTo);
-        member.IsBehind = page.HasMore;
-        _lastFeeds = null;
+        member.Position = new(page.FeedId, page.LastScannedEntry);
+        member.HasUnreadLogEntries = page.HasMore;
+        _lastFeedStateByMember = null;
         UpdatePositionAndGapState();
     }
 
@@ -146,9 +148,10 @@ internal sealed class StreamCursor
     {
         Position = ChangePosition.Of(
             _members.Select(
-                static member => KeyValuePair.Create(member.Key, LossMark.EncodeLoss(member.Value.Position, member.Value.Loss))));
-        IsCaughtUpWithoutLoss = _members.Values.All(static member => !member.IsBehind && member.Loss == LogLoss.None);
-        HasGap = !IsCaughtUpWithoutLoss && LossesCauseGap();
+                static member => KeyValuePair.Create(member.Key, LossMark.EncodeLoss(member.Value.Position, member.Value.ChangeLogLoss))));
+        IsCaughtUpWithoutLoss =
+            _members.Values.All(static member => !member.HasUnreadLogEntries && member.ChangeLogLoss == ChangeLogLoss.None);
+        MayHaveMissedChanges = !IsCaughtUpWithoutLoss && LossesCauseGap();
     }
 
     /// <summary>
@@ -162,13 +165,14 @@ internal sealed class StreamCursor
     /// </summary>
     private bool LossesCauseGap()
     {
-        var lost = _members.Where(static member => member.Value.Loss != LogLoss.None).ToList();
+        var lost = _members.Where(static member => member.Value.ChangeLogLoss != ChangeLogLoss.None).ToList();
         if (lost.Count < Math.Min(_writeQuorum, _clusterSize))
         {
             return false;
         }
 
-        var areAllAtBeginning = lost.TrueForAll(static member => member.Value is { HasLeft: false, Loss: LogLoss.AtBeginning });
+        var areAllAtBeginning =
+            lost.TrueForAll(static member => member.Value is { HasLeft: false, ChangeLogLoss: ChangeLogLoss.AtBeginning });
         return !areAllAtBeginning || _containsWholeReplicaSet(lost.ConvertAll(static member => member.Key));
     }
 
@@ -180,30 +184,32 @@ internal sealed class StreamCursor
     /// </summary>
     private FeedPosition ChooseDefaultStartPosition()
     {
-        var unknown = _members.Where(static member => member.Value.Position.Feed == 0 || member.Value.Loss == LogLoss.AtBeginning);
+        var unknown =
+            _members.Where(static member => member.Value.Position.FeedId == 0 || member.Value.ChangeLogLoss == ChangeLogLoss.AtBeginning);
         return _containsWholeReplicaSet([.. unknown.Select(static member => member.Key)])
             ? default
             : ChangeLogServer.StartOfCurrentProcessRun;
     }
 
-    private bool HasReadPastLatestLoss(Member member, FeedState feed) =>
-        !member.IsBehind && (member.Loss != LogLoss.None || feed.DeliveredUpToTimestamp > _lastLossAt);
+    private bool HasReadPastMissedEntries(Member member, FeedState feed) =>
+        !member.HasUnreadLogEntries
+            && (member.ChangeLogLoss != ChangeLogLoss.None || feed.ChangesDeliveredUpToTimestamp > _lastMissedEntriesAt);
 
     private void RecordMissedEntries(Member member, long now)
     {
-        if (member.Loss == LogLoss.None)
+        if (member.ChangeLogLoss == ChangeLogLoss.None)
         {
-            member.Loss = member.Position.Feed == 0 ? LogLoss.AtBeginning : LogLoss.AfterPosition;
+            member.ChangeLogLoss = member.Position.FeedId == 0 ? ChangeLogLoss.AtBeginning : ChangeLogLoss.AfterPosition;
         }
 
-        _lastLossAt = now;
+        _lastMissedEntriesAt = now;
     }
 
-    private void ClearLosses()
+    private void ClearMissedEntryFlags()
     {
-        foreach (var (nodeId, member) in _members.Where(static member => member.Value.Loss != LogLoss.None).ToList())
+        foreach (var (nodeId, member) in _members.Where(static member => member.Value.ChangeLogLoss != ChangeLogLoss.None).ToList())
         {
-            member.Loss = LogLoss.None;
+            member.ChangeLogLoss = ChangeLogLoss.None;
             if (member.HasLeft)
             {
                 _members.Remove(nodeId);
@@ -218,18 +224,19 @@ internal sealed class StreamCursor
         internal FeedPosition Position { get; set; }
 
         /// <summary>
-        /// The number of the unbroken run of this member's change log entries (<see cref="FeedState.Segment"/>) that the stream last saw.
-        /// If the watch hub's current number differs, the hub has skipped entries, and the stream must fetch them from the member itself.
+        /// The number of the unbroken run of this member's change log entries (<see cref="FeedState.GapFreeSegmentNumber"/>) that the
+        /// stream last saw. If the watch hub's current number differs, the hub has skipped entries, and the stream must fetch them from the
+        /// member itself.
         /// </summary>
-        internal long Segment { get; set; }
+        internal long GapFreeSegmentNumber { get; set; }
 
-        internal bool IsBehind { get; set; }
+        internal bool HasUnreadLogEntries { get; set; }
 
         /// <summary>
         /// Whether the watch stream has missed entries of this member's change log that could hide a write from the client. If so, the
         /// value also says whether the loss was at the beginning of the log or after the stream's position.
         /// </summary>
-        internal LogLoss Loss { get; set; }
+        internal ChangeLogLoss ChangeLogLoss { get; set; }
 
         internal bool IsResponding { get; private set; }
 
@@ -237,11 +244,11 @@ internal sealed class StreamCursor
 
         internal void UpdateFromHub(FeedState feed, bool hasOverflowed)
         {
-            IsBehind |= hasOverflowed || feed.Segment != Segment;
-            Segment = feed.Segment;
+            HasUnreadLogEntries |= hasOverflowed || feed.GapFreeSegmentNumber != GapFreeSegmentNumber;
+            GapFreeSegmentNumber = feed.GapFreeSegmentNumber;
             IsResponding = feed.IsResponding;
             HasLeft = false;
-            Position = IsBehind ? Position : feed.Position;
+            Position = HasUnreadLogEntries ? Position : feed.Position;
         }
 
         internal void MarkAsLeft()

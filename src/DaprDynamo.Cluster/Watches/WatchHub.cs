@@ -36,8 +36,8 @@ internal sealed class WatchHub(NodeContext node)
     private readonly AsyncPulse _pollingStarted = new(node.Time);
     private volatile ImmutableSortedDictionary<string, FeedState> _feeds = NoFeeds;
     private volatile bool _isPollingLogs;
-    private volatile bool _isInterrupted;
-    private long _lastSegmentId;
+    private volatile bool _isDisconnectedFromCluster;
+    private long _lastFeedSegmentId;
     private long _lastWatchRemovedAt;
 
     /// <summary>Raised when a watch is added, so that the <see cref="ChangeFeedFollower"/> starts.</summary>
@@ -58,14 +58,14 @@ internal sealed class WatchHub(NodeContext node)
     internal ImmutableSortedDictionary<string, FeedState> Feeds => _feeds;
 
     /// <summary>Whether watches would miss changes, because this node has left the cluster or reaches too few members.</summary>
-    internal bool IsInterrupted => _isInterrupted;
+    internal bool IsDisconnectedFromCluster => _isDisconnectedFromCluster;
 
     /// <summary>Registers a watch. Dispose the returned object to unregister it.</summary>
     /// <param name="watch">The watch.</param>
-    /// <param name="bytes">The key or key prefix that it watches.</param>
-    internal IDisposable Add(ChangeWatch watch, ReadOnlyMemory<byte> bytes)
+    /// <param name="keyOrPrefix">The key or key prefix that it watches.</param>
+    internal IDisposable Add(ChangeWatch watch, ReadOnlyMemory<byte> keyOrPrefix)
     {
-        var copy = bytes.ToArray();
+        var copy = keyOrPrefix.ToArray();
         lock (_lock)
         {
             _index.Add(watch, copy, isPrefix: watch is PrefixWatch);
@@ -80,7 +80,7 @@ internal sealed class WatchHub(NodeContext node)
     /// Completes once this node is polling the members' change logs. Add a watch first, because polling starts only while there is one.
     /// </summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    internal async Task WhenPollingLogsAsync(CancellationToken cancellationToken)
+    internal async Task WaitUntilLogPollingStartsAsync(CancellationToken cancellationToken)
     {
         while (!_isPollingLogs)
         {
@@ -88,11 +88,11 @@ internal sealed class WatchHub(NodeContext node)
         }
     }
 
-    internal BufferedChanges Take(PrefixWatch watch)
+    internal BufferedChanges TakeBufferedChanges(PrefixWatch watch)
     {
         lock (_lock)
         {
-            return new(watch.Take(), _feeds);
+            return new(watch.TakeBufferedChanges(), _feeds);
         }
     }
 
@@ -117,27 +117,27 @@ internal sealed class WatchHub(NodeContext node)
 
             _feeds = NoFeeds;
             _isPollingLogs = false;
-            _isInterrupted = false;
+            _isDisconnectedFromCluster = false;
             return true;
         }
     }
 
     /// <summary>
-    /// Updates the set of members whose change logs are followed. Also sets <see cref="IsInterrupted"/> if this node is not serving or
-    /// reaches fewer than half of them.
+    /// Updates the set of members whose change logs are followed. Also sets <see cref="IsDisconnectedFromCluster"/> if this node is not
+    /// serving or reaches fewer than half of them.
     /// </summary>
-    internal void UpdateMembers(ImmutableArray<string> present, bool isServing)
+    internal void UpdateMembers(ImmutableArray<string> memberIds, bool isServing)
     {
         lock (_lock)
         {
-            var hadSameMembers = _feeds.Count == present.Length && present.All(_feeds.ContainsKey);
-            _feeds = NoFeeds.AddRange(present.Select(id => KeyValuePair.Create(id, _feeds.GetValueOrDefault(id) ?? new(default, 0))));
+            var hadSameMembers = _feeds.Count == memberIds.Length && memberIds.All(_feeds.ContainsKey);
+            _feeds = NoFeeds.AddRange(memberIds.Select(id => KeyValuePair.Create(id, _feeds.GetValueOrDefault(id) ?? new(default, 0))));
             var reachable = _feeds.Values.Count(IsReachable);
-            var wasInterrupted = _isInterrupted;
-            _isInterrupted = !isServing || reachable * 2 < present.Length;
-            if (!hadSameMembers || wasInterrupted != _isInterrupted)
+            var wasInterrupted = _isDisconnectedFromCluster;
+            _isDisconnectedFromCluster = !isServing || reachable * 2 < memberIds.Length;
+            if (!hadSameMembers || wasInterrupted != _isDisconnectedFromCluster)
             {
-                WakeAll();
+                WakeAllWatches();
             }
         }
     }
@@ -150,15 +150,15 @@ internal sealed class WatchHub(NodeContext node)
     {
         lock (_lock)
         {
-            _lastSegmentId++;
-            _feeds = _feeds.SetItem(nodeId, new(tail, _lastSegmentId));
-            WakeAll();
+            _lastFeedSegmentId++;
+            _feeds = _feeds.SetItem(nodeId, new(tail, _lastFeedSegmentId));
+            WakeAllWatches();
         }
     }
 
     /// <summary>Offers the next page of a member's log to the watches.</summary>
     /// <exception cref="InvalidDataException">The entries are malformed.</exception>
-    internal void OnPage(string nodeId, ChangesRead page, long requestedAt)
+    internal void OnChangeLogPage(string nodeId, ChangesRead page, long requestedAt)
     {
         lock (_lock)
         {
@@ -168,8 +168,10 @@ internal sealed class WatchHub(NodeContext node)
             }
 
             OfferEntriesToWatches([nodeId], page.Changes.Span);
-            var completeAt = page.HasMore ? feed.DeliveredUpToTimestamp : requestedAt;
-            _feeds = _feeds.SetItem(nodeId, new(new(page.Feed, page.UpTo), feed.Segment) { DeliveredUpToTimestamp = completeAt });
+            var completeAt = page.HasMore ? feed.ChangesDeliveredUpToTimestamp : requestedAt;
+            _feeds = _feeds.SetItem(
+                nodeId,
+                new(new(page.FeedId, page.LastScannedEntry), feed.GapFreeSegmentNumber) { ChangesDeliveredUpToTimestamp = completeAt });
         }
     }
 
@@ -185,7 +187,8 @@ internal sealed class WatchHub(NodeContext node)
     }
 
     private bool IsReachable(FeedState feed) =>
-        feed.Segment != 0 && (feed.FailingSince is not { } since || node.Time.GetElapsedTime(since) < FailureTimeUntilUnreachable);
+        feed.GapFreeSegmentNumber != 0
+            && (feed.FailingSince is not { } since || node.Time.GetElapsedTime(since) < FailureTimeUntilUnreachable);
 
     private void OfferEntriesToWatches(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
     {
@@ -209,7 +212,7 @@ internal sealed class WatchHub(NodeContext node)
         }
     }
 
-    private void WakeAll()
+    private void WakeAllWatches()
     {
         foreach (var watch in _watches)
         {

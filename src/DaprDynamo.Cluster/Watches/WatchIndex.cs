@@ -7,17 +7,17 @@ namespace DaprDynamo.Cluster.Watches;
 /// </summary>
 internal sealed class WatchIndex
 {
-    private readonly Dictionary<byte[], List<ChangeWatch>> _keys = new(BytesComparer.Instance);
-    private readonly SortedDictionary<int, Dictionary<byte[], List<ChangeWatch>>> _prefixes = [];
+    private readonly Dictionary<byte[], List<ChangeWatch>> _watchesByKey = new(BytesComparer.Instance);
+    private readonly SortedDictionary<int, Dictionary<byte[], List<ChangeWatch>>> _prefixWatchesByLength = [];
 
     internal void Add(ChangeWatch watch, byte[] bytes, bool isPrefix)
     {
-        if (isPrefix && !_prefixes.ContainsKey(bytes.Length))
+        if (isPrefix && !_prefixWatchesByLength.ContainsKey(bytes.Length))
         {
-            _prefixes.Add(bytes.Length, new(BytesComparer.Instance));
+            _prefixWatchesByLength.Add(bytes.Length, new(BytesComparer.Instance));
         }
 
-        var all = isPrefix ? _prefixes[bytes.Length] : _keys;
+        var all = isPrefix ? _prefixWatchesByLength[bytes.Length] : _watchesByKey;
         ref var watches = ref CollectionsMarshal.GetValueRefOrAddDefault(all, bytes, out _);
         watches ??= new(capacity: 1);
         watches.Add(watch);
@@ -25,7 +25,7 @@ internal sealed class WatchIndex
 
     internal void Remove(ChangeWatch watch, byte[] bytes, bool isPrefix)
     {
-        var all = isPrefix ? _prefixes[bytes.Length] : _keys;
+        var all = isPrefix ? _prefixWatchesByLength[bytes.Length] : _watchesByKey;
         var watches = all[bytes];
         watches.Remove(watch);
         if (watches.Count == 0)
@@ -35,7 +35,7 @@ internal sealed class WatchIndex
 
         if (isPrefix && all.Count == 0)
         {
-            _prefixes.Remove(bytes.Length);
+            _prefixWatchesByLength.Remove(bytes.Length);
         }
     }
 
@@ -44,12 +44,12 @@ internal sealed class WatchIndex
     /// <param name="found">Receives the watches.</param>
     internal void Find(ReadOnlySpan<byte> key, List<ChangeWatch> found)
     {
-        if (_keys.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var watches))
+        if (_watchesByKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var watches))
         {
             found.AddRange(watches);
         }
 
-        foreach (var (length, prefixes) in _prefixes)
+        foreach (var (length, prefixes) in _prefixWatchesByLength)
         {
             if (length > key.Length)
             {

@@ -25,7 +25,7 @@ public sealed record CopySources(int RequiredTransferCount, ImmutableArray<CopyS
     /// Whether the partition is fully copied: at least <see cref="RequiredTransferCount"/> of its existing replicas have transferred all
     /// their data.
     /// </summary>
-    public bool IsComplete => Sources.Count(source => source.IsTransferComplete) >= RequiredTransferCount;
+    public bool HasEnoughCompletedTransfers => Sources.Count(source => source.IsTransferComplete) >= RequiredTransferCount;
 
     /// <summary>Creates the state for a member that starts to copy a partition: no existing replica has transferred its data yet.</summary>
     /// <param name="members">All member records.</param>

@@ -99,17 +99,17 @@ public sealed record MemberRecord(
     string NodeId, Uri Address, string Zone, MemberState State, ulong Incarnation, ulong Version, ImmutableArray<Token> Tokens)
 {
     /// <summary>The newest <see cref="Feature"/> that this release supports.</summary>
-    public const Feature NewestFeature = Feature.Receipts;
+    public const Feature NewestFeatureOfThisRelease = Feature.Receipts;
 
     // The bit layout of Version, which uses only 53 bits so that a JSON number holds it exactly. From high to low: 11 bits count the
     // member's restarts with an empty disk (the disk generation), 14 bits count the record's updates within that generation, and 28 bits
     // hold a hash of the record's content (the fingerprint).
     private const int FingerprintBits = 28;
-    private const int ChangeCounterBits = 14;
+    private const int UpdateCounterBitCount = 14;
     private const ulong FingerprintMask = (1UL << FingerprintBits) - 1;
 
     /// <summary>The phase of this member's ring change, if one is in progress.</summary>
-    public ChangePhase Phase { get; init; }
+    public ChangePhase RingChangePhase { get; init; }
 
     /// <summary>The tokens that the member will own after its ring change. Empty if it has no change in progress or is leaving.</summary>
     public ImmutableArray<Token> TokensAfterRingChange { get; init; } = [];
@@ -118,7 +118,7 @@ public sealed record MemberRecord(
     /// For each token (ring position) of this member, the member that inherits the token when this member leaves. The list is kept after
     /// this member has left, because some time passes before the successors add the tokens to their own member records.
     /// </summary>
-    public ImmutableArray<TokenTransfer> Successors { get; init; } = [];
+    public ImmutableArray<TokenTransfer> TokenSuccessors { get; init; } = [];
 
     /// <summary>The ID of the dead member that this member replaces, or will replace when it joins; null for none.</summary>
     public string? Replaces { get; init; }
@@ -156,7 +156,7 @@ public sealed record MemberRecord(
     public ulong RingChangeStepCount { get; init; }
 
     /// <summary>The member's disk generation. It increases whenever the member restarts with an empty disk.</summary>
-    public ulong DiskGeneration => Version >> (FingerprintBits + ChangeCounterBits);
+    public ulong DiskGeneration => Version >> (FingerprintBits + UpdateCounterBitCount);
 
     /// <summary>
     /// A counter that increases with every update of this member record, even across the loss of the member's disk. It is stored in the
@@ -190,7 +190,8 @@ public sealed record MemberRecord(
     /// Returns a copy for a member that has restarted with an empty disk. The copy has the first version of the next
     /// <see cref="DiskGeneration"/>, which is higher than every version that the member used with its lost disk.
     /// </summary>
-    public MemberRecord WithNextDiskGeneration() => this with { Version = (DiskGeneration + 1) << (FingerprintBits + ChangeCounterBits) };
+    public MemberRecord WithNextDiskGeneration() =>
+        this with { Version = (DiskGeneration + 1) << (FingerprintBits + UpdateCounterBitCount) };
 
     /// <summary>
     /// Returns a copy of this member record in which the low bits of the version hold a hash of the record's content (the fingerprint).

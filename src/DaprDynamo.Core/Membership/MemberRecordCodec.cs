@@ -26,7 +26,7 @@ public static class MemberRecordCodec
         writer.Write(record.Address.ToString());
         writer.Write(record.Zone);
         writer.Write((byte)record.State);
-        writer.Write((byte)record.Phase);
+        writer.Write((byte)record.RingChangePhase);
         writer.Write(record.IsRemoved);
         writer.Write(record.Incarnation);
         writer.Write(record.Version);
@@ -35,8 +35,8 @@ public static class MemberRecordCodec
         writer.Write(record.ReplacedMemberIncarnation);
         Write(writer, record.Tokens);
         Write(writer, record.TokensAfterRingChange);
-        writer.Write7BitEncodedInt(record.Successors.Length);
-        foreach (var transfer in record.Successors)
+        writer.Write7BitEncodedInt(record.TokenSuccessors.Length);
+        foreach (var transfer in record.TokenSuccessors)
         {
             writer.Write(transfer.SuccessorId);
             Write(writer, transfer.Token);
@@ -91,9 +91,9 @@ public static class MemberRecordCodec
 
             var record = new MemberRecord(nodeId, address, zone, state, incarnation, version, tokens)
             {
-                Phase = phase,
+                RingChangePhase = phase,
                 TokensAfterRingChange = nextTokens,
-                Successors = successors,
+                TokenSuccessors = successors,
                 Replaces = replaces.Length == 0 ? null : replaces,
                 ReplacedMemberIncarnation = replacesIncarnation,
                 IsRemoved = isRemoved,

@@ -25,7 +25,7 @@ public static class RingPlans
         return newcomer.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
-            Phase = ChangePhase.Copying,
+            RingChangePhase = ChangePhase.Copying,
             TokensAfterRingChange = TokenClaim.ChooseTokensForJoin(space, replicas, others, newcomer.NodeId, newcomer.Zone),
             Replaces = null,
         };
@@ -44,7 +44,7 @@ public static class RingPlans
         return newcomer.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
-            Phase = ChangePhase.Copying,
+            RingChangePhase = ChangePhase.Copying,
             TokensAfterRingChange = [.. dead.Tokens.Select(token => token with { OwnershipVersion = token.OwnershipVersion + 1 })],
             Replaces = deadId,
             ReplacedMemberIncarnation = records.Single(record => record.NodeId == deadId).Incarnation,
@@ -73,8 +73,8 @@ public static class RingPlans
         return leaver.WithNextRingChangeStep() with
         {
             State = MemberState.Leaving,
-            Phase = ChangePhase.Copying,
-            Successors =
+            RingChangePhase = ChangePhase.Copying,
+            TokenSuccessors =
             [
                 .. from successor in LeavePlan.AssignPartitionsToSuccessors(space, replicas, members, leaver.NodeId)
                    from token in successor.Tokens
@@ -95,8 +95,8 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(dead);
         var resolved = dead switch
         {
-            { State: not MemberState.Ready } or { Phase: ChangePhase.None } => dead,
-            { Phase: ChangePhase.Copying } => AbortRingChange(dead),
+            { State: not MemberState.Ready } or { RingChangePhase: ChangePhase.None } => dead,
+            { RingChangePhase: ChangePhase.Copying } => AbortRingChange(dead),
             _ => FinishRingChange(dead),
         };
         // Mark the member as removed. Also reset its count of ring change steps, which increased above if its own ring change had to be
@@ -107,7 +107,8 @@ public static class RingPlans
         return removed.State switch
         {
             MemberState.New or MemberState.Pending =>
-                removed.WithNextRingChangeStep() with { State = MemberState.Left, Phase = ChangePhase.None, TokensAfterRingChange = [] },
+                removed.WithNextRingChangeStep() with { State =
+                    MemberState.Left, RingChangePhase = ChangePhase.None, TokensAfterRingChange = [] },
             MemberState.Leaving => removed.WithNextRingChangeStep(),
             _ => Leave(space, replicas, [.. records.Where(record => record.NodeId != dead.NodeId), resolved], removed),
         };
@@ -136,7 +137,7 @@ public static class RingPlans
             Incarnation = successor.ReplacedMemberIncarnation + 2,
             Tokens = [],
             TokensAfterRingChange = [],
-            Phase = ChangePhase.None,
+            RingChangePhase = ChangePhase.None,
         };
     }
 
@@ -181,7 +182,7 @@ public static class RingPlans
         var claimed = ring.Single(member => member.NodeId == newOwnerId).Tokens;
         return records.Single(record => record.NodeId == newOwnerId).WithNextRingChangeStep() with
         {
-            Phase = ChangePhase.Copying,
+            RingChangePhase = ChangePhase.Copying,
             TokensAfterRingChange = NewestTokenPerPosition(own.Concat(claimed)),
         };
     }
@@ -209,7 +210,7 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(changing);
         return changing.WithNextRingChangeStep() with
         {
-            Phase = ChangePhase.Switched,
+            RingChangePhase = ChangePhase.Switched,
             State = changing.State == MemberState.Pending ? MemberState.Ready : changing.State,
         };
     }
@@ -220,7 +221,7 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(changing);
         var done = changing.WithNextRingChangeStep() with
         {
-            Phase =
+            RingChangePhase =
             ChangePhase.None,
             TokensAfterRingChange = [],
             Tokens = changing.TokensAfterRingChange
@@ -238,9 +239,9 @@ public static class RingPlans
         return changing.WithNextRingChangeStep() with
         {
             State = changing.State == MemberState.Pending ? MemberState.New : MemberState.Ready,
-            Phase = ChangePhase.None,
+            RingChangePhase = ChangePhase.None,
             TokensAfterRingChange = [],
-            Successors = [],
+            TokenSuccessors = [],
             Replaces = changing.State == MemberState.Pending ? changing.Replaces : null,
             ReplacedMemberIncarnation = 0,
             IsRemoved = false,
@@ -257,12 +258,12 @@ public static class RingPlans
     public static MemberRecord? AdoptTransferredTokens(IReadOnlyCollection<MemberRecord> records, MemberRecord successor)
     {
         ArgumentNullException.ThrowIfNull(successor);
-        if (successor.State != MemberState.Ready || successor.Phase != ChangePhase.None)
+        if (successor.State != MemberState.Ready || successor.RingChangePhase != ChangePhase.None)
         {
             return null;
         }
 
-        var inherited = records.Where(record => record.State == MemberState.Left).SelectMany(record => record.Successors)
+        var inherited = records.Where(record => record.State == MemberState.Left).SelectMany(record => record.TokenSuccessors)
             .Where(transfer => transfer.SuccessorId == successor.NodeId && !IsTokenAdopted(transfer, successor))
             .Select(transfer => transfer.Token).ToList();
         return inherited.Count == 0
@@ -278,7 +279,7 @@ public static class RingPlans
     public static string? FindSuccessorWithUnadoptedTokens(IReadOnlyCollection<MemberRecord> records, MemberRecord departed)
     {
         ArgumentNullException.ThrowIfNull(departed);
-        foreach (var transfer in departed.Successors)
+        foreach (var transfer in departed.TokenSuccessors)
         {
             var successor = records.FirstOrDefault(record => record.NodeId == transfer.SuccessorId);
             if (successor is { State: MemberState.Ready or MemberState.Leaving } && !IsTokenAdopted(transfer, successor))

@@ -54,25 +54,25 @@ public sealed class RingTransition
     {
         ArgumentNullException.ThrowIfNull(records);
         var from = PlacementOf(_ => false);
-        if (records.All(record => record.Phase == ChangePhase.None))
+        if (records.All(record => record.RingChangePhase == ChangePhase.None))
         {
             return new(from, from, from);
         }
 
         var to = PlacementOf(_ => true);
-        if (records.All(record => record.Phase != ChangePhase.Switched))
+        if (records.All(record => record.RingChangePhase != ChangePhase.Switched))
         {
             return new(from, serving: from, to);
         }
 
-        if (records.All(record => record.Phase != ChangePhase.Copying))
+        if (records.All(record => record.RingChangePhase != ChangePhase.Copying))
         {
             return new(from, serving: to, to);
         }
 
         // Build a third ring for reads, because several ring changes are in progress in different phases. This ring includes only the
         // changes that have finished copying their data (the Switched phase).
-        return new(from, PlacementOf(record => record.Phase == ChangePhase.Switched), to);
+        return new(from, PlacementOf(record => record.RingChangePhase == ChangePhase.Switched), to);
 
         Placement PlacementOf(Func<MemberRecord, bool> isApplied) => Placement.Of(space, replicas, RingMembersOf(records, isApplied));
     }
@@ -87,7 +87,7 @@ public sealed class RingTransition
         foreach (var record in records.Where(record => IsInRing(record, isChangeApplied)))
         {
             var claims = new Dictionary<int, uint>();
-            foreach (var token in record.Phase != ChangePhase.None && isChangeApplied(record)
+            foreach (var token in record.RingChangePhase != ChangePhase.None && isChangeApplied(record)
                 ? record.TokensAfterRingChange
                 : record.Tokens)
             {
@@ -97,7 +97,7 @@ public sealed class RingTransition
             tokens.Add(record.NodeId, (record.Zone, claims));
         }
 
-        foreach (var transfer in records.Where(record => HasLeft(record, isChangeApplied)).SelectMany(record => record.Successors))
+        foreach (var transfer in records.Where(record => HasLeft(record, isChangeApplied)).SelectMany(record => record.TokenSuccessors))
         {
             if (tokens.TryGetValue(transfer.SuccessorId, out var successor))
             {
@@ -106,7 +106,7 @@ public sealed class RingTransition
         }
 
         foreach (var record in records.Where(record => record.Replaces is not null && IsInRing(record, isChangeApplied)
-            && (record.Phase == ChangePhase.None || isChangeApplied(record))))
+            && (record.RingChangePhase == ChangePhase.None || isChangeApplied(record))))
         {
             if (records.Any(other => other.NodeId == record.Replaces && other.Incarnation <= record.ReplacedMemberIncarnation))
             {
@@ -119,17 +119,17 @@ public sealed class RingTransition
 
     private static bool IsInRing(MemberRecord record, Func<MemberRecord, bool> isChangeApplied) => record.State switch
     {
-        MemberState.Pending => record.Phase != ChangePhase.None && isChangeApplied(record),
+        MemberState.Pending => record.RingChangePhase != ChangePhase.None && isChangeApplied(record),
         // A Ready member is in the ring, unless it is still joining and its join is not treated as finished. A joining member is recognized
         // by its lack of tokens: it becomes Ready when reads switch to it, but gets its tokens only when the join finishes.
-        MemberState.Ready => record.Phase == ChangePhase.None || isChangeApplied(record) || !record.Tokens.IsEmpty,
-        MemberState.Leaving => record.Phase == ChangePhase.None || !isChangeApplied(record),
+        MemberState.Ready => record.RingChangePhase == ChangePhase.None || isChangeApplied(record) || !record.Tokens.IsEmpty,
+        MemberState.Leaving => record.RingChangePhase == ChangePhase.None || !isChangeApplied(record),
         _ => false,
     };
 
     private static bool HasLeft(MemberRecord record, Func<MemberRecord, bool> isChangeApplied) =>
         record.State == MemberState.Left
-            || (record.State == MemberState.Leaving && record.Phase != ChangePhase.None && isChangeApplied(record));
+            || (record.State == MemberState.Leaving && record.RingChangePhase != ChangePhase.None && isChangeApplied(record));
 
     private static ImmutableArray<Token> ToTokens(Dictionary<int, uint> claims) =>
         [.. claims.Select(claim => new Token(claim.Key, claim.Value)).Order()];

@@ -24,7 +24,7 @@ public readonly record struct Ballot(ulong Number, ulong ProposerId) : IComparab
     /// Whether this ballot has the maximum proposer ID, which makes it the highest of all ballots with the same ballot number. No proposer
     /// uses such a ballot; an acceptor promises it only to reject all lower ones.
     /// </summary>
-    public bool IsHighestWithNumber => ProposerId == ulong.MaxValue;
+    public bool HasMaxProposerId => ProposerId == ulong.MaxValue;
 
     /// <summary>Orders ballots by number, then proposer.</summary>
     public int CompareTo(Ballot other) => Number == other.Number ? ProposerId.CompareTo(other.ProposerId) : Number.CompareTo(other.Number);

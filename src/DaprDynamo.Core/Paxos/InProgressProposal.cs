@@ -21,7 +21,7 @@ public static class InProgressProposal
         ArgumentNullException.ThrowIfNull(registerOf);
         var replicas = replicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal);
         List<Register> registers = [.. replicas.Select(registerOf).OfType<Register>()];
-        var committed = registers.Select(static register => register.Committed).DefaultIfEmpty().Max();
+        var committed = registers.Select(static register => register.LastCommittedProposalId).DefaultIfEmpty().Max();
         return registers
             .Select(static register => register.Accepted)
             .OfType<Proposal>()

@@ -9,21 +9,21 @@ namespace DaprDynamo.Core.Paxos;
 public static class Majority
 {
     /// <summary>Returns whether the selected members form a majority of every one of a key's replica sets.</summary>
-    /// <param name="groups">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
+    /// <param name="replicaSets">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
     /// <param name="includes">Selects the members to count, by node ID.</param>
-    public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> groups, Func<string, bool> includes) =>
-        IsReachedBy(groups, includes, needed: 1);
+    public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> replicaSets, Func<string, bool> includes) =>
+        IsReachedBy(replicaSets, includes, quorumSize: 1);
 
     /// <summary>
     /// Returns whether the selected members form both a majority and a write quorum of every one of a key's replica sets.
     /// </summary>
-    /// <param name="groups">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
+    /// <param name="replicaSets">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
     /// <param name="includes">Selects the members to count, by node ID.</param>
-    /// <param name="needed">The write quorum. A replica set with fewer members than this needs all of them.</param>
-    public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> groups, Func<string, bool> includes, int needed)
+    /// <param name="quorumSize">The write quorum. A replica set with fewer members than this needs all of them.</param>
+    public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> replicaSets, Func<string, bool> includes, int quorumSize)
     {
         ArgumentNullException.ThrowIfNull(includes);
-        foreach (var group in groups)
+        foreach (var group in replicaSets)
         {
             var count = 0;
             foreach (var nodeId in group)
@@ -31,7 +31,7 @@ public static class Majority
                 count += includes(nodeId) ? 1 : 0;
             }
 
-            if (count * 2 <= group.Length || count < Math.Min(needed, group.Length))
+            if (count * 2 <= group.Length || count < Math.Min(quorumSize, group.Length))
             {
                 return false;
             }

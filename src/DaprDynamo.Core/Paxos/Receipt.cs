@@ -21,7 +21,8 @@ public readonly record struct Receipt(ulong RequestId, Dot? Write)
 
     /// <summary>
     /// Whether the request is known to have been executed, but its outcome is unknown. That is the case if the stored outcome is corrupt,
-    /// or if the request ID is shared by several identical operations of a batch (<see cref="RequestIdentity.DuplicateGroupId"/>).
+    /// or if the request ID is shared by several identical operations of a batch
+    /// (<see cref="RequestIdentity.IdenticalOperationsGroupId"/>).
     /// </summary>
     public bool IsOutcomeUnknown { get; init; }
 

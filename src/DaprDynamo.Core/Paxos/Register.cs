@@ -13,12 +13,14 @@ public sealed record Register
     public static readonly Register Empty = new();
 
     /// <summary>The highest promised ballot.</summary>
-    public Ballot Promised { get; init; }
+    public Ballot PromisedBallot { get; init; }
 
     /// <summary>The ID of the newest proposal that this replica has committed, that is, merged into its stored record of the key.</summary>
-    public ProposalId Committed { get; init; }
+    public ProposalId LastCommittedProposalId { get; init; }
 
-    /// <summary>The accepted proposal, which may or may not be chosen; null for none. Always newer than <see cref="Committed"/>.</summary>
+    /// <summary>
+    /// The accepted proposal, which may or may not be chosen; null for none. Always newer than <see cref="LastCommittedProposalId"/>.
+    /// </summary>
     public Proposal? Accepted { get; init; }
 
     /// <summary>
@@ -26,7 +28,7 @@ public sealed record Register
     /// prevents the node from reusing an ID. It is 0 until the node first runs Paxos phase 1 for the key. Other nodes that receive this
     /// register ignore the value.
     /// </summary>
-    public ulong ActorEpoch { get; init; }
+    public ulong LocalActorEpoch { get; init; }
 
     /// <summary>
     /// The receipts (stored outcomes of idempotent writes) from the latest committed proposal that contained receipts. They are kept so
@@ -43,18 +45,18 @@ public sealed record Register
     /// <param name="ballotNumberFloor">The highest ballot number that any deleted register on this node had promised; 0 if none was
     /// deleted.</param>
     public static Register ForKeyWithoutRegister(ulong ballotNumberFloor) =>
-        ballotNumberFloor == 0 ? Empty : new() { Promised = Ballot.HighestWithNumber(ballotNumberFloor) };
+        ballotNumberFloor == 0 ? Empty : new() { PromisedBallot = Ballot.HighestWithNumber(ballotNumberFloor) };
 
     /// <summary>Phase 1: promises a ballot.</summary>
     /// <returns>The next state; null if a higher ballot is promised.</returns>
     public Register? Promise(Ballot ballot)
     {
-        if (ballot < Promised)
+        if (ballot < PromisedBallot)
         {
             return null;
         }
 
-        return ballot == Promised ? this : this with { Promised = ballot };
+        return ballot == PromisedBallot ? this : this with { PromisedBallot = ballot };
     }
 
     /// <summary>
@@ -65,8 +67,8 @@ public sealed record Register
     public Register? Accept(Proposal proposal)
     {
         ArgumentNullException.ThrowIfNull(proposal);
-        var newest = Accepted?.Id ?? Committed;
-        if (proposal.Id.Ballot != Promised || proposal.Id < newest)
+        var newest = Accepted?.Id ?? LastCommittedProposalId;
+        if (proposal.Id.Ballot != PromisedBallot || proposal.Id < newest)
         {
             return null;
         }
@@ -80,7 +82,7 @@ public sealed record Register
     /// </summary>
     public Register Commit(ProposalId id, ImmutableArray<Receipt> receipts) => this with
     {
-        Committed = id > Committed ? id : Committed,
+        LastCommittedProposalId = id > LastCommittedProposalId ? id : LastCommittedProposalId,
         Accepted = Accepted?.Id > id ? Accepted : null,
         Receipts = ReceiptsAfterCommit(id, receipts),
     };
@@ -97,20 +99,20 @@ public sealed record Register
             return this;
         }
 
-        var committed = other.Committed > Committed ? other.Committed : Committed;
+        var committed = other.LastCommittedProposalId > LastCommittedProposalId ? other.LastCommittedProposalId : LastCommittedProposalId;
         var accepted = Accepted is null || other.Accepted?.Id > Accepted.Id ? other.Accepted : Accepted;
         return this with
         {
-            Promised = other.Promised > Promised ? other.Promised : Promised,
-            Committed = committed,
+            PromisedBallot = other.PromisedBallot > PromisedBallot ? other.PromisedBallot : PromisedBallot,
+            LastCommittedProposalId = committed,
             Accepted = accepted?.Id > committed ? accepted : null,
-            Receipts = ReceiptsAfterCommit(other.Committed, other.Receipts),
+            Receipts = ReceiptsAfterCommit(other.LastCommittedProposalId, other.Receipts),
         };
     }
 
     /// <summary>Invalidates all ballots promised so far, so that the next proposer must run phase 1.</summary>
     public Register InvalidateBallots() =>
-        Promised.IsHighestWithNumber ? this : this with { Promised = Ballot.HighestWithNumber(Promised.Number) };
+        PromisedBallot.HasMaxProposerId ? this : this with { PromisedBallot = Ballot.HighestWithNumber(PromisedBallot.Number) };
 
     /// <summary>
     /// Returns the receipts (stored outcomes of idempotent writes) that this Paxos state keeps after it applies a commit. It keeps only the
@@ -120,7 +122,7 @@ public sealed record Register
     /// </summary>
     private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts)
     {
-        var newer = id > Committed ? receipts : Receipts;
+        var newer = id > LastCommittedProposalId ? receipts : Receipts;
         return newer.All(static receipt => receipt.HasLegacyFormat) ? LegacyReceipts.Union(Receipts, receipts) : newer;
     }
 }

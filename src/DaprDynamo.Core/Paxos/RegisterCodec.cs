@@ -24,9 +24,9 @@ public static class RegisterCodec
             : CurrentFormat;
         var to = new ArrayBufferWriter<byte>(512);
         to.Write([format]);
-        Write(to, register.Promised);
-        Write(to, register.Committed);
-        Varint.Write(to, register.ActorEpoch);
+        Write(to, register.PromisedBallot);
+        Write(to, register.LastCommittedProposalId);
+        Varint.Write(to, register.LocalActorEpoch);
         Write(to, register.Receipts, format);
         if (register.Accepted is { } accepted)
         {
@@ -53,9 +53,9 @@ public static class RegisterCodec
             var offset = 1;
             var register = new Register
             {
-                Promised = ReadBallot(bytes.Span, ref offset),
-                Committed = ReadProposalId(bytes.Span, ref offset),
-                ActorEpoch = Varint.Read(bytes.Span, ref offset),
+                PromisedBallot = ReadBallot(bytes.Span, ref offset),
+                LastCommittedProposalId = ReadProposalId(bytes.Span, ref offset),
+                LocalActorEpoch = Varint.Read(bytes.Span, ref offset),
                 Receipts = ReadReceipts(bytes.Span, ref offset),
             };
             if (offset == bytes.Length)

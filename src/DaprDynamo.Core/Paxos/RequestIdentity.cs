@@ -38,7 +38,7 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     /// operations differ only by their order, so if a client retries only some of them, the node cannot tell which ones. An outcome stored
     /// under this shared ID lets the node detect such a retry and report it as ambiguous.
     /// </summary>
-    public ulong DuplicateGroupId { get; init; }
+    public ulong IdenticalOperationsGroupId { get; init; }
 
     /// <summary>Whether the request is idempotent.</summary>
     public bool IsIdempotent => Id != 0;
@@ -47,7 +47,8 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     /// The request IDs whose stored outcomes (receipts) must be loaded before <see cref="ClassifyRetry"/> can tell whether this request is
     /// a retry.
     /// </summary>
-    public IEnumerable<ulong> ReceiptLookupIds => new[] { Id, AlternateRequestId, DuplicateGroupId, LegacyId }.Where(static id => id != 0);
+    public IEnumerable<ulong> ReceiptLookupIds =>
+        new[] { Id, AlternateRequestId, IdenticalOperationsGroupId, LegacyId }.Where(static id => id != 0);
 
     /// <summary>
     /// Returns the request's identity as release 0.2.0 computes it. While any member runs that release, the request's outcome is stored
@@ -76,14 +77,15 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
             // An earlier attempt's outcome is stored under the alternate request ID: either that attempt was sent alone and this one is in
             // a batch, or the reverse. Use that outcome to classify this retry. If the batch contains identical operations, report the
             // retry as ambiguous, because the earlier attempt could correspond to any of them.
-            var kind = DuplicateGroupId == 0 ? RetryKindFor(alias) : RetryKind.Ambiguous;
+            var kind = IdenticalOperationsGroupId == 0 ? RetryKindFor(alias) : RetryKind.Ambiguous;
             if (kind != RetryKind.KeyReused)
             {
                 return (kind, alias);
             }
         }
 
-        var isFromOtherBatch = DuplicateGroupId != 0 && find(DuplicateGroupId) is { } group && group != DuplicateGroupReceipt;
+        var isFromOtherBatch = IdenticalOperationsGroupId != 0 && find(IdenticalOperationsGroupId) is { } group
+            && group != DuplicateGroupReceipt;
         return (isFromOtherBatch ? RetryKind.Ambiguous : RetryKind.FirstAttempt, default);
     }
 
@@ -100,13 +102,14 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
             yield return new(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = Fingerprint == 0 ? 0 : expiresAtMs };
         }
 
-        if (DuplicateGroupId != 0)
+        if (IdenticalOperationsGroupId != 0)
         {
             yield return DuplicateGroupReceipt;
         }
     }
 
-    private Receipt DuplicateGroupReceipt => Receipt.WithUnknownOutcome(DuplicateGroupId) with { RequestFingerprint = Fingerprint };
+    private Receipt DuplicateGroupReceipt =>
+        Receipt.WithUnknownOutcome(IdenticalOperationsGroupId) with { RequestFingerprint = Fingerprint };
 
     private RetryKind RetryKindFor(Receipt receipt)
     {

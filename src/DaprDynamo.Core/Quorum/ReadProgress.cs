@@ -17,14 +17,14 @@ public sealed record ReadProgress
 {
     private ReadProgress(int candidates, int needed)
     {
-        CandidateCount = candidates;
+        QueryableNodeCount = candidates;
         RequiredResponses = needed;
     }
 
     /// <summary>
     /// The number of members that this read may query: the key's replicas, plus the fallback members added in place of failed replicas.
     /// </summary>
-    public int CandidateCount { get; private init; }
+    public int QueryableNodeCount { get; private init; }
 
     /// <summary>The number of responses that the read needs.</summary>
     public int RequiredResponses { get; }
@@ -48,8 +48,8 @@ public sealed record ReadProgress
                 return QuorumVerdict.Reached;
             }
 
-            var haveAllFinished = Responses.Length + FailedNodeIds.Length >= CandidateCount;
-            var haveTooManyFailed = CandidateCount - FailedNodeIds.Length < RequiredResponses;
+            var haveAllFinished = Responses.Length + FailedNodeIds.Length >= QueryableNodeCount;
+            var haveTooManyFailed = QueryableNodeCount - FailedNodeIds.Length < RequiredResponses;
             return haveAllFinished || haveTooManyFailed ? QuorumVerdict.OutOfReach : QuorumVerdict.Waiting;
         }
     }
@@ -91,7 +91,7 @@ public sealed record ReadProgress
     }
 
     /// <summary>Adds a fallback as a candidate, to replace a replica that failed.</summary>
-    public ReadProgress WithFallback() => this with { CandidateCount = CandidateCount + 1 };
+    public ReadProgress WithFallbackCandidateAdded() => this with { QueryableNodeCount = QueryableNodeCount + 1 };
 
     /// <summary>Records a member's response. A second response from the same member is ignored.</summary>
     public ReadProgress WithResponse(MemberVersions response)

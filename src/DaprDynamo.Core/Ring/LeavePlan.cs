@@ -36,7 +36,7 @@ internal static class LeavePlan
                 // those, prefer the member with the fewest nearby partitions on the ring (the lowest crowding penalty), and then the one
                 // with the fewest partitions overall.
                 var successor = successors.MinBy(member =>
-                    (ring.PartitionCountOf(member) >= maxFairShare, ring.CrowdingPenalty(
+                    (ring.PartitionCountOf(member) >= maxFairShare, ring.NearbySameOwnerPenalty(
                         partition, member), ring.PartitionCountOf(member), member));
                 ring.Assign(partition, successor);
             }

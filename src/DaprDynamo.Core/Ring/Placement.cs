@@ -16,18 +16,18 @@ public sealed class Placement
     // The cached value of Balance; null until first read. It is computed lazily, because every update of a member record creates a new
     // placement, and the balance is rarely read.
     private RingBalance? _balance;
-    private string? _digest;
+    private string? _cachedDigest;
 
     private Placement(PartitionSpace space, int replicas, ImmutableArray<RingMember> members, ImmutableArray<PreferenceList> lists)
     {
-        Space = space;
+        PartitionSpace = space;
         ReplicationFactor = replicas;
         Members = members;
         _preferenceLists = lists;
     }
 
     /// <summary>The partition space.</summary>
-    public PartitionSpace Space { get; }
+    public PartitionSpace PartitionSpace { get; }
 
     /// <summary>The replication factor, N. A cluster with fewer members stores each partition on all of them.</summary>
     public int ReplicationFactor { get; }
@@ -39,7 +39,7 @@ public sealed class Placement
     public RingBalance Balance => _balance ??= RingBalance.Of(this);
 
     /// <summary>A hash of all preference lists, as 32 hexadecimal digits. Nodes compare it to check that they have the same ring.</summary>
-    public string Digest => _digest ??= DigestOf(this);
+    public string Digest => _cachedDigest ??= DigestOf(this);
 
     /// <summary>Computes the preference lists of all partitions.</summary>
     /// <param name="space">The partition space.</param>
@@ -62,7 +62,7 @@ public sealed class Placement
         }
 
         var (owners, _) = RingOwners.ComputePartitionOwners(space, sorted);
-        var walk = new PreferenceWalk(sorted, owners, replicas);
+        var walk = new PreferenceListBuilder(sorted, owners, replicas);
         return new(space, replicas, sorted, [.. Enumerable.Range(0, space.Count).Select(walk.BuildPreferenceList)]);
     }
 

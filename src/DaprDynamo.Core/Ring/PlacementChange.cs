@@ -43,14 +43,14 @@ public sealed record PlacementChange(ImmutableArray<ReplicaGain> GainedReplicas)
         ArgumentNullException.ThrowIfNull(after);
         return new(
         [
-            .. from partition in Enumerable.Range(0, after.Space.Count)
+            .. from partition in Enumerable.Range(0, after.PartitionSpace.Count)
                let owners = before.PreferenceListOf(partition).ReplicaIds
                from nodeId in after.PreferenceListOf(partition).ReplicaIds
                where !owners.Contains(nodeId)
                select new ReplicaGain(partition, nodeId),
         ])
         {
-            PartitionsWithFewerReplicas = [.. Enumerable.Range(0, after.Space.Count).Where(partition =>
+            PartitionsWithFewerReplicas = [.. Enumerable.Range(0, after.PartitionSpace.Count).Where(partition =>
                 after.PreferenceListOf(partition).ReplicaIds.Length < before.PreferenceListOf(partition).ReplicaIds.Length)],
         };
     }
@@ -62,7 +62,7 @@ public sealed record PlacementChange(ImmutableArray<ReplicaGain> GainedReplicas)
     public static double MinMovesForJoin(Placement after)
     {
         ArgumentNullException.ThrowIfNull(after);
-        return after.Space.Count * (double)Math.Min(after.ReplicationFactor, after.Members.Length) / after.Members.Length;
+        return after.PartitionSpace.Count * (double)Math.Min(after.ReplicationFactor, after.Members.Length) / after.Members.Length;
     }
 
     /// <summary>
@@ -76,6 +76,7 @@ public sealed record PlacementChange(ImmutableArray<ReplicaGain> GainedReplicas)
         ArgumentNullException.ThrowIfNull(before);
         return before.Members.Length <= before.ReplicationFactor
             ? 0
-            : Enumerable.Range(0, before.Space.Count).Count(partition => before.PreferenceListOf(partition).ReplicaIds.Contains(nodeId));
+            : Enumerable.Range(0, before.PartitionSpace.Count).Count(
+                partition => before.PreferenceListOf(partition).ReplicaIds.Contains(nodeId));
     }
 }

@@ -60,7 +60,7 @@ public static class Rebalance
     /// <summary>
     /// Returns how much the ring's imbalance cost falls if a partition moves to a new owner. The cost is a weighted sum of two terms: the
     /// square of each member's number of partitions, and the penalties for owning partitions that are close together
-    /// (<see cref="RingOwners.CrowdingPenalty"/>).
+    /// (<see cref="RingOwners.NearbySameOwnerPenalty"/>).
     /// </summary>
     private static int CostReductionOfMove(RingOwners ring, int partition, int newOwner)
     {
@@ -72,6 +72,6 @@ public static class Rebalance
 
         var byLoad = 2 * (ring.PartitionCountOf(owner) - ring.PartitionCountOf(newOwner) - 1);
         return (LoadCostWeight * byLoad)
-            + (CrowdingCostWeight * (ring.CrowdingPenalty(partition, owner) - ring.CrowdingPenalty(partition, newOwner)));
+            + (CrowdingCostWeight * (ring.NearbySameOwnerPenalty(partition, owner) - ring.NearbySameOwnerPenalty(partition, newOwner)));
     }
 }

@@ -17,7 +17,7 @@ public sealed record RingBalance(double PrimariesMaxToMean, double ReplicasMaxTo
 
         var primaries = placement.Members.ToDictionary(member => member.NodeId, _ => 0, StringComparer.Ordinal);
         var replicas = new Dictionary<string, int>(primaries, StringComparer.Ordinal);
-        for (var partition = 0; partition < placement.Space.Count; partition++)
+        for (var partition = 0; partition < placement.PartitionSpace.Count; partition++)
         {
             var list = placement.PreferenceListOf(partition).ReplicaIds;
             primaries[list[0]]++;

@@ -68,7 +68,7 @@ internal sealed class RingOwners
     /// replicas are the next N distinct owners on the ring, so a repeated owner pushes replicas onto members further along and skews the
     /// load. A nearby partition of another member in the same zone adds a much smaller penalty.
     /// </summary>
-    internal int CrowdingPenalty(int partition, int member)
+    internal int NearbySameOwnerPenalty(int partition, int member)
     {
         const int sameOwner = 1000;
         const int sameZone = 1;
@@ -110,8 +110,8 @@ internal sealed class RingOwners
         };
     }
 
-    private uint OwnershipVersionFor(Dictionary<int, uint> own, int partition) =>
-        own.TryGetValue(partition, out var claim) && claim == _ownershipVersionByPartition[partition]
+    private uint OwnershipVersionFor(Dictionary<int, uint> versionByOwnedPartition, int partition) =>
+        versionByOwnedPartition.TryGetValue(partition, out var claim) && claim == _ownershipVersionByPartition[partition]
             ? claim
             : _ownershipVersionByPartition[partition] + 1;
 

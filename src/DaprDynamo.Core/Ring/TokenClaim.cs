@@ -35,7 +35,7 @@ internal static class TokenClaim
     /// <summary>
     /// Picks the next partition that a joining member takes from one of the most loaded members. The first preference is a partition far
     /// from the joining member's other partitions. The second is a partition whose current owner has other partitions nearby (see
-    /// <see cref="RingOwners.CrowdingPenalty"/>). Ties go to the lowest partition index, which spaces the new tokens evenly.
+    /// <see cref="RingOwners.NearbySameOwnerPenalty"/>). Ties go to the lowest partition index, which spaces the new tokens evenly.
     /// </summary>
     private static int PickNextPartition(RingOwners ring, int newcomer)
     {
@@ -51,8 +51,8 @@ internal static class TokenClaim
                 continue;
             }
 
-            var ownerPenalty = owner < 0 ? 0 : ring.CrowdingPenalty(partition, owner);
-            var score = (ring.CrowdingPenalty(partition, newcomer), -ownerPenalty);
+            var ownerPenalty = owner < 0 ? 0 : ring.NearbySameOwnerPenalty(partition, owner);
+            var score = (ring.NearbySameOwnerPenalty(partition, newcomer), -ownerPenalty);
             if (score.CompareTo(best.Score) < 0)
             {
                 best = (score, partition);

@@ -41,7 +41,7 @@ public static class RecordCodec
     public static ReadOnlyMemory<byte> Encode(DottedVersionVectorSet record)
     {
         ArgumentNullException.ThrowIfNull(record);
-        return (record.CachedEncoding ??= new(EncodeAndRebindValues(record))).Value;
+        return (record.CachedEncoding ??= new(EncodeAndReleaseSourceBuffers(record))).Value;
     }
 
     /// <summary>
@@ -120,7 +120,7 @@ public static class RecordCodec
 
     // Encodes the record into a new array. It also replaces the record's values with slices of that array, so that the buffers of the
     // client's request can be garbage collected.
-    private static byte[] EncodeAndRebindValues(DottedVersionVectorSet record)
+    private static byte[] EncodeAndReleaseSourceBuffers(DottedVersionVectorSet record)
     {
         var siblings = record.Siblings;
         var metadata = _metadataBuffer ??= new(256);

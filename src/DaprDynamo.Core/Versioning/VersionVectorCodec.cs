@@ -15,7 +15,7 @@ internal static class VersionVectorCodec
     /// The minimum encoded size of one range of dots. The decoder uses it to reject a range count that cannot fit in the input, before it
     /// allocates memory for the ranges.
     /// </summary>
-    private const int MinRangeSizeBytes = 4;
+    private const int MinEncodedDotRangeSizeBytes = 4;
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _buffer;
@@ -120,7 +120,7 @@ internal static class VersionVectorCodec
     private static int ReadCount(ReadOnlySpan<byte> from, ref int offset)
     {
         var count = Varint.Read(from, ref offset);
-        return count <= (ulong)((from.Length - offset) / MinRangeSizeBytes)
+        return count <= (ulong)((from.Length - offset) / MinEncodedDotRangeSizeBytes)
             ? (int)count
             : throw new ArgumentException("The version vector is truncated.");
     }

@@ -110,8 +110,9 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     private static bool HasLeft(MembersResponse members, string nodeId) =>
         FindMember(members, nodeId) is null or { State: MemberState.Left };
 
-    private static ChangeStatus CreatePendingStatus(string what, MembersResponse members) =>
-        ChangeStatus.Pending(TransferProgress.Describe(what, members.ChangeWaitsFor, members.Members.Select(member => member.Transfer)));
+    private static ChangeStatus CreatePendingStatus(string description, MembersResponse members) =>
+        ChangeStatus.Pending(
+            TransferProgress.Describe(description, members.ChangeWaitsFor, members.Members.Select(member => member.Transfer)));
 
     /// <summary>
     /// Returns another healthy member to receive the removal request. This is needed if the tool is connected to the node to remove,

@@ -25,7 +25,7 @@ internal static class BenchCommand
         {
             seconds, connections, keys, size, reads,
         };
-        return set.ConfigureKeyApiCommand(command, isChange: false, async run =>
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var plan = new LoadPlan(
                 TimeSpan.FromSeconds(run.ValueOf(seconds)),

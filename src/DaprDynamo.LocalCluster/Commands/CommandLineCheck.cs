@@ -41,7 +41,7 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
     /// <summary>Returns a message that describes the first mistake; null if there is none.</summary>
     internal string? FindMistake() => FindOptionParsedAsValue()
         ?? FindUnknownOption()
-        ?? FindGarbledOption()
+        ?? FindMalformedOption()
         ?? FindMisplacedOption()
         ?? FindMisspelledCommand()
         ?? FindEmptyValue()
@@ -90,7 +90,7 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
             // The argument looks like an option but is unknown, so look for a real option with a similar name. If the argument is the value
             // of the preceding option, report it only when such a similar name exists, because valid values, such as tokens, may start with
             // a hyphen.
-            var suggestion = Spelling.FindClosest(name, OptionsOfCurrentCommand.Select(option => option.Name));
+            var suggestion = SpellingSuggester.FindClosest(name, OptionsOfCurrentCommand.Select(option => option.Name));
             if (!isOptionValue || suggestion is not null)
             {
                 return DescribeOptionOfOtherCommand(name) ?? DescribeUnknownOption(name, suggestion);
@@ -104,7 +104,7 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
     /// Finds a malformed option that the parser would mistake for a key or a value. The option may have a typographic dash from a word
     /// processor, be quoted together with its value, or end with the carriage return of a script that was saved on Windows.
     /// </summary>
-    private string? FindGarbledOption()
+    private string? FindMalformedOption()
     {
         foreach (var arg in args.TakeWhile(arg => arg != EndOfOptions).Where(arg => !OptionSyntax.IsMatch(arg)))
         {
@@ -159,7 +159,8 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
     }
 
     private string? FindMisspelledCommand() =>
-        parsed.UnmatchedTokens is [var word, ..] && Spelling.FindClosest(word, Command.Subcommands.Select(child => child.Name)) is { } name
+        parsed.UnmatchedTokens is [var word, ..]
+            && SpellingSuggester.FindClosest(word, Command.Subcommands.Select(child => child.Name)) is { } name
             ? $"Unknown command '{word}'. Did you mean '{name}'?"
             : null;
 

@@ -48,20 +48,20 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
 
     /// <summary>Adds the shared options and an action to a command that uses the key API.</summary>
     /// <param name="command">The command, with its specific arguments and options.</param>
-    /// <param name="isChange">Whether the command writes. If so, a lost response means that the outcome is unknown.</param>
+    /// <param name="isMutating">Whether the command writes. If so, a lost response means that the outcome is unknown.</param>
     /// <param name="run">Executes the command and returns the exit code.</param>
-    internal Command ConfigureKeyApiCommand(Command command, bool isChange, Func<Invocation, Task<int>> run) =>
-        WithConnectionOptions(command, isChange, run, _apiToken);
+    internal Command ConfigureKeyApiCommand(Command command, bool isMutating, Func<Invocation, Task<int>> run) =>
+        WithConnectionOptions(command, isMutating, run, _apiToken);
 
     /// <summary>Adds the shared options and an action to a command that uses the admin API.</summary>
     /// <inheritdoc cref="ConfigureKeyApiCommand"/>
-    internal Command ConfigureAdminApiCommand(Command command, bool isChange, Func<Invocation, Task<int>> run) =>
-        WithConnectionOptions(command, isChange, run, _clusterToken);
+    internal Command ConfigureAdminApiCommand(Command command, bool isMutating, Func<Invocation, Task<int>> run) =>
+        WithConnectionOptions(command, isMutating, run, _clusterToken);
 
     /// <summary>Adds the output options and an action to a command that contacts no cluster.</summary>
     /// <inheritdoc cref="ConfigureKeyApiCommand"/>
-    internal Command ConfigureOfflineCommand(Command command, Func<Invocation, Task<int>> run) =>
-        WithAction(command, isChange: false, run, _json, _noColor);
+    internal Command ConfigureCommandWithoutCluster(Command command, Func<Invocation, Task<int>> run) =>
+        WithAction(command, isMutating: false, run, _json, _noColor);
 
     private static Option<int> CreatePortOption() => new Option<int>("--port")
     {
@@ -70,24 +70,24 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
         DefaultValueFactory = _ => LocalClusterOptions.DefaultPort,
     }.InRange(1, MaxPort - LocalClusterOptions.MaxNodes);
 
-    private Command WithConnectionOptions(Command command, bool isChange, Func<Invocation, Task<int>> run, Option token)
+    private Command WithConnectionOptions(Command command, bool isMutating, Func<Invocation, Task<int>> run, Option token)
     {
         command.RejectTogether(_address, Port, "Use either --address or --port, not both. --port selects a local cluster.");
-        return WithAction(command, isChange, run, _address, Port, token, _json, _noColor);
+        return WithAction(command, isMutating, run, _address, Port, token, _json, _noColor);
     }
 
-    private Command WithAction(Command command, bool isChange, Func<Invocation, Task<int>> run, params ReadOnlySpan<Option> options)
+    private Command WithAction(Command command, bool isMutating, Func<Invocation, Task<int>> run, params ReadOnlySpan<Option> options)
     {
         foreach (var option in options)
         {
             command.Add(option);
         }
 
-        command.SetAction((parsed, _) => RunAsync(parsed, isChange, run));
+        command.SetAction((parsed, _) => RunAsync(parsed, isMutating, run));
         return command;
     }
 
-    private async Task<int> RunAsync(ParseResult parsed, bool isChange, Func<Invocation, Task<int>> run)
+    private async Task<int> RunAsync(ParseResult parsed, bool isMutating, Func<Invocation, Task<int>> run)
     {
         var used = parsed.GetValue(_noColor) ? terminal with { MayUseColors = false } : terminal;
         try
@@ -99,7 +99,7 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
         {
             return ExitCodes.Interrupted;
         }
-        catch (Exception exception) when (Failure.FromException(exception, isChange) is { } failure)
+        catch (Exception exception) when (Failure.FromException(exception, isMutating) is { } failure)
         {
             if (failure.Message is not null)
             {

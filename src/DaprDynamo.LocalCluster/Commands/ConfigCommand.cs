@@ -26,7 +26,7 @@ internal static class ConfigCommand
             CreateSetCommand(set),
             CreateUnsetCommand(set),
         };
-        return set.ConfigureOfflineCommand(command, ShowAsync);
+        return set.ConfigureCommandWithoutCluster(command, ShowAsync);
     }
 
     private static Command CreateSetCommand(CommandSet set)
@@ -39,7 +39,7 @@ internal static class ConfigCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var command = new Command("set", "Saves a setting. Replacing the saved address removes the saved tokens.") { name, value };
-        return set.ConfigureOfflineCommand(command, async run =>
+        return set.ConfigureCommandWithoutCluster(command, async run =>
         {
             var setting = Find(run.ValueOf(name));
             var text = run.ValueOf(value)?.Trim() ?? "";
@@ -65,7 +65,7 @@ internal static class ConfigCommand
     {
         var name = NameArgument();
         var command = new Command("unset", "Removes a saved setting. Removing the address also removes the saved tokens.") { name };
-        return set.ConfigureOfflineCommand(command, run => SaveAsync(run, Find(run.ValueOf(name)), null));
+        return set.ConfigureCommandWithoutCluster(command, run => SaveAsync(run, Find(run.ValueOf(name)), null));
     }
 
     private static Argument<string> NameArgument()

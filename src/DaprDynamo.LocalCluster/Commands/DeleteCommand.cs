@@ -41,7 +41,7 @@ internal static class DeleteCommand
 
         // Reject --dry-run with --clock. A vector clock is opaque to the tool, so it cannot predict which values the delete would remove.
         command.RejectTogether(dryRun, clock, "--dry-run does not support --clock. It applies to a key, --if-match and --prefix.");
-        return set.ConfigureKeyApiCommand(command, isChange: true, async run =>
+        return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             using var cluster = await run.ConnectAsync();
             if (run.ValueOf(prefix) is { } start)

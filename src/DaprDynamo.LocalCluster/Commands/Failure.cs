@@ -14,11 +14,11 @@ internal sealed record Failure(string? Message, int ExitCode)
 
     /// <summary>Maps an exception to a message and an exit code. Returns null for an unexpected exception, which indicates a bug.</summary>
     /// <param name="exception">The exception that the command threw.</param>
-    /// <param name="isChange">Whether the command writes. If so, a lost response means that the outcome is unknown.</param>
-    internal static Failure? FromException(Exception exception, bool isChange) => exception switch
+    /// <param name="isMutating">Whether the command writes. If so, a lost response means that the outcome is unknown.</param>
+    internal static Failure? FromException(Exception exception, bool isMutating) => exception switch
     {
         ToolException known => new(known.Message, known.ExitCode),
-        DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isChange && IsFromRequest(unknown) =>
+        DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isMutating && IsFromRequest(unknown) =>
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
             "The token is missing or wrong. Pass --api-token to read or write keys, or --cluster-token to manage nodes. "

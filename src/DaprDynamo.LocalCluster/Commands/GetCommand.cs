@@ -17,7 +17,7 @@ internal static class GetCommand
         var quorum = KeyArguments.CreateQuorumOption();
         var command = new Command("get", "Prints the value of a key.") { key, text, strong, quorum };
         command.RejectTogether(text, set.Json, "--text applies only without --json. Use one of them.");
-        return set.ConfigureKeyApiCommand(command, isChange: false, async run =>
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var consistency = run.ValueOf(strong) ? ReadConsistency.Strong : ReadConsistency.Eventual;
@@ -36,7 +36,7 @@ internal static class GetCommand
         {
             foreach (var value in current.Siblings)
             {
-                await run.Terminal.Out.WriteLineAsync(ValueText.Format(value, isText, run.Terminal.IsOutTerminal));
+                await run.Terminal.Out.WriteLineAsync(ValueText.Format(value, isText, run.Terminal.IsStdoutTerminal));
             }
         }
 

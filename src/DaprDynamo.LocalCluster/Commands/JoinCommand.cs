@@ -18,7 +18,8 @@ internal static class JoinCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var zone = new Option<string?>("--zone") { Description = "Failure domain of the new node (local cluster only)." };
-        return set.ConfigureAdminApiCommand(new Command(Name, "Adds a node to the running cluster.") { node, zone }, isChange: true, run =>
+        return set.ConfigureAdminApiCommand(new Command(
+            Name, "Adds a node to the running cluster.") { node, zone }, isMutating: true, run =>
             run.Connection.Value.Address is null
                 ? JoinLocalAsync(run, run.ValueOf(node), run.ValueOf(zone))
                 : JoinAsync(run, run.ValueOf(node), run.ValueOf(zone)));
@@ -31,7 +32,7 @@ internal static class JoinCommand
             throw new ToolException($"The local cluster assigns node IDs automatically. Omit '{node}'.", ExitCodes.BadArguments);
         }
 
-        var added = await run.ChangeLocalAsync(changes => changes.JoinAsync(zone, run.Stopping));
+        var added = await run.ChangeLocalMembershipAsync(changes => changes.JoinAsync(zone, run.Stopping));
         await run.PrintAsync(new ChangeReport(Name, added.Id, added.Address), $"{added.Id} has joined at {added.Address}.");
         return ExitCodes.Success;
     }

@@ -12,12 +12,12 @@ internal static class LeaveCommand
     {
         var node = new Argument<string>("node") { Description = "ID of the node, such as node-6." };
         var command = new Command(Name, "Moves a running node's data to the other nodes, then removes the node from the cluster.") { node };
-        return set.ConfigureAdminApiCommand(command, isChange: true, async run =>
+        return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             var id = run.ValueOf(node);
             if (run.Connection.Value.Address is null)
             {
-                await run.ChangeLocalAsync(async changes =>
+                await run.ChangeLocalMembershipAsync(async changes =>
                 {
                     await changes.LeaveAsync(id, run.Stopping);
                     return true;

@@ -23,7 +23,7 @@ internal static class ListCommand
         var limit = new Option<int?>("--limit") { Description = "Maximum number of keys. Default: no limit." }.InRange(1);
         var values = new Option<bool>("--values") { Description = "Also print the values." };
         var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values };
-        return set.ConfigureKeyApiCommand(command, isChange: false, async run =>
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix);

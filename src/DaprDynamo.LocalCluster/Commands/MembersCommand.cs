@@ -11,7 +11,8 @@ internal static class MembersCommand
     internal static Command Create(CommandSet set)
     {
         var all = new Option<bool>("--all") { Description = "Include nodes that have left or were removed." };
-        return set.ConfigureAdminApiCommand(new Command("members", "Shows the nodes of the cluster.") { all }, isChange: false, async run =>
+        return set.ConfigureAdminApiCommand(new Command(
+            "members", "Shows the nodes of the cluster.") { all }, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var response = await cluster.Admin.ReadMembersAsync(cluster.Node, run.Stopping);

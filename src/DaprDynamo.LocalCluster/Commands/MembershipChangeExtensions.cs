@@ -9,7 +9,7 @@ namespace DaprDynamo.LocalCluster.Commands;
 internal static class MembershipChangeExtensions
 {
     /// <summary>Runs a membership change on the local cluster through its control API, which also starts and stops the nodes.</summary>
-    internal static Task<T> ChangeLocalAsync<T>(this Invocation run, Func<LocalMembershipChanger, Task<T>> change) =>
+    internal static Task<T> ChangeLocalMembershipAsync<T>(this Invocation run, Func<LocalMembershipChanger, Task<T>> change) =>
         run.RunWithProgressAsync(async show =>
         {
             using var cluster = new ControlClient(run.LocalPort);

@@ -34,7 +34,7 @@ internal static class OkToStopCommand
         {
             node, disk, wait, timeout.InRange(1, MaxTimeoutSeconds),
         };
-        return set.ConfigureAdminApiCommand(command, isChange: false, async run =>
+        return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
             if (run.Parsed.GetResult(timeout) is { Implicit: false } && !run.ValueOf(wait))
             {

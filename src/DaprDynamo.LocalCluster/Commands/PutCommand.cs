@@ -51,7 +51,7 @@ internal static class PutCommand
                 result.AddError("Use only one of --create, --if-match, --overwrite and --clock.");
             }
         });
-        return set.ConfigureKeyApiCommand(command, isChange: true, async run =>
+        return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             var input = await ReadValueTextAsync(run, run.ValueOf(value), run.ValueOf(file), run.ValueOf(text));
             var write = new KeyWrite(run.ValueOf(key), ValueText.Parse(input, run.ValueOf(text)), run.ValueOf(quorum), run.ValueOf(ttl));
@@ -81,12 +81,12 @@ internal static class PutCommand
             return value;
         }
 
-        if (value is null && run.Terminal.IsInTerminal)
+        if (value is null && run.Terminal.IsStdinTerminal)
         {
             throw new ToolException("Specify a value, or pass '-' to read the value from standard input.", ExitCodes.BadArguments);
         }
 
-        var read = run.Terminal.IsInTerminal
+        var read = run.Terminal.IsStdinTerminal
             ? await run.Terminal.In.ReadToEndAsync(run.Stopping)
             : await ValueInput.ReadAsync(run.Terminal.OpenInput(), run.Stopping);
 

@@ -10,7 +10,7 @@ internal static class RebalanceCommand
 
     internal static Command Create(CommandSet set) =>
         set.ConfigureAdminApiCommand(new Command(
-            Name, "Spreads the data evenly, for example after nodes have left."), isChange: true, async run =>
+            Name, "Spreads the data evenly, for example after nodes have left."), isMutating: true, async run =>
         {
             using var cluster = await run.ConnectAsync();
             await run.ChangeMembersAsync(cluster, changes => changes.RebalanceAsync(run.Stopping));

@@ -18,7 +18,7 @@ internal static class RemoveCommand
         };
         var yes = Confirmation.CreateYesOption();
         var command = new Command(Name, "Removes a dead node. The other nodes re-replicate its partitions.") { node, force, yes };
-        return set.ConfigureAdminApiCommand(command, isChange: true, async run =>
+        return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             var id = run.ValueOf(node);
             using var cluster = await run.ConnectAsync();

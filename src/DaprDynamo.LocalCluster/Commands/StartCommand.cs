@@ -36,7 +36,7 @@ internal sealed class StartCommand(CommandSet set, Func<LocalClusterOptions, Can
         command.SetAction((parsed, _) => runCluster(
             new LocalClusterOptions
             {
-                Nodes = parsed.GetValue(_nodes),
+                NodeCount = parsed.GetValue(_nodes),
                 IsNodeCountSpecified = parsed.GetResult(_nodes) is { Implicit: false },
                 Port = parsed.GetValue(set.Port),
                 DataDirectory = parsed.GetValue(_ephemeral) ? null : Path.GetFullPath(parsed.GetValue(_data)!),

@@ -48,7 +48,7 @@ internal static class ToolCommands
         {
             // Print a short message for an expected failure. Print a stack trace only for an unexpected exception, which indicates a bug in
             // the tool.
-            var failure = Failure.FromException(exception, isChange: true);
+            var failure = Failure.FromException(exception, isMutating: true);
             if (failure is null)
             {
                 await terminal.Error.WriteLineAsync(PlainText.EscapeKeepingLineFeeds(exception.ToString().ReplaceLineEndings("\n")));

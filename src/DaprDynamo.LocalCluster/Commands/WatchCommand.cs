@@ -19,7 +19,7 @@ internal static class WatchCommand
             HelpName = "position",
         }.RequirePrintableAscii("watch --json");
         var command = new Command("watch", "Prints changes to keys until you press Ctrl-C.") { prefix, from };
-        return set.ConfigureKeyApiCommand(command, isChange: false, async run =>
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var position = run.ValueOf(from)?.Trim() ?? await cluster.Keys.GetWatchPositionAsync(run.Stopping);

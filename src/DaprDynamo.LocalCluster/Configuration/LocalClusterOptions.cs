@@ -14,7 +14,7 @@ internal sealed record LocalClusterOptions
     /// <summary>
     /// The number of nodes to create for a new cluster. If the data folder already holds a cluster, its saved nodes are used.
     /// </summary>
-    internal required int Nodes { get; init; }
+    internal required int NodeCount { get; init; }
 
     /// <summary>
     /// Whether the user passed <c>--nodes</c>. If so, the number must equal that of the nodes in an existing data folder.

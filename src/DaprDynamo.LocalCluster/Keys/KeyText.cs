@@ -16,7 +16,7 @@ internal static class KeyText
     /// <summary>Returns the key that an argument names: the inverse of <see cref="Format"/>.</summary>
     internal static string Parse(string text) => Unquote(text) ?? text;
 
-    private static bool NeedsQuotes(string key) => key.Any(PlainText.IsUnsafe) || Unquote(key) is not null;
+    private static bool NeedsQuotes(string key) => key.Any(PlainText.IsUnsafeToPrint) || Unquote(key) is not null;
 
     private static string Quote(string key)
     {

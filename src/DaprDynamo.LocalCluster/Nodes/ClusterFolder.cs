@@ -32,7 +32,7 @@ internal sealed class ClusterFolder
     /// <exception cref="StartupFailureException">The folder cannot be used, or its number of nodes differs from <c>--nodes</c>.</exception>
     internal static ClusterFolder Open(LocalClusterOptions options)
     {
-        var requested = CreateNumberedNodes(options.Nodes);
+        var requested = CreateNumberedNodes(options.NodeCount);
         if (options.DataDirectory is not { } folder)
         {
             return new(null, requested, isNew: true);
@@ -50,7 +50,7 @@ internal sealed class ClusterFolder
             }
 
             var nodes = Read(file);
-            if (options.IsNodeCountSpecified && nodes.Count != options.Nodes)
+            if (options.IsNodeCountSpecified && nodes.Count != options.NodeCount)
             {
                 throw new StartupFailureException(
                     $"The folder {folder} contains a cluster of {FormatNodeCount(nodes)}: {string.Join(", ", nodes.Select(node => node.Id))}. "

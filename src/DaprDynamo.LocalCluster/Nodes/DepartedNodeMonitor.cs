@@ -41,7 +41,7 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
     private static bool CanBeStopped(NodeReport leaver, IReadOnlyList<NodeReport> all) => leaver.State switch
     {
         LocalNodeStates.Removed => leaver.Node.IsLeaveRequested,
-        LocalNodeStates.Left => leaver is { Node.HasBeenMember: true, Members.ChangeWaitsFor: null }
+        LocalNodeStates.Left => leaver is { Node.HasBeenMemberSinceStart: true, Members.ChangeWaitsFor: null }
             && all.Where(report => report != leaver).All(report => report.FindMember(leaver.Node.Id) is { State: MemberState.Left }),
         _ => false,
     };

@@ -44,7 +44,7 @@ internal sealed class LocalNode : IAsyncDisposable
     /// Whether the node has been a cluster member at any time since it started. If not, a reported state of Left is left over from an
     /// earlier run, and the node is about to join again.
     /// </summary>
-    internal bool HasBeenMember { get; set; }
+    internal bool HasBeenMemberSinceStart { get; set; }
 
     /// <summary>Whether a leave was requested through the control API.</summary>
     internal bool IsLeaveRequested { get; set; }

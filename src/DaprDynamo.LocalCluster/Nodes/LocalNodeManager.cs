@@ -52,7 +52,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             var progress = new StartProgress(TimeProvider.System);
             foreach (var entry in folder.IsNew ? [first, .. others] : others.Append(first))
             {
-                if (progress.TryStartReport())
+                if (progress.TryClaimProgressReport())
                 {
                     show($"{_running.Count} of {folder.Nodes.Count} nodes have started.");
                 }
@@ -252,7 +252,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             _running.Select(async node => new NodeReport(node, await node.ReadMembersAsync(cancellationToken))));
         foreach (var report in reports.Where(report => report.State is LocalNodeStates.Ready or LocalNodeStates.Leaving))
         {
-            report.Node.HasBeenMember = true;
+            report.Node.HasBeenMemberSinceStart = true;
         }
 
         return reports;
@@ -282,8 +282,8 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
                 return;
             }
 
-            var status = string.Join(' ', waiting.Select(report => $"{report.Node.Id} is {report.State}. {report.WaitsFor}".TrimEnd()));
-            if (progress.TryStartReport())
+            var status = string.Join(' ', waiting.Select(report => $"{report.Node.Id} is {report.State}. {report.WaitReason}".TrimEnd()));
+            if (progress.TryClaimProgressReport())
             {
                 show($"{reports.Count - waiting.Count} of {reports.Count} nodes are ready. {status}");
             }
@@ -291,7 +291,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             if (progress.IsStalled($"{status} {string.Join(' ', reports.Select(report => report.Progress))}"))
             {
                 throw new StartupFailureException(
-                    $"The cluster did not become ready: no progress for {StartProgress.StallLimit.TotalSeconds:0} s. {status}");
+                    $"The cluster did not become ready: no progress for {StartProgress.StallTimeout.TotalSeconds:0} s. {status}");
             }
 
             await Task.Delay(PollInterval, cancellationToken);
@@ -300,7 +300,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
 
     private static bool IsDeparting(NodeReport report) =>
         report is { State: LocalNodeStates.Leaving or LocalNodeStates.Removed }
-            or { State: LocalNodeStates.Left, Node.HasBeenMember: true };
+            or { State: LocalNodeStates.Left, Node.HasBeenMemberSinceStart: true };
 
     private static Rejection StillStartingRejection => Rejection.Conflict("The cluster is still starting. Try again when it is ready.");
 }

@@ -25,7 +25,7 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
     /// </summary>
     internal bool SuspectsReadyNode(NodeReport other) => other.IsReady && FindMember(other.Node.Id) is { Health: MemberHealth.Suspect };
 
-    internal string? WaitsFor => Members switch
+    internal string? WaitReason => Members switch
     {
         null => "The node is not responding.",
         // For a node that has left the cluster, report only what its departure is waiting for. Omit its error about not serving clients,
@@ -35,7 +35,7 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
     };
 
     /// <summary>
-    /// The ring epoch and the transfer counters. They change whenever the node makes progress, even if <see cref="WaitsFor"/> stays the
+    /// The ring epoch and the transfer counters. They change whenever the node makes progress, even if <see cref="WaitReason"/> stays the
     /// same.
     /// </summary>
     internal (ulong? Epoch, long? SizeBytesCopied, int? PartitionsCopied) Progress =>
@@ -53,7 +53,7 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
         State = State,
         IsReady = IsReady,
         Zone = OwnMemberEntry?.Zone ?? Node.Entry.Zone,
-        WaitsFor = WaitsFor,
+        WaitsFor = WaitReason,
         Transfer = OwnMemberEntry?.Transfer,
     };
 }

@@ -6,7 +6,7 @@ namespace DaprDynamo.LocalCluster.Nodes;
 internal sealed class StartProgress(TimeProvider time)
 {
     /// <summary>How long the local cluster's startup may make no progress before it counts as stalled.</summary>
-    internal static readonly TimeSpan StallLimit = TimeSpan.FromSeconds(60);
+    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan MaxReportInterval = TimeSpan.FromSeconds(30);
 
@@ -16,7 +16,7 @@ internal sealed class StartProgress(TimeProvider time)
     private long _lastStatusChangeTimestamp = time.GetTimestamp();
 
     /// <summary>Returns whether a progress message is due. If so, it starts the next interval, which doubles up to 30 seconds.</summary>
-    internal bool TryStartReport()
+    internal bool TryClaimProgressReport()
     {
         if (time.GetElapsedTime(_lastReportTimestamp) < _reportInterval)
         {
@@ -30,7 +30,7 @@ internal sealed class StartProgress(TimeProvider time)
 
     /// <summary>Records the nodes' current status.</summary>
     /// <param name="status">A text that changes whenever a node makes progress.</param>
-    /// <returns>Whether nothing has changed for longer than <see cref="StallLimit"/>.</returns>
+    /// <returns>Whether nothing has changed for longer than <see cref="StallTimeout"/>.</returns>
     internal bool IsStalled(string status)
     {
         if (status != _lastStatus)
@@ -39,6 +39,6 @@ internal sealed class StartProgress(TimeProvider time)
             _lastStatusChangeTimestamp = time.GetTimestamp();
         }
 
-        return time.GetElapsedTime(_lastStatusChangeTimestamp) > StallLimit;
+        return time.GetElapsedTime(_lastStatusChangeTimestamp) > StallTimeout;
     }
 }

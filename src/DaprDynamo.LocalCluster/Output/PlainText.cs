@@ -9,19 +9,19 @@ namespace DaprDynamo.LocalCluster.Output;
 internal static class PlainText
 {
     /// <summary>Returns the text with control characters and line breaks escaped, so that it prints as a single line.</summary>
-    internal static string EscapeControlCharacters(string text) => text.Any(IsUnsafe) ? string.Concat(text.Select(Escape)) : text;
+    internal static string EscapeControlCharacters(string text) => text.Any(IsUnsafeToPrint) ? string.Concat(text.Select(Escape)) : text;
 
     /// <summary>Like <see cref="EscapeControlCharacters"/>, but keeps line feeds.</summary>
     internal static string EscapeKeepingLineFeeds(string text) => string.Join('\n', text.Split('\n').Select(EscapeControlCharacters));
 
     /// <summary>Whether a character is a control character, a line or paragraph separator, or a bidirectional control.</summary>
-    internal static bool IsUnsafe(char letter) => char.IsControl(letter)
+    internal static bool IsUnsafeToPrint(char letter) => char.IsControl(letter)
         || letter is '\u061c' or '\u200e' or '\u200f' or (>= '\u2028' and <= '\u202e') or (>= '\u2066' and <= '\u2069');
 
     private static string Escape(char letter) => letter switch
     {
         '\n' => @"\n",
-        _ when IsUnsafe(letter) => string.Create(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}"),
+        _ when IsUnsafeToPrint(letter) => string.Create(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}"),
         _ => letter.ToString(),
     };
 }

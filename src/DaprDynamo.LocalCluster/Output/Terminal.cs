@@ -33,13 +33,13 @@ internal sealed record Terminal
     internal Func<string, string?> GetVariable { get; init; } = static _ => null;
 
     /// <summary>Whether standard output is a terminal.</summary>
-    internal bool IsOutTerminal { get; init; }
+    internal bool IsStdoutTerminal { get; init; }
 
     /// <summary>Whether standard error is a terminal.</summary>
-    internal bool IsErrorTerminal { get; init; }
+    internal bool IsStderrTerminal { get; init; }
 
     /// <summary>Whether standard input is a terminal, so that the user can answer a prompt.</summary>
-    internal bool IsInTerminal { get; init; }
+    internal bool IsStdinTerminal { get; init; }
 
     /// <summary>False if <c>--no-color</c> was given.</summary>
     internal bool MayUseColors { get; init; } = true;
@@ -54,14 +54,14 @@ internal sealed record Terminal
         In = Console.In,
         OpenInput = Console.OpenStandardInput,
         GetVariable = Environment.GetEnvironmentVariable,
-        IsOutTerminal = !Console.IsOutputRedirected,
-        IsErrorTerminal = !Console.IsErrorRedirected,
-        IsInTerminal = !Console.IsInputRedirected,
+        IsStdoutTerminal = !Console.IsOutputRedirected,
+        IsStderrTerminal = !Console.IsErrorRedirected,
+        IsStdinTerminal = !Console.IsInputRedirected,
     };
 
     /// <summary>Renders a table or another Spectre.Console widget to standard output.</summary>
     internal void Write(Spectre.Console.Rendering.IRenderable widget) =>
-        (_outputConsole ??= CreateConsole(Out, IsOutTerminal)).Write(widget);
+        (_outputConsole ??= CreateConsole(Out, IsStdoutTerminal)).Write(widget);
 
     /// <summary>Writes a one-line message to standard error.</summary>
     internal Task WriteMessageAsync(string message) => Error.WriteLineAsync(PlainText.EscapeControlCharacters(message));
@@ -70,7 +70,7 @@ internal sealed record Terminal
     /// <exception cref="ToolException">The user declined, or standard input is not a terminal.</exception>
     internal async Task ConfirmAsync(string question)
     {
-        if (!IsInTerminal)
+        if (!IsStdinTerminal)
         {
             throw new ToolException($"{question} Add --yes to confirm without a prompt.", ExitCodes.BadArguments);
         }
@@ -84,7 +84,7 @@ internal sealed record Terminal
     }
 
     /// <summary>Prompts for a secret without echoing it. Without a terminal, reads the first line of standard input.</summary>
-    internal async Task<string> AskSecretAsync(string name, CancellationToken cancellationToken) => IsInTerminal && IsErrorTerminal
+    internal async Task<string> AskSecretAsync(string name, CancellationToken cancellationToken) => IsStdinTerminal && IsStderrTerminal
         ? await new TextPrompt<string>($"{name}:").Secret(null).ShowAsync(ErrorConsole, cancellationToken)
         : await In.ReadLineAsync(cancellationToken) ?? "";
 
@@ -93,7 +93,7 @@ internal sealed record Terminal
     /// <param name="work">The operation. It receives a callback that updates the status.</param>
     internal async Task<T> ShowProgressAsync<T>(string first, Func<Action<string>, Task<T>> work)
     {
-        if (IsErrorTerminal)
+        if (IsStderrTerminal)
         {
             return await ErrorConsole.Status().StartAsync(
                 Markup.Escape(first), status => work(text => status.Status(Markup.Escape(PlainText.EscapeControlCharacters(text)))));
@@ -102,14 +102,14 @@ internal sealed record Terminal
         var progress = new StartProgress(TimeProvider.System);
         return await work(text =>
         {
-            if (progress.TryStartReport())
+            if (progress.TryClaimProgressReport())
             {
                 Error.WriteLine(PlainText.EscapeControlCharacters(text));
             }
         });
     }
 
-    private IAnsiConsole ErrorConsole => _errorConsole ??= CreateConsole(Error, IsErrorTerminal);
+    private IAnsiConsole ErrorConsole => _errorConsole ??= CreateConsole(Error, IsStderrTerminal);
 
     private IAnsiConsole CreateConsole(TextWriter writer, bool isTerminal)
     {

@@ -8,7 +8,7 @@ namespace DaprDynamo.LocalCluster.Portal;
 /// <summary>Lets the portal add nodes to the local cluster, stop them and start them again.</summary>
 internal sealed class NodeStarter(LocalNodeManager nodes) : INodeStarter, INodeSwitch
 {
-    public IReadOnlyList<string> Running => [.. nodes.Running.Select(node => $"{node.Id}={node.Address}")];
+    public IReadOnlyList<string> RunningNodeIdsAndAddresses => [.. nodes.Running.Select(node => $"{node.Id}={node.Address}")];
 
     public string NextId => LocalClusterOptions.NodeIdOf(nodes.NextFreeNodeNumber ?? LocalClusterOptions.MaxNodes);
 

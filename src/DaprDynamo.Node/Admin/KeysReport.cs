@@ -21,15 +21,15 @@ internal sealed class KeysReport(RunningNode running, NodeOptions options, TimeP
     {
         var deadline = Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
         var page = await running.Node.Keys.ListKeysAsync(prefix, after, limit, ScanEffort.Quick, deadline, cancellationToken);
-        if (page.IsTimeUnknown)
+        if (page.IsClusterTimeUnknown)
         {
-            return new ProblemResult(Problem.TimeUnknown);
+            return new ProblemResult(Problem.ClusterTimeUnknown);
         }
 
         return Results.Ok(new KeysResponse
         {
             Keys = [.. page.Keys.Select(listed => new ListedKeyResponse(
-                listed.Key.ToString(), listed.Siblings, listed.SizeBytes, DateTimeOffset.FromUnixTimeMilliseconds(listed.ChangedAtMs))
+                listed.Key.ToString(), listed.SiblingCount, listed.SizeBytes, DateTimeOffset.FromUnixTimeMilliseconds(listed.ChangedAtMs))
                 {
                     ExpiresAt = listed.ExpiresAtMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(listed.ExpiresAtMs),
                 })],

@@ -18,11 +18,11 @@ internal static class MembersReport
         {
             Members = [.. view.Members.Values.Select(member => Of(running, member))],
             Formation = running.Node.ClusterId,
-            ViewDigest = view.Digest.ToString("x16", CultureInfo.InvariantCulture),
-            Epoch = view.Epoch,
+            ViewDigest = view.MembershipDigest.ToString("x16", CultureInfo.InvariantCulture),
+            Epoch = view.RingEpoch,
             Trouble = running.Node.NotServingReason,
             NotReadyReason = running.Node.NotReadyReason,
-            ChangeWaitsFor = running.Node.Admin.ChangeWaitReason ?? rebalancing.WaitReason,
+            ChangeWaitsFor = running.Node.Admin.RingChangeWaitReason ?? rebalancing.WaitReason,
         };
     }
 
@@ -38,7 +38,7 @@ internal static class MembersReport
         Address = member.Address.ToString(),
         Zone = member.Zone,
         State = MemberStateMapper.Of(StateOf(running, member)),
-        Phase = MemberStateMapper.Of(member.Phase),
+        Phase = MemberStateMapper.Of(member.RingChangePhase),
         IsRemoved = member.IsRemoved,
         Replaces = member.Replaces,
         Incarnation = member.Incarnation,
@@ -48,7 +48,9 @@ internal static class MembersReport
         Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
         IsSelf = member.NodeId == running.Membership.SelfId,
         Transfer = status is { Transfer: { PartitionsTotal: > 0 } transfer } ? Of(transfer) : null,
-        IncompleteCopies = status is { IncompletePartitions: > 0 } ? new(status.IncompletePartitions, status.AwaitedOwners) : null,
+        IncompleteCopies = status is { IncompletePartitionCount: > 0 }
+            ? new(status.IncompletePartitionCount, status.PreviousOwnersToCopyFrom)
+            : null,
     };
 
     /// <summary>
@@ -58,10 +60,10 @@ internal static class MembersReport
     private static MemberState StateOf(RunningNode running, MemberRecord member)
     {
         var isOwnLeave = member is { State: MemberState.Left, IsRemoved: false } && member.NodeId == running.Membership.SelfId;
-        return isOwnLeave && !running.Node.Admin.HasLeft ? MemberState.Leaving : member.State;
+        return isOwnLeave && !running.Node.Admin.HasLeftCluster ? MemberState.Leaving : member.State;
     }
 
     private static TransferResponse Of(TransferProgress transfer) => new(
-        transfer.PartitionsDone, transfer.PartitionsTotal, transfer.SizeBytesDone, transfer.SizeBytesTotal,
+        transfer.PartitionsDone, transfer.PartitionsTotal, transfer.SizeBytesDone, transfer.EstimatedTotalSizeBytes,
         transfer.BytesPerSecond, transfer.SecondsLeft);
 }

@@ -171,5 +171,5 @@ internal sealed class PlanReport(RunningNode running)
         return loads;
     }
 
-    private static IEnumerable<int> AllPartitionNumbers(Placement placement) => Enumerable.Range(0, placement.Space.Count);
+    private static IEnumerable<int> AllPartitionNumbers(Placement placement) => Enumerable.Range(0, placement.PartitionSpace.Count);
 }

@@ -13,7 +13,7 @@ internal sealed class RebalanceSteps(ILogger logger)
     private volatile int _attemptsLeft;
     private volatile string? _waitReason;
 
-    internal bool IsActive => _attemptsLeft > 0;
+    internal bool IsRebalanceInProgress => _attemptsLeft > 0;
 
     /// <summary>A message that says why the next step has not started; null if nothing blocks it.</summary>
     internal string? WaitReason => _waitReason is { } reason ? $"Rebalancing is waiting. {reason}" : null;
@@ -22,7 +22,7 @@ internal sealed class RebalanceSteps(ILogger logger)
     /// Marks the rebalance as active, with the full number of attempts, if its first step started a ring change. Otherwise does nothing.
     /// </summary>
     /// <param name="firstStep">The result of the attempt to start the first step.</param>
-    internal void Begin(RingChangeResult firstStep)
+    internal void ActivateIfFirstStepStarted(RingChangeResult firstStep)
     {
         if (firstStep is RingChangeStarted)
         {

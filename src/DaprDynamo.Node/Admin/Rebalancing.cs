@@ -26,7 +26,7 @@ internal sealed class Rebalancing(RunningNode running, TimeProvider time, ILogge
     internal async Task<RingChangeResult> BeginAsync()
     {
         var firstStep = await running.Node.Admin.RebalanceAsync();
-        _steps.Begin(firstStep);
+        _steps.ActivateIfFirstStepStarted(firstStep);
         _rebalanceRequested.Release();
         return firstStep;
     }
@@ -43,7 +43,7 @@ internal sealed class Rebalancing(RunningNode running, TimeProvider time, ILogge
         while (true)
         {
             await _rebalanceRequested.WaitAsync(stoppingToken);
-            while (_steps.IsActive)
+            while (_steps.IsRebalanceInProgress)
             {
                 await Task.Delay(PollInterval, time, stoppingToken);
                 await StartNextStepOrAbortAsync(running.Membership.Current);

@@ -9,7 +9,7 @@ internal static class RingReport
 {
     internal static RingResponse Of(ClusterView view, Key? key)
     {
-        var placement = view.Placement;
+        var placement = view.ReadPlacement;
         var lists = PreferenceListsOf(placement);
         var primaries = lists.Where(list => list.Count > 0).CountBy(list => list[0]).ToDictionary(StringComparer.Ordinal);
         var replicas = lists.SelectMany(list => list).CountBy(nodeId => nodeId).ToDictionary(StringComparer.Ordinal);
@@ -21,7 +21,7 @@ internal static class RingReport
             ReadQuorum = view.Settings.Quorum.ReadQuorum,
             WriteQuorum = view.Settings.Quorum.WriteQuorum,
             Digest = placement.Digest,
-            Epoch = view.Epoch,
+            Epoch = view.RingEpoch,
             IsChanging = view.Ring.IsChanging,
             Members =
             [
@@ -41,7 +41,7 @@ internal static class RingReport
     }
 
     private static List<IReadOnlyList<string>> PreferenceListsOf(Placement placement) =>
-        [.. Enumerable.Range(0, placement.Space.Count).Select(partition => placement.PreferenceListOf(partition).ReplicaIds)];
+        [.. Enumerable.Range(0, placement.PartitionSpace.Count).Select(partition => placement.PreferenceListOf(partition).ReplicaIds)];
 
     private static KeyPlacementResponse PlacementOf(ClusterView view, Key key)
     {

@@ -47,14 +47,14 @@ internal sealed class StatsReport(
             {
                 ["read"] = counters.ReadRepairs,
                 ["handoff"] = counters.HintsDelivered + counters.HintsRedirected,
-                ["exchange"] = counters.ExchangeRepairs,
+                ["exchange"] = counters.AntiEntropyRepairs,
             },
             counters.ReadRepairsSkipped,
-            counters.Hedges,
-            counters.Forwards,
+            counters.HedgedRequests,
+            counters.ForwardedWrites,
             counters.FallbackWrites,
             counters.FallbackCoordinations,
-            counters.OrphansTransferred,
+            counters.OrphanedRecordsTransferred,
             traffic.BatchCount,
             traffic.RequestCount,
             traffic.BatchCount == 0 ? 0 : (double)traffic.RequestCount / traffic.BatchCount)
@@ -75,9 +75,9 @@ internal sealed class StatsReport(
 
     private static AntiEntropyStatsResponse BuildAntiEntropyStats(StorageNode node) => new(
         node.Admin.HashTreeRoots.Count(root => root is not null),
-        node.Admin.Statistics.Exchanges,
+        node.Admin.Statistics.AntiEntropyExchanges,
         node.Admin.Statistics.PartitionsCompared,
-        node.Admin.Statistics.PartitionsDifferent,
+        node.Admin.Statistics.PartitionsFoundOutOfSync,
         [
             .. node.Admin.LatestExchanges
                 .OrderBy(exchange => exchange.PeerId, StringComparer.Ordinal)

@@ -255,7 +255,7 @@ public sealed record NodeOptions : IValidatableObject
     public bool AllowAnonymous { get; init; }
 
     /// <summary>The settings that the engine uses.</summary>
-    internal StorageNodeOptions Engine => new()
+    internal StorageNodeOptions EngineOptions => new()
     {
         SloppyQuorum = SloppyQuorum,
         MinHedgeDelayMs = MinHedgeDelayMs,
@@ -273,13 +273,13 @@ public sealed record NodeOptions : IValidatableObject
         MaxTransfers = MaxTransfers,
         Capacity = new()
         {
-            BulkOperationsSizeBytes = ProcessLimits.ShareOfMemory(1 / 10.0, EngineDefaults.Capacity.BulkOperationsSizeBytes),
-            BulkReadsSizeBytes = ProcessLimits.ShareOfMemory(1 / 16.0, EngineDefaults.Capacity.BulkReadsSizeBytes),
+            BulkOperationMemoryBudgetBytes = ProcessLimits.ShareOfMemory(1 / 10.0, EngineDefaults.Capacity.BulkOperationMemoryBudgetBytes),
+            BulkReadMemoryBudgetBytes = ProcessLimits.ShareOfMemory(1 / 16.0, EngineDefaults.Capacity.BulkReadMemoryBudgetBytes),
 
             // Limit the size of a peer message that combines several replica operations (a bundle) to a small share of the process's
             // memory, because each such message is copied several times, and every connection to a peer may have some in flight.
-            BundleSizeBytes = ProcessLimits.ShareOfMemory(1 / 512.0, EngineDefaults.Capacity.BundleSizeBytes),
-            BundleResponseSizeBytes = ProcessLimits.ShareOfMemory(1 / 128.0, EngineDefaults.Capacity.BundleResponseSizeBytes),
+            MaxRequestBundleSizeBytes = ProcessLimits.ShareOfMemory(1 / 512.0, EngineDefaults.Capacity.MaxRequestBundleSizeBytes),
+            MaxBundleResponseSizeBytes = ProcessLimits.ShareOfMemory(1 / 128.0, EngineDefaults.Capacity.MaxBundleResponseSizeBytes),
         },
     };
 

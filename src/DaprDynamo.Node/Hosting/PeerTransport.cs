@@ -86,7 +86,7 @@ internal static class PeerTransport
     {
         var options = provider.GetRequiredService<NodeOptions>();
         var token = options.ClusterToken.Length > 0 ? options.ClusterToken : null;
-        return new(options.NodeId, provider.GetRequiredService<ClusterSettings>().Identity, token);
+        return new(options.NodeId, provider.GetRequiredService<ClusterSettings>().HandshakeIdentity, token);
     }
 
     private static MembershipOptions CreateMembershipOptions(IServiceProvider provider)
@@ -106,9 +106,9 @@ internal static class PeerTransport
                     provider.GetRequiredService<ConsulNode>(),
                     // Read the storage generation lazily: the store is not open yet when services are constructed, but it is open by the
                     // time discovery runs.
-                    () => provider.GetRequiredService<RunningNode>().Generation)
+                    () => provider.GetRequiredService<RunningNode>().StorageGeneration)
                 : CreateSeedDiscovery(options, address, provider.GetRequiredService<HostResolver>()),
-            Replaces = options.Replaces.Length > 0 ? options.Replaces : null,
+            ReplacedNodeId = options.Replaces.Length > 0 ? options.Replaces : null,
         };
     }
 
@@ -159,7 +159,7 @@ internal static class PeerTransport
         {
             TrustedCertificateAuthorities = options.PeerAuthority.Length > 0 ? PeerTls.ReadCaCertificates(options.PeerAuthority) : null,
             OwnCertificate = () => endpoint.Certificate,
-            IsRequired = options.PeerTlsOnly,
+            IsTlsRequired = options.PeerTlsOnly,
         };
     }
 

@@ -50,7 +50,7 @@ internal sealed class RunningNode(
     /// The storage generation, which identifies this node's copy of its data and changes if the data is lost or restored; 0 until the store
     /// is open.
     /// </summary>
-    internal ulong Generation { get; private set; }
+    internal ulong StorageGeneration { get; private set; }
 
     internal bool IsRunning => _node is not null;
 
@@ -75,14 +75,14 @@ internal sealed class RunningNode(
     {
         var started = Stopwatch.GetTimestamp();
         _store = await stores.OpenAsync(cancellationToken);
-        Generation = _store.Generation;
+        StorageGeneration = _store.StorageGeneration;
         // The engine's only source of randomness. A cryptographic seed keeps nodes that start simultaneously from sharing a sequence.
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
         var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer);
-        _node = await StorageNode.StartAsync(options.Engine, membership, ports, cancellationToken);
+        _node = await StorageNode.StartAsync(options.EngineOptions, membership, ports, cancellationToken);
         _logger.LogInformation(
             "{NodeId} of cluster {Cluster} opened its {Storage} store in {TookMs:0} ms",
-            options.NodeId, membership.Settings.Identity, options.Storage, Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+            options.NodeId, membership.Settings.HandshakeIdentity, options.Storage, Stopwatch.GetElapsedTime(started).TotalMilliseconds);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -111,7 +111,7 @@ internal sealed class RunningNode(
         node.Admin.Leave();
         try
         {
-            while (!node.Admin.HasLeft && !deadline.HasPassed(time))
+            while (!node.Admin.HasLeftCluster && !deadline.HasPassed(time))
             {
                 await Task.Delay(LeavePollInterval, time, cancellationToken);
             }
@@ -121,11 +121,11 @@ internal sealed class RunningNode(
             // The host's shutdown timeout has expired, so stop waiting for the leave to complete.
         }
 
-        if (!node.Admin.HasLeft)
+        if (!node.Admin.HasLeftCluster)
         {
             _logger.LogWarning(
                 "The node stopped before it finished leaving the cluster: {WaitsFor}",
-                node.Admin.ChangeWaitReason ?? "it is still leaving");
+                node.Admin.RingChangeWaitReason ?? "it is still leaving");
         }
     }
 

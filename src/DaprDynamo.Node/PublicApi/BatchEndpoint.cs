@@ -67,7 +67,7 @@ internal sealed class BatchEndpoint(
             return;
         }
 
-        RequestTallyMiddleware.MarkExecuted(context);
+        RequestTallyMiddleware.MarkAlreadyCounted(context);
         log.RecordInvalidBatchOperations(parts.Count - operations.Count);
         var started = time.GetTimestamp();
         var reservation = memory.TryReserve(MaxResponseSizeBytes(operations.Count));
@@ -98,8 +98,8 @@ internal sealed class BatchEndpoint(
             // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from
             // another node, which must not be blocked.
             await Task.Yield();
-            log.Completed(operations, results, time.GetElapsedTime(started));
-            if (!BatchResponseWriter.IsLarge(results))
+            log.RecordCompletion(operations, results, time.GetElapsedTime(started));
+            if (!BatchResponseWriter.NeedsMemoryReservation(results))
             {
                 reservation?.Dispose();
             }

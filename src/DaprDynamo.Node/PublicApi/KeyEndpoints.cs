@@ -39,8 +39,8 @@ internal sealed class KeyEndpoints(
             .DisableHttpMetrics();
 
     /// <summary>Whether the operation has changed nothing, so that it can still be executed again or rejected with 503.</summary>
-    private static bool IsRepeatable(ParsedOperation parsed, OperationResult result) =>
-        parsed.Operation is WriteKey ? !result.HasWritten : parsed.Operation.IsRead && parsed.TtlPointer is null;
+    private static bool IsSafeToExecuteAgain(ParsedOperation parsed, OperationResult result) =>
+        parsed.Operation is WriteKey ? !result.HasWritten : parsed.Operation.IsRead && parsed.TtlJsonPointer is null;
 
     private async Task HandleAsync(HttpContext context)
     {
@@ -59,7 +59,7 @@ internal sealed class KeyEndpoints(
 
         if (wait is { } maxWait && parsed.Operation is ReadKey read)
         {
-            await PollAsync(context, parsed, read, maxWait);
+            await ServeLongPollAsync(context, parsed, read, maxWait);
             return;
         }
 
@@ -71,15 +71,15 @@ internal sealed class KeyEndpoints(
             return;
         }
 
-        var isLarge = KeyResponseWriter.IsLarge(parsed, result);
+        var isLarge = KeyResponseWriter.NeedsMemoryReservation(parsed, result);
         var sizeBytes = result.Versions.ValuesSizeBytes;
         using var reservation = isLarge ? memory.TryReserve(sizeBytes) : null;
 
         // Try to reserve memory for the large response. If none is available, the operation is repeated once there is. An operation that
         // may have changed the key must not be repeated, so its response is sent even without a reservation.
-        if (!isLarge || reservation is not null || !IsRepeatable(parsed, result))
+        if (!isLarge || reservation is not null || !IsSafeToExecuteAgain(parsed, result))
         {
-            log.Completed(parsed.Operation, result, time.GetElapsedTime(started));
+            log.RecordCompletion(parsed.Operation, result, time.GetElapsedTime(started));
             await writer.WriteAsync(context, parsed, result);
             return;
         }
@@ -104,7 +104,7 @@ internal sealed class KeyEndpoints(
     /// Serves a long poll, which repeats the read until the key changes or the wait is over. It keeps a large result while it waits for
     /// memory: all polls of a key share that result, and reading again could miss the change.
     /// </summary>
-    private async Task PollAsync(HttpContext context, ParsedOperation parsed, ReadKey read, TimeSpan maxWait)
+    private async Task ServeLongPollAsync(HttpContext context, ParsedOperation parsed, ReadKey read, TimeSpan maxWait)
     {
         var result = await waits.ReadAsync(
             context, read, parsed.Conditions, maxWait, () => ExecuteAndRecordAsync(context, parsed, time.GetTimestamp(), NewDeadline()));
@@ -113,10 +113,10 @@ internal sealed class KeyEndpoints(
             return;
         }
 
-        var isLarge = KeyResponseWriter.IsLarge(parsed, result);
+        var isLarge = KeyResponseWriter.NeedsMemoryReservation(parsed, result);
         using var reservation =
             isLarge ? await memory.ReserveAsync(result.Versions.ValuesSizeBytes, NewDeadline(), context.RequestAborted) : null;
-        if (isLarge && reservation is null && IsRepeatable(parsed, result))
+        if (isLarge && reservation is null && IsSafeToExecuteAgain(parsed, result))
         {
             await RejectAsOverloadedAsync(context);
             return;
@@ -140,7 +140,7 @@ internal sealed class KeyEndpoints(
         var result = await ExecuteAsync(context, parsed, deadline);
         if (result is not null)
         {
-            log.Completed(parsed.Operation, result, time.GetElapsedTime(started));
+            log.RecordCompletion(parsed.Operation, result, time.GetElapsedTime(started));
         }
 
         return result;
@@ -161,7 +161,7 @@ internal sealed class KeyEndpoints(
             return null;
         }
 
-        RequestTallyMiddleware.MarkExecuted(context);
+        RequestTallyMiddleware.MarkAlreadyCounted(context);
         var operation = parsed.Operation;
         var started = time.GetTimestamp();
         OperationResult result;
@@ -181,13 +181,13 @@ internal sealed class KeyEndpoints(
             throw;
         }
 
-        risk.Observe(result.Status, result.Versions.ValuesSizeBytes);
+        risk.RecordResultSize(result.Status, result.Versions.ValuesSizeBytes);
         return result;
     }
 
     private Task<OperationResult> ExecuteInEngineAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken)
     {
-        var needsBudget = risk.Start(limit.InFlight);
+        var needsBudget = risk.RecordStartAndCheckIfThrottled(limit.InFlight);
         return needsBudget
             ? ExecuteWithinBudgetAsync(operation, deadline, cancellationToken)
             : running.Node.Keys.ExecuteAsync(operation, deadline, cancellationToken);
@@ -203,6 +203,6 @@ internal sealed class KeyEndpoints(
         using var permit = await risk.AcquirePermitAsync(deadline, cancellationToken);
         return permit is null
             ? new OperationResult(OperationStatus.Overloaded, options.NodeId) { HadNoEffect = true }
-            : await running.Node.Keys.ExecuteWithinBudgetAsync(operation, deadline, cancellationToken);
+            : await running.Node.Keys.ExecuteWithinMemoryBudgetAsync(operation, deadline, cancellationToken);
     }
 }

@@ -26,12 +26,12 @@ internal sealed class KeyRequestLog(
     {
         for (var i = 0; i < count; i++)
         {
-            tally.Add(RequestTally.Batch, RequestTally.Rejected, isFailure: false, took: null);
+            tally.Add(RequestTally.BatchOperationName, RequestTally.RejectedOutcome, isFailure: false, took: null);
         }
     }
 
     /// <summary>Records the results of a batch. Each operation counts as one request with the duration of the whole batch.</summary>
-    internal void Completed(IReadOnlyList<KeyOperation> operations, IReadOnlyList<OperationResult> results, TimeSpan duration)
+    internal void RecordCompletion(IReadOnlyList<KeyOperation> operations, IReadOnlyList<OperationResult> results, TimeSpan duration)
     {
         for (var i = 0; i < operations.Count; i++)
         {
@@ -44,7 +44,7 @@ internal sealed class KeyRequestLog(
         }
     }
 
-    internal void Completed(KeyOperation operation, OperationResult result, TimeSpan duration)
+    internal void RecordCompletion(KeyOperation operation, OperationResult result, TimeSpan duration)
     {
         RecordAndLogResult(operation, result, duration);
         if (Activity.Current is { IsAllDataRequested: true } span)
@@ -79,7 +79,7 @@ internal sealed class KeyRequestLog(
                 level,
                 "{Verb} of key {KeyHash}: {Status}, {Answered} of {Replicas} responded, {Needed} needed, coordinated by {Coordinator} in "
                 + "{TookMs:0.0} ms",
-                OperationMetrics.VerbOf(operation), operation.Key.HashText, result.Status, result.Responders.Length, result.Replicas,
+                OperationMetrics.VerbOf(operation), operation.Key.HashText, result.Status, result.Responders.Length, result.ReplicaCount,
                 result.RequiredResponses, result.Coordinator, duration.TotalMilliseconds);
         }
     }

@@ -48,7 +48,7 @@ internal sealed class ListEndpoints(
         // Scan the keys while holding the concurrency permit. The code below releases the permit before it waits for memory or writes to
         // the client, so that other requests can use it.
         (var page, problem) = await list.ScanAsync(request, context.RequestAborted);
-        if (page is null || !request.HasValues || page.ValuesSizeBytes <= ResponseMemory.MaxSizeBytesWithoutReservation)
+        if (page is null || !request.IncludesValues || page.ValuesSizeBytes <= ResponseMemory.MaxSizeBytesWithoutReservation)
         {
             var small = page is null ? (default, problem) : await list.BuildAsync(request, page, context.RequestAborted);
             permit.Dispose();
@@ -134,6 +134,6 @@ internal sealed class ListEndpoints(
             CultureInfo.InvariantCulture,
             $"{failure.Detail} {count} keys were {(isDryRun ? "counted" : "deleted")} before the failure. "
             + $"Send the request again to continue."),
-        WriteMembers = writer => writer.WriteNumber("count", count),
+        WriteExtraJsonProperties = writer => writer.WriteNumber("count", count),
     };
 }

@@ -55,7 +55,7 @@ internal sealed class NodesEndpoint(RunningNode running)
                     Replicas =
                     [
                         .. Enumerable.Range(0, view.Settings.Space.Count)
-                            .Select(partition => view.Placement.PreferenceListOf(partition).ReplicaIds
+                            .Select(partition => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds
                                 .Select(nodeId => indexes[nodeId]).ToList()),
                     ],
                 },

@@ -27,7 +27,7 @@ internal sealed class ClusterEventMonitor(RunningNode running, EventBuffer event
         {
             try
             {
-                PollMembers(running.Membership.Current);
+                EmitMemberChangeEvents(running.Membership.Current);
                 await PollHintsAsync();
                 isFailing = false;
             }
@@ -47,15 +47,16 @@ internal sealed class ClusterEventMonitor(RunningNode running, EventBuffer event
         }
     }
 
-    private void PollMembers(ClusterView view)
+    private void EmitMemberChangeEvents(ClusterView view)
     {
         foreach (var member in view.Members.Values)
         {
             var previous = _members.GetValueOrDefault(member.NodeId);
-            if (previous is null || (previous.State, previous.Phase, previous.IsRemoved) != (member.State, member.Phase, member.IsRemoved))
+            if (previous is null
+                || (previous.State, previous.RingChangePhase, previous.IsRemoved) != (member.State, member.RingChangePhase, member.IsRemoved))
             {
                 var state = MemberStateMapper.Of(member.State);
-                var phase = MemberStateMapper.Of(member.Phase);
+                var phase = MemberStateMapper.Of(member.RingChangePhase);
                 events.Add(new MemberEvent(member.NodeId, state, phase, member.IsRemoved) { At = time.GetUtcNow() });
             }
 

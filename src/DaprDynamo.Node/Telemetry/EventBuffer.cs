@@ -23,7 +23,7 @@ internal sealed class EventBuffer(int capacity)
         lock (_lock)
         {
             _lastSequence++;
-            var queue = IsOrdinaryRequestEvent(telemetryEvent) ? _ordinaryRequestEvents : _highPriorityEvents;
+            var queue = IsFastSuccessfulRequest(telemetryEvent) ? _ordinaryRequestEvents : _highPriorityEvents;
             queue.Enqueue(telemetryEvent with { Sequence = _lastSequence });
             if (_ordinaryRequestEvents.Count + _highPriorityEvents.Count > capacity)
             {
@@ -83,6 +83,6 @@ internal sealed class EventBuffer(int capacity)
         }
     }
 
-    private static bool IsOrdinaryRequestEvent(TelemetryEvent telemetryEvent) =>
+    private static bool IsFastSuccessfulRequest(TelemetryEvent telemetryEvent) =>
         telemetryEvent is RequestEvent { IsFailure: false } request && request.DurationMs < RequestRecorder.SlowThreshold.TotalMilliseconds;
 }

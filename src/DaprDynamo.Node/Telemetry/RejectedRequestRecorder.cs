@@ -18,13 +18,13 @@ internal sealed class RejectedRequestRecorder(
     TimeProvider time,
     ILogger<RejectedRequestRecorder> logger) : BackgroundService
 {
-    private const string OverloadAlert = "flood";
+    private const string OverloadAlertKey = "flood";
     private const int MaxEventsPerSecond = 50;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ResolveAlertAfter = TimeSpan.FromSeconds(30);
 
-    private readonly PerSecondLimit _eventLimit = new(time, MaxEventsPerSecond);
+    private readonly PerSecondRateLimiter _eventLimit = new(time, MaxEventsPerSecond);
     private readonly AlertLog _alerts = new(time, logger);
     private long _lastRejectedAt;
 
@@ -44,7 +44,7 @@ internal sealed class RejectedRequestRecorder(
             return;
         }
 
-        _alerts.Warn(OverloadAlert,
+        _alerts.Warn(OverloadAlertKey,
             "The node is overloaded and is rejecting excess requests with 503. These requests count as failures in /admin/stats.");
         events.Add(new RequestEvent
         {
@@ -73,7 +73,7 @@ internal sealed class RejectedRequestRecorder(
         {
             if (time.GetElapsedTime(Interlocked.Read(ref _lastRejectedAt)) > ResolveAlertAfter)
             {
-                _alerts.Resolve(OverloadAlert);
+                _alerts.Resolve(OverloadAlertKey);
             }
         }
     }

@@ -26,13 +26,14 @@ internal sealed class ReplicationMetrics : IDisposable
             "dynamo.tombstones.pending", MeasurePendingTombstones, "{tombstone}", "Tombstones waiting to be reaped, by reason.");
         _meter.CreateObservableCounter("dynamo.repairs", MeasureRepairsByCause, "{record}", "Records sent to stale replicas.");
         AddCounter("dynamo.tombstones.reaped", "{tombstone}", "Tombstones reaped.", statistics => statistics.TombstonesReaped);
-        AddCounter("dynamo.exchanges", "{exchange}", "Anti-entropy exchanges with other replicas.", statistics => statistics.Exchanges);
+        AddCounter(
+            "dynamo.exchanges", "{exchange}", "Anti-entropy exchanges with other replicas.", statistics => statistics.AntiEntropyExchanges);
         AddCounter(
             "dynamo.exchanges.partitions.compared",
             "{partition}", "Partitions compared in anti-entropy exchanges.", statistics => statistics.PartitionsCompared);
         AddCounter(
             "dynamo.exchanges.partitions.different",
-            "{partition}", "Partitions that differed in anti-entropy exchanges.", statistics => statistics.PartitionsDifferent);
+            "{partition}", "Partitions that differed in anti-entropy exchanges.", statistics => statistics.PartitionsFoundOutOfSync);
         AddCounter(
             "dynamo.fallback.writes",
             "{record}",
@@ -45,7 +46,7 @@ internal sealed class ReplicationMetrics : IDisposable
             statistics => statistics.ReadsWithSiblings);
         AddCounter("dynamo.hedges", "{request}",
             "Requests that were also sent to another node because a replica was slow.",
-            statistics => statistics.Hedges);
+            statistics => statistics.HedgedRequests);
         AddCounter("dynamo.records.lost", "{record}", "Corrupt records that could not be restored from any other replica.",
             statistics => statistics.RecordsLost);
     }
@@ -115,7 +116,7 @@ internal sealed class ReplicationMetrics : IDisposable
         [
             new(statistics.ReadRepairs, Tag("cause", "read")),
             new(statistics.HintsDelivered + statistics.HintsRedirected, Tag("cause", "handoff")),
-            new(statistics.ExchangeRepairs, Tag("cause", "exchange")),
+            new(statistics.AntiEntropyRepairs, Tag("cause", "exchange")),
         ];
     }
 }

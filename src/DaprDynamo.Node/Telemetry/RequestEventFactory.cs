@@ -28,7 +28,7 @@ internal static class RequestEventFactory
             Coordinator = result.Coordinator,
             IsForwarded = trace.IsForwarded,
             Needed = result.RequiredResponses,
-            Replicas = result.Replicas,
+            Replicas = result.ReplicaCount,
             Answered = result.Responders,
             Siblings = result.Versions.Siblings.Length,
             Calls = [],
@@ -37,7 +37,7 @@ internal static class RequestEventFactory
     }
 
     /// <summary>Returns a copy of the event with the current state of its replica calls.</summary>
-    internal static RequestEvent WithCalls(this RequestEvent request, TracedCalls calls)
+    internal static RequestEvent WithReplicaCalls(this RequestEvent request, TracedCalls calls)
     {
         var current = calls.Current;
         return request with { Calls = [.. current.Select(Of)], QuorumMs = TimeToQuorumMs(current, request.Needed) };
@@ -69,7 +69,7 @@ internal static class RequestEventFactory
         call.Start.TotalMilliseconds,
         call.Duration?.TotalMilliseconds,
         OutcomeOf(call),
-        call.Siblings,
+        call.SiblingCount,
         call.CausalContext is { } known ? Truncate(known.ToString()) : null);
 
     private static RequestCallOutcome? OutcomeOf(TracedCall call) => call switch

@@ -28,7 +28,7 @@ internal sealed class RequestRecorder(
     // The maximum number of completed operations that wait to be published as events. It equals the event buffer's capacity, because the
     // buffer could not hold more at once. Half of this number is reserved for failed and slow requests.
     private const int MaxPendingOperations = 4096;
-    private const int MaxPendingOrdinaryOperations = MaxPendingOperations / 2;
+    private const int MaxPendingFastSuccesses = MaxPendingOperations / 2;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -37,12 +37,12 @@ internal sealed class RequestRecorder(
     private static readonly TimeSpan MaxWaitForReplicaCalls = TimeSpan.FromMilliseconds(300);
 
     private readonly AdaptiveTraceSampler _sampler = new(time, SampledEventsPerSecond);
-    private readonly PerSecondLimit _callTracingLimit = new(time, TracedRequestsPerSecond);
+    private readonly PerSecondRateLimiter _callTracingLimit = new(time, TracedRequestsPerSecond);
     private readonly ConcurrentQueue<CompletedOperation> _completedOperations = [];
     private readonly SemaphoreSlim _publishLoopSignal = new(0);
     private readonly List<CompletedOperation> _operationsAwaitingReplicaCalls = [];
     private long _unrecordedCount;
-    private volatile int _pendingCount;
+    private volatile int _unpublishedOperationCount;
     private int _isPublishLoopAwake;
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class RequestRecorder(
         var traceId = CurrentTraceId;
         var isNotable = trace.Duration >= SlowThreshold || RequestOutcome.Of(trace).IsFailure;
         var isSampled = isNotable || _sampler.TrySample(traceId);
-        if (!isSampled || _pendingCount >= (isNotable ? MaxPendingOperations : MaxPendingOrdinaryOperations))
+        if (!isSampled || _unpublishedOperationCount >= (isNotable ? MaxPendingOperations : MaxPendingFastSuccesses))
         {
             CountUnrecordedOperation();
             return;
@@ -66,7 +66,7 @@ internal sealed class RequestRecorder(
         // Convert the operation's trace to a small event now, and queue that. Queuing the trace itself would keep the values of thousands
         // of requests in memory.
         var request = RequestEventFactory.Of(trace, options.NodeId, Activity.Current is null ? null : traceId.ToHexString());
-        Interlocked.Increment(ref _pendingCount);
+        Interlocked.Increment(ref _unpublishedOperationCount);
         _completedOperations.Enqueue(new CompletedOperation(request, trace.Calls, time.GetTimestamp()));
         WakePublishLoop();
     }
@@ -88,16 +88,16 @@ internal sealed class RequestRecorder(
         while (true)
         {
             await _publishLoopSignal.WaitAsync(stoppingToken);
-            while (_pendingCount > 0)
+            while (_unpublishedOperationCount > 0)
             {
                 await Task.Delay(PollInterval, time, stoppingToken);
-                PublishCompleted();
+                PublishCompletedOperations();
             }
 
             // Mark the loop as asleep before checking for pending operations once more. Interlocked.Exchange is a full memory barrier, so
             // no wake-up is lost: the check below sees any operation that was queued earlier, and one that is queued later wakes the loop.
             Interlocked.Exchange(ref _isPublishLoopAwake, 0);
-            if (_pendingCount > 0)
+            if (_unpublishedOperationCount > 0)
             {
                 WakePublishLoop();
             }
@@ -122,7 +122,7 @@ internal sealed class RequestRecorder(
     }
 
     /// <summary>Publishes the events of queued operations whose replica calls have finished, or whose wait has timed out.</summary>
-    internal void PublishCompleted()
+    internal void PublishCompletedOperations()
     {
         while (_completedOperations.TryDequeue(out var completed))
         {
@@ -135,7 +135,7 @@ internal sealed class RequestRecorder(
             var operation = _operationsAwaitingReplicaCalls[i];
             if (IsReadyToPublish(operation))
             {
-                Interlocked.Decrement(ref _pendingCount);
+                Interlocked.Decrement(ref _unpublishedOperationCount);
                 Publish(operation);
             }
             else
@@ -152,7 +152,7 @@ internal sealed class RequestRecorder(
     {
         try
         {
-            events.Add(completed.Request.WithCalls(completed.Calls) with { IsLogged = logged.Contains(completed.Request.TraceId) });
+            events.Add(completed.Request.WithReplicaCalls(completed.Calls) with { IsLogged = logged.Contains(completed.Request.TraceId) });
         }
         catch (Exception failure)
         {

@@ -29,10 +29,10 @@ internal sealed class RequestCounts
 internal sealed class RequestTally
 {
     /// <summary>The operation name under which a rejected batch, or a rejected operation of a batch, is counted.</summary>
-    internal const string Batch = "batch";
+    internal const string BatchOperationName = "batch";
 
     /// <summary>The outcome of an invalid or unauthorized request.</summary>
-    internal const string Rejected = "Rejected";
+    internal const string RejectedOutcome = "Rejected";
 
     private readonly Lock _lock = new();
     private RequestCounts _totalCounts = new();

@@ -10,32 +10,33 @@ namespace DaprDynamo.Node.Telemetry;
 /// </summary>
 internal sealed class RequestTallyMiddleware(RequestDelegate next, RequestTally tally, TimeProvider time)
 {
-    private const string List = "list";
-    private const string Watch = "watch";
-    private const string DeletePrefix = "deletePrefix";
+    private const string ListOperationName = "list";
+    private const string WatchOperationName = "watch";
+    private const string DeletePrefixOperationName = "deletePrefix";
     private const string Succeeded = "Succeeded";
 
     /// <summary>
     /// Marks a request whose key operations were executed and counted individually, so that this middleware does not count it again.
     /// </summary>
-    internal static void MarkExecuted(HttpContext context) => context.Features.Set(RequestMarker.Executed);
+    internal static void MarkAlreadyCounted(HttpContext context) => context.Features.Set(RequestOutcomeMarker.Executed);
 
     /// <summary>Marks a request that the limit on concurrent requests has rejected.</summary>
-    internal static void MarkOverloaded(HttpContext context) => context.Features.Set(RequestMarker.Overloaded);
+    internal static void MarkOverloaded(HttpContext context) => context.Features.Set(RequestOutcomeMarker.Overloaded);
 
     public async Task InvokeAsync(HttpContext context)
     {
         var started = time.GetTimestamp();
         await next(context);
-        var mark = context.Features.Get<RequestMarker>();
-        if (mark == RequestMarker.Executed || OperationOf(context.Request) is not { } operation)
+        var mark = context.Features.Get<RequestOutcomeMarker>();
+        if (mark == RequestOutcomeMarker.Executed || OperationOf(context.Request) is not { } operation)
         {
             return;
         }
 
         var status = EventStream.StatusOf(context);
-        var outcome = mark == RequestMarker.Overloaded ? nameof(RequestStatus.Overloaded) : OutcomeOf(status);
-        var hasLatency = operation is List or DeletePrefix && outcome is Succeeded or nameof(RequestStatus.Failed);
+        var outcome = mark == RequestOutcomeMarker.Overloaded ? nameof(RequestStatus.Overloaded) : OutcomeOf(status);
+        var hasLatency = operation is ListOperationName or DeletePrefixOperationName
+            && outcome is Succeeded or nameof(RequestStatus.Failed);
         var isFailure = status >= StatusCodes.Status500InternalServerError;
         tally.Add(operation, outcome, isFailure, hasLatency ? time.GetElapsedTime(started) : null);
     }
@@ -45,7 +46,7 @@ internal sealed class RequestTallyMiddleware(RequestDelegate next, RequestTally 
         StatusCodes.Status499ClientClosedRequest => nameof(RequestStatus.GivenUp),
         StatusCodes.Status503ServiceUnavailable => "Unavailable",
         >= StatusCodes.Status500InternalServerError => nameof(RequestStatus.Failed),
-        >= StatusCodes.Status400BadRequest => RequestTally.Rejected,
+        >= StatusCodes.Status400BadRequest => RequestTally.RejectedOutcome,
         _ => Succeeded,
     };
 
@@ -64,16 +65,16 @@ internal sealed class RequestTallyMiddleware(RequestDelegate next, RequestTally 
         return (hasKey, verb) switch
         {
             (true, _) when RequestVerbs.All.Contains(verb) => verb,
-            (false, RequestVerbs.Get) => EventStream.IsRequested(request) ? Watch : List,
-            (false, "delete") => DeletePrefix,
-            (false, "create") => RequestTally.Batch,
+            (false, RequestVerbs.Get) => EventStream.IsRequested(request) ? WatchOperationName : ListOperationName,
+            (false, "delete") => DeletePrefixOperationName,
+            (false, "create") => RequestTally.BatchOperationName,
             _ => "other",
         };
     }
 
-    private sealed class RequestMarker
+    private sealed class RequestOutcomeMarker
     {
-        internal static readonly RequestMarker Executed = new();
-        internal static readonly RequestMarker Overloaded = new();
+        internal static readonly RequestOutcomeMarker Executed = new();
+        internal static readonly RequestOutcomeMarker Overloaded = new();
     }
 }

@@ -43,12 +43,12 @@ internal static class AccessSetup
         services.AddOptions<AuthorizationOptions>().Configure<PortalOptions, SignInRegistry>(static (authorization, options, signIns) =>
         {
             bool CanView(ClaimsPrincipal user) => (user.IsInRole(OperatorRole) || user.IsInRole(ViewerRole)) && signIns.IsActive(user);
-            authorization.AddPolicy(Policies.View, policy => policy.RequireAssertion(access => CanView(access.User)));
-            authorization.AddPolicy(Policies.Change, policy => policy.RequireAssertion(access =>
+            authorization.AddPolicy(Policies.ViewPolicy, policy => policy.RequireAssertion(access => CanView(access.User)));
+            authorization.AddPolicy(Policies.ModifyPolicy, policy => policy.RequireAssertion(access =>
                 access.User.IsInRole(OperatorRole) && signIns.IsActive(access.User) && !options.ReadOnly));
 
             // An endpoint without its own policy requires a viewer or an operator. An unknown path returns 404 to any caller.
-            authorization.DefaultPolicy = authorization.GetPolicy(Policies.View)!;
+            authorization.DefaultPolicy = authorization.GetPolicy(Policies.ViewPolicy)!;
             authorization.FallbackPolicy = new AuthorizationPolicyBuilder()
                 .RequireAssertion(access =>
                     access.Resource is HttpContext context && (context.GetEndpoint() is null || CanView(access.User)))
@@ -60,7 +60,7 @@ internal static class AccessSetup
     /// <summary>Adds the access control middleware. Call it after routing, because the requirements are endpoint metadata.</summary>
     internal static void UseAccessControl(this WebApplication app)
     {
-        app.Services.GetRequiredService<SidecarPort>().WarnIfPagesRelocated(app.Logger);
+        app.Services.GetRequiredService<SidecarPort>().WarnIfWebUiMovedToOtherPort(app.Logger);
         app.Services.GetRequiredService<TokenValidator>().WarnAboutShortTokens(app.Logger);
         app.UseMiddleware<RequestGuard>();
         app.UseAuthentication();
@@ -87,7 +87,7 @@ internal static class AccessSetup
             return false;
         }
 
-        var authorization = await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, Policies.View);
+        var authorization = await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, Policies.ViewPolicy);
         return authorization.Succeeded;
     }
 

@@ -44,7 +44,7 @@ internal sealed class BearerHandler(
 
     /// <summary>Returns the error response for a failed authentication: too many attempts, or unauthorized.</summary>
     internal static Problem GetRejection(HttpContext context) =>
-        context.Features.Get<TokenRejection>() is { WasChecked: false }
+        context.Features.Get<TokenRejection>() is { WasCheckedAndInvalid: false }
             ? Problem.TooManyInvalidTokens(SignInThrottle.MaxDelay)
             : Problem.Unauthorized;
 
@@ -98,6 +98,6 @@ internal sealed class BearerHandler(
     }
 
     /// <summary>A request feature that records that the request's token was rejected.</summary>
-    /// <param name="WasChecked">True if the token was checked and is invalid; false if throttling rejected it unchecked.</param>
-    private sealed record TokenRejection(bool WasChecked);
+    /// <param name="WasCheckedAndInvalid">True if the token was checked and is invalid; false if throttling rejected it unchecked.</param>
+    private sealed record TokenRejection(bool WasCheckedAndInvalid);
 }

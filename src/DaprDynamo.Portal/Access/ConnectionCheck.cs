@@ -17,9 +17,9 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
     internal static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly string _instanceId = Guid.NewGuid().ToString("N");
-    private readonly ConcurrentDictionary<Cause, long> _lastWarningTimestampByCause = new();
+    private readonly ConcurrentDictionary<FailureCause, long> _lastWarningTimestampByCause = new();
 
-    private enum Cause
+    private enum FailureCause
     {
         ChangedHost,
         OtherInstance,
@@ -34,7 +34,8 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
     /// Maps the endpoint with which a page checks its connection. It allows anonymous callers, because the request may reach another portal
     /// instance, which would not accept the page's sign-in cookie.
     /// </summary>
-    internal void Map(IEndpointRouteBuilder routes) => routes.MapPost($"/{Path}", Check).AllowAnonymous().ExcludeFromDescription();
+    internal void Map(IEndpointRouteBuilder routes) =>
+        routes.MapPost($"/{Path}", CheckSamePortalInstance).AllowAnonymous().ExcludeFromDescription();
 
     /// <summary>Logs a request that was rejected because its <c>Origin</c> does not match its <c>Host</c>.</summary>
     /// <returns>Advice on configuring a reverse proxy, to append to the error response.</returns>
@@ -44,7 +45,7 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
             "If the request came from one of the portal's own pages, a reverse proxy has changed the Host header "
             + "or removed the port from it. "
             + "Forward the header unchanged; in nginx, 'proxy_set_header Host $http_host;'.";
-        var isDue = TryStartWarningInterval(Cause.ChangedHost);
+        var isDue = TryAcquireWarningPermit(FailureCause.ChangedHost);
         if (isDue)
         {
             logger.LogWarning(
@@ -57,14 +58,14 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
         return advice;
     }
 
-    private IResult Check(string instance)
+    private IResult CheckSamePortalInstance(string instance)
     {
         if (instance == _instanceId)
         {
             return Results.NoContent();
         }
 
-        var isDue = TryStartWarningInterval(Cause.OtherInstance);
+        var isDue = TryAcquireWarningPermit(FailureCause.OtherInstance);
         if (isDue)
         {
             logger.LogWarning(
@@ -77,7 +78,7 @@ internal sealed class ConnectionCheck(TimeProvider time, ILogger<ConnectionCheck
         return Results.Text(detail, statusCode: StatusCodes.Status409Conflict);
     }
 
-    private bool TryStartWarningInterval(Cause cause)
+    private bool TryAcquireWarningPermit(FailureCause cause)
     {
         var now = time.GetTimestamp();
         if (!_lastWarningTimestampByCause.TryGetValue(cause, out var last))

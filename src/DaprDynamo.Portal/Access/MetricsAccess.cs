@@ -30,7 +30,7 @@ internal static class MetricsAccess
     private static async Task<bool> MayScrapeAsync(AuthorizationHandlerContext access)
     {
         var authorization = ((HttpContext)access.Resource!).RequestServices.GetRequiredService<IAuthorizationService>();
-        return access.User.IsInRole(ScraperRole) || (await authorization.AuthorizeAsync(access.User, Policies.View)).Succeeded;
+        return access.User.IsInRole(ScraperRole) || (await authorization.AuthorizeAsync(access.User, Policies.ViewPolicy)).Succeeded;
     }
 
     private sealed class OpenToScrapers;

@@ -4,8 +4,8 @@ namespace DaprDynamo.Portal.Access;
 public static class Policies
 {
     /// <summary>Allows viewing all pages and data.</summary>
-    public const string View = "look";
+    public const string ViewPolicy = "look";
 
     /// <summary>Allows writing keys and changing the cluster's membership.</summary>
-    public const string Change = "change";
+    public const string ModifyPolicy = "change";
 }

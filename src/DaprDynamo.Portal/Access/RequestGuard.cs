@@ -33,7 +33,7 @@ internal sealed class RequestGuard(
     {
         var hasBearerToken = HasToken && BearerHandler.GetToken(context) is not null;
         var rejection = await CheckAsync(context, hasBearerToken);
-        if (rejection == Problem.ForbiddenThroughSidecar && sidecar.GetRelocatedUrl(context.Request) is { } address
+        if (rejection == Problem.ForbiddenThroughSidecar && sidecar.GetRelocatedPageUrl(context.Request) is { } address
             && UnhandledProblems.IsBrowserPageRequest(context))
         {
             await WritePortalLinkAsync(address, context.Response);
@@ -42,7 +42,7 @@ internal sealed class RequestGuard(
 
         if (rejection is null && !hasBearerToken)
         {
-            pages.SkipCrossOriginRenewal(context.Request);
+            pages.RemoveTtlFromCrossOriginRead(context.Request);
         }
 
         await (rejection?.WriteAsync(context) ?? next(context));

@@ -16,21 +16,21 @@ internal sealed class SidecarPort
 {
     private const string DefaultAddress = "http://localhost:5000";
     private const string EndpointName = "Sidecar";
-    private const int PagesPortOffset = 1000;
+    private const int RelocatedUiPortOffset = 1000;
 
     private readonly int[] _sidecarPorts;
 
     private SidecarPort(int[] sidecarPorts, Uri? pages = null)
     {
         _sidecarPorts = sidecarPorts;
-        RelocatedPagesUrl = pages;
+        RelocatedWebUiUrl = pages;
     }
 
     /// <summary>
     /// The URL to which the portal has moved its web pages, because the Dapr sidecar sends requests to the port that was configured for
     /// them; null if the pages were not moved.
     /// </summary>
-    internal Uri? RelocatedPagesUrl { get; }
+    internal Uri? RelocatedWebUiUrl { get; }
 
     /// <summary>Determines the sidecar's port, and adds any missing listen address to the configuration.</summary>
     internal static SidecarPort AddTo(WebApplicationBuilder builder)
@@ -52,7 +52,7 @@ internal sealed class SidecarPort
         var pages = own.FirstOrDefault(address => !sidecarPorts.Contains(PortOf(address)));
         if (pages is null)
         {
-            var offset = sidecarPorts[0] > IPEndPoint.MaxPort - PagesPortOffset ? -PagesPortOffset : PagesPortOffset;
+            var offset = sidecarPorts[0] > IPEndPoint.MaxPort - RelocatedUiPortOffset ? -RelocatedUiPortOffset : RelocatedUiPortOffset;
             pages = AddListenAddress(configuration, own, sidecarPorts[0] + offset);
         }
 
@@ -67,15 +67,15 @@ internal sealed class SidecarPort
     /// Returns the URL at which a requested page is served if the portal has moved its pages off the Dapr sidecar's port; null if it has
     /// not.
     /// </summary>
-    internal Uri? GetRelocatedUrl(HttpRequest page) =>
-        RelocatedPagesUrl is null ? null : new Uri(RelocatedPagesUrl, page.GetEncodedPathAndQuery());
+    internal Uri? GetRelocatedPageUrl(HttpRequest page) =>
+        RelocatedWebUiUrl is null ? null : new Uri(RelocatedWebUiUrl, page.GetEncodedPathAndQuery());
 
     /// <summary>
     /// Logs a warning if the portal's web pages were moved to another port to separate them from the Dapr sidecar's requests.
     /// </summary>
-    internal void WarnIfPagesRelocated(ILogger logger)
+    internal void WarnIfWebUiMovedToOtherPort(ILogger logger)
     {
-        if (RelocatedPagesUrl is not null)
+        if (RelocatedWebUiUrl is not null)
         {
             logger.LogWarning(
                 "Port {Port} serves only the key API, because the portal has no token and other machines may be able to reach this port "
@@ -84,7 +84,7 @@ internal sealed class SidecarPort
                 + "To serve the pages on port {AppPort} instead, either set Portal:Token or give the sidecar another --app-port (appPort "
                 + "in dapr.yaml)",
                 _sidecarPorts[0],
-                RelocatedPagesUrl,
+                RelocatedWebUiUrl,
                 _sidecarPorts[0]);
         }
     }

@@ -46,7 +46,7 @@ internal static class SignInCookie
             cookie.ReturnUrlParameter = SignInPaths.ReturnUrlParameter;
             cookie.Events.OnSigningIn = RegisterSignInAsync;
             cookie.Events.OnCheckSlidingExpiration = ExtendIfRenewedAsync;
-            cookie.Events.OnValidatePrincipal = RejectIfEndedAsync;
+            cookie.Events.OnValidatePrincipal = RejectIfSignInEndedAsync;
             cookie.Events.OnRedirectToLogin = WithRelativeRedirect(cookie.Events.OnRedirectToLogin);
             cookie.Events.OnRedirectToAccessDenied = WithRelativeRedirect(cookie.Events.OnRedirectToAccessDenied);
         });
@@ -68,7 +68,7 @@ internal static class SignInCookie
         var signIns = signingIn.HttpContext.RequestServices.GetRequiredService<SignInRegistry>();
         await signIns.EndAsync(signingIn.HttpContext.User);
         signingIn.Principal!.AddIdentity(new ClaimsIdentity([new Claim(SignInRegistry.SignInIdClaimType, Guid.NewGuid().ToString("N"))]));
-        signIns.Begin(signingIn.Principal, signingIn.Properties.ExpiresUtc!.Value);
+        signIns.RegisterSignIn(signingIn.Principal, signingIn.Properties.ExpiresUtc!.Value);
     }
 
     /// <summary>
@@ -91,7 +91,7 @@ internal static class SignInCookie
     /// Rejects a cookie whose sign-in has ended, without deleting or renewing it. Open pages reconnect with the old cookie while the user
     /// signs in again, and a <c>Set-Cookie</c> header in their responses would overwrite the new cookie.
     /// </summary>
-    private static Task RejectIfEndedAsync(CookieValidatePrincipalContext cookie)
+    private static Task RejectIfSignInEndedAsync(CookieValidatePrincipalContext cookie)
     {
         if (!IsValid(cookie.Principal, cookie.HttpContext))
         {

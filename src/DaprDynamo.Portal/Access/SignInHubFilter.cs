@@ -13,7 +13,7 @@ internal sealed class SignInHubFilter(SignInRegistry signIns) : IHubFilter
     {
         await next(context);
         var connection = context.Context;
-        connection.Items[RegistrationKey] = signIns.GetEndedToken(connection.User!).Register(connection.Abort);
+        connection.Items[RegistrationKey] = signIns.GetSignInCancellationToken(connection.User!).Register(connection.Abort);
     }
 
     public async Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next)

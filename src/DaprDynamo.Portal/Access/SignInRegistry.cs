@@ -34,7 +34,7 @@ internal sealed class SignInRegistry
     }
 
     /// <summary>Records a new sign-in.</summary>
-    internal void Begin(ClaimsPrincipal user, DateTimeOffset expiry)
+    internal void RegisterSignIn(ClaimsPrincipal user, DateTimeOffset expiry)
     {
         lock (_lock)
         {
@@ -66,7 +66,7 @@ internal sealed class SignInRegistry
     /// Returns a cancellation token that is cancelled when the user's sign-in ends. For a caller that uses a bearer token, it is never
     /// cancelled.
     /// </summary>
-    internal CancellationToken GetEndedToken(ClaimsPrincipal user)
+    internal CancellationToken GetSignInCancellationToken(ClaimsPrincipal user)
     {
         if (IdOf(user) is not { } id)
         {

@@ -37,15 +37,15 @@ internal sealed class SignInThrottle(TimeProvider time)
             }
 
             state = _addresses[address];
-            if (state.Waiting == MaxQueuedAttemptsPerAddress)
+            if (state.WaitingAttemptCount == MaxQueuedAttemptsPerAddress)
             {
                 return false;
             }
 
-            state.Waiting++;
+            state.WaitingAttemptCount++;
             var now = time.GetUtcNow();
-            state.LastQueuedCheckAt = (state.LastQueuedCheckAt > now ? state.LastQueuedCheckAt : now) + wait;
-            wait = state.LastQueuedCheckAt - now;
+            state.LastQueuedAttemptDueAt = (state.LastQueuedAttemptDueAt > now ? state.LastQueuedAttemptDueAt : now) + wait;
+            wait = state.LastQueuedAttemptDueAt - now;
         }
 
         try
@@ -57,7 +57,7 @@ internal sealed class SignInThrottle(TimeProvider time)
         {
             lock (_lock)
             {
-                state.Waiting--;
+                state.WaitingAttemptCount--;
             }
         }
     }
@@ -116,11 +116,11 @@ internal sealed class SignInThrottle(TimeProvider time)
 
         internal DateTimeOffset LastFailedAt { get; set; }
 
-        internal int Waiting { get; set; }
+        internal int WaitingAttemptCount { get; set; }
 
         /// <summary>
         /// When the token of the last queued attempt from this address will be checked. Further attempts are scheduled after it.
         /// </summary>
-        internal DateTimeOffset LastQueuedCheckAt { get; set; }
+        internal DateTimeOffset LastQueuedAttemptDueAt { get; set; }
     }
 }

@@ -61,15 +61,15 @@ public sealed class AuditLog : IDisposable
     /// <param name="who">The user's name.</param>
     /// <param name="what">A description of the action.</param>
     /// <param name="from">The client's IP address; null if unknown.</param>
-    /// <param name="watched">The serialized ring change; see <see cref="AuditEntry.Watched"/>.</param>
+    /// <param name="serializedRingChange">The serialized ring change; see <see cref="AuditEntry.Watched"/>.</param>
     /// <returns>The entry to pass to <see cref="EndAsync"/>.</returns>
-    public async Task<AuditEntry> BeginAsync(string who, string what, string? from, string watched)
+    public async Task<AuditEntry> BeginAsync(string who, string what, string? from, string serializedRingChange)
     {
         var entry = new AuditEntry(_time.GetUtcNow(), who, what, "started")
         {
             From = from,
             Id = Guid.NewGuid().ToString("N"),
-            Watched = watched,
+            Watched = serializedRingChange,
         };
         await WriteAsync(entry);
         return entry;

@@ -4,12 +4,12 @@ namespace DaprDynamo.Portal.Audit;
 
 /// <summary>
 /// Limits the number of audit entries for API clients, which can act thousands of times per second. Actions are counted per user, address,
-/// kind of action and hour. The first <see cref="MaxIndividualEntries"/> get their own entries. The rest share one summary entry, which is
-/// rewritten whenever the count reaches a power of ten.
+/// kind of action and hour. The first <see cref="MaxEntriesBeforeSummarizing"/> get their own entries. The rest share one summary entry,
+/// which is rewritten whenever the count reaches a power of ten.
 /// </summary>
 internal sealed class AuditSummarizer(AuditLog audit, TimeProvider time)
 {
-    internal const int MaxIndividualEntries = 20;
+    internal const int MaxEntriesBeforeSummarizing = 20;
 
     private const int MaxActionCounters = 1000;
     private static readonly TimeSpan CountingWindow = TimeSpan.FromHours(1);
@@ -32,7 +32,7 @@ internal sealed class AuditSummarizer(AuditLog audit, TimeProvider time)
     {
         var now = time.GetUtcNow();
         var (id, began, count) = IncrementActionCounter(who, from, kind, now);
-        var summarizedCount = count - MaxIndividualEntries;
+        var summarizedCount = count - MaxEntriesBeforeSummarizing;
         if (summarizedCount <= 0)
         {
             return new AuditEntry(now, who, what, outcome) { From = from };
@@ -64,7 +64,7 @@ internal sealed class AuditSummarizer(AuditLog audit, TimeProvider time)
         {
             if (_actionCounters.Count >= MaxActionCounters)
             {
-                var expired = _actionCounters.Where(pair => now - pair.Value.Began >= CountingWindow).Select(pair => pair.Key).ToList();
+                var expired = _actionCounters.Where(pair => now - pair.Value.StartedAt >= CountingWindow).Select(pair => pair.Key).ToList();
                 foreach (var expiredKey in expired)
                 {
                     _actionCounters.Remove(expiredKey);
@@ -76,14 +76,14 @@ internal sealed class AuditSummarizer(AuditLog audit, TimeProvider time)
             var key = _actionCounters.Count >= MaxActionCounters && !_actionCounters.ContainsKey((who, from, kind))
                 ? (who, null, kind)
                 : (who, from, kind);
-            if (!_actionCounters.TryGetValue(key, out var series) || now - series.Began >= CountingWindow)
+            if (!_actionCounters.TryGetValue(key, out var series) || now - series.StartedAt >= CountingWindow)
             {
                 series = new Series(now);
                 _actionCounters[key] = series;
             }
 
             series.Count++;
-            return (series.Id, series.Began, series.Count);
+            return (series.Id, series.StartedAt, series.Count);
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class AuditSummarizer(AuditLog audit, TimeProvider time)
     {
         internal string Id { get; } = Guid.NewGuid().ToString("N");
 
-        internal DateTimeOffset Began => began;
+        internal DateTimeOffset StartedAt => began;
 
         internal int Count { get; set; }
     }

@@ -40,12 +40,12 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
 
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
-    internal static Problem BrokenBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
+    internal static Problem UnreadableRequestBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 
     internal static Problem NotForwardable { get; } = new(
         400, ProblemTypes.BadRequest, "The portal cannot forward a request with this method or URL.");
 
-    internal static Problem Unreachable { get; } =
+    internal static Problem NoNodeReachable { get; } =
         new(503, ProblemTypes.Unreachable, "No node is reachable. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
 
     internal static Problem Overloaded { get; } =

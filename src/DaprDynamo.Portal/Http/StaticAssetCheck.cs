@@ -22,7 +22,7 @@ internal static class StaticAssetCheck
     /// Serves the static assets from the source tree if the portal runs from its build output. Has no effect on a published portal.
     /// </summary>
     /// <exception cref="StartupFailureException">The source tree no longer exists.</exception>
-    internal static void UseSourceAssets(IWebHostBuilder host)
+    internal static void ServeAssetsFromSourceTree(IWebHostBuilder host)
     {
         try
         {

@@ -8,7 +8,7 @@ namespace DaprDynamo.Portal.Hubs;
 /// <summary>
 /// The SignalR hub through which external clients subscribe to cluster updates. <see cref="IClusterHubClient"/> defines the messages.
 /// </summary>
-[Authorize(Policies.View)]
+[Authorize(Policies.ViewPolicy)]
 internal sealed class ClusterHub(HubSubscriptions audience) : Hub<IClusterHubClient>
 {
     /// <summary>Subscribes the caller to a group. The group's current state, if it has one, is sent within 250 ms.</summary>

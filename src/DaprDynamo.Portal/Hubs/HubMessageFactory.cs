@@ -19,9 +19,9 @@ internal sealed class HubMessageFactory(LiveCluster cluster, TimeProvider time)
         new(time.GetUtcNow(), [.. cluster.Current.Nodes.Values.Select(node => node.Stats).OfType<StatsResponse>()]);
 
     internal static TraceMessage CreateTraceMessage(RequestTrace trace) => new(
-        trace.FirstId,
+        trace.FirstAssignedId,
         trace.NodeId,
         trace.Request,
-        trace.Parts.Length > 1 ? trace.Parts[1].NodeId : null,
-        trace.Parts.Length > 1 ? trace.Parts[1].Request : null);
+        trace.NodeReports.Length > 1 ? trace.NodeReports[1].NodeId : null,
+        trace.NodeReports.Length > 1 ? trace.NodeReports[1].Request : null);
 }

@@ -22,7 +22,7 @@ internal sealed class AuditedKeyWriter(KeyService keys, AuditLog audit, Authenti
 
     /// <summary>Whether the user may change keys.</summary>
     public async Task<bool> CanWriteAsync() =>
-        (await access.AuthorizeAsync((await users.GetAuthenticationStateAsync()).User, Policies.Change)).Succeeded;
+        (await access.AuthorizeAsync((await users.GetAuthenticationStateAsync()).User, Policies.ModifyPolicy)).Succeeded;
 
     /// <summary>Creates a key.</summary>
     /// <exception cref="KeyChangedException">The key already has a value.</exception>

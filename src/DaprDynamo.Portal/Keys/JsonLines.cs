@@ -29,13 +29,13 @@ public enum JsonLineKind
 /// </summary>
 /// <param name="Kind">The kind of token in the line.</param>
 /// <param name="Depth">The nesting depth.</param>
-/// <param name="Name">The offset of the property name; -1 if there is none.</param>
+/// <param name="PropertyNameOffset">The offset of the property name; -1 if there is none.</param>
 /// <param name="Start">The offset of the token.</param>
 /// <param name="Length">The token's length in bytes or, for an opening bracket, the number of items in the object or array.</param>
-public readonly record struct JsonLine(JsonLineKind Kind, int Depth, int Name, int Start, int Length)
+public readonly record struct JsonLine(JsonLineKind Kind, int Depth, int PropertyNameOffset, int Start, int Length)
 {
     /// <summary>For an opening bracket, the index of the line with the closing bracket; otherwise 0.</summary>
-    public int End { get; init; }
+    public int ClosingLineIndex { get; init; }
 
     /// <summary>Whether a comma follows.</summary>
     public bool HasComma { get; init; }
@@ -68,13 +68,13 @@ public sealed class JsonLines
     /// <summary>Returns a line's property name with its quotation marks; null if it has none.</summary>
     public string? NameOf(JsonLine line)
     {
-        if (line.Name < 0)
+        if (line.PropertyNameOffset < 0)
         {
             return null;
         }
 
         // The property name ends one byte before the value starts, because only a colon separates them in compact JSON.
-        return DecodeTruncated(line.Name, line.Start - 1 - line.Name);
+        return DecodeTruncated(line.PropertyNameOffset, line.Start - 1 - line.PropertyNameOffset);
     }
 
     /// <summary>
@@ -94,7 +94,7 @@ public sealed class JsonLines
             shown.Add(number);
             if (folded.Contains(number))
             {
-                number = _lines[number].End;
+                number = _lines[number].ClosingLineIndex;
             }
         }
 
@@ -152,17 +152,17 @@ public sealed class JsonLines
         }
     }
 
-    private void CloseObjectOrArray(int begin, int start)
+    private void CloseObjectOrArray(int openingLineIndex, int closingBracketOffset)
     {
-        var line = _lines[begin];
+        var line = _lines[openingLineIndex];
         if (line.Length == 0)
         {
-            _lines[begin] = line with { Kind = JsonLineKind.Literal, Length = 2 };
+            _lines[openingLineIndex] = line with { Kind = JsonLineKind.Literal, Length = 2 };
             return;
         }
 
-        _lines[begin] = line with { End = _lines.Count };
-        _lines.Add(new(JsonLineKind.End, line.Depth, -1, start, 1));
+        _lines[openingLineIndex] = line with { ClosingLineIndex = _lines.Count };
+        _lines.Add(new(JsonLineKind.End, line.Depth, -1, closingBracketOffset, 1));
     }
 
     private static JsonLineKind KindOf(JsonTokenType token) => token switch

@@ -30,24 +30,24 @@ public enum ListingState
 public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster, ReplicaReader replicas) : IDisposable
 {
     /// <summary>The number of keys after which the listing pauses until the user resumes it.</summary>
-    internal const int KeysBeforePause = 10_000;
+    internal const int KeysLoadedBeforeAutoPause = 10_000;
 
     private const int PageSize = 500;
 
     // The upper bound on the keys that are loaded before the listing pauses. Keys arrive in whole batches, so the last batch can overshoot
     // the pause threshold.
-    private const int MaxKeysBeforePause = KeysBeforePause + PageSize;
+    private const int MaxLoadedKeysBeforePause = KeysLoadedBeforeAutoPause + PageSize;
 
     // The page size if the listing compares replicas. It is smaller, because each key then costs one request per replica.
     private const int ReplicaComparisonPageSize = 50;
-    private const int KeySizesPerRefresh = 4;
-    private const int MaxKeysWithStaleSize = 200;
+    private const int MaxSizeLookupsPerRefresh = 4;
+    private const int MaxKeysAwaitingSizeRefresh = 200;
 
     private readonly HashSet<string> _staleSizeKeys = new(StringComparer.Ordinal);
     private List<ListedKeyResponse> _keys = [];
     private CancellationTokenSource? _loadCancellation;
     private string _resumeAfterKey = "";
-    private int _maxKeys = MaxKeysBeforePause;
+    private int _maxKeys = MaxLoadedKeysBeforePause;
     private bool _isRefreshingSizes;
 
     /// <summary>The current filter.</summary>
@@ -80,7 +80,7 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
     /// </summary>
     internal Task StartAsync(KeyQuery query)
     {
-        _keys = query.DifferingOnly ? [] : [.. _keys.Where(query.Accepts)];
+        _keys = query.DivergentReplicasOnly ? [] : [.. _keys.Where(query.Accepts)];
         Query = query;
         _resumeAfterKey = "";
         ScannedCount = 0;
@@ -94,7 +94,7 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
         _loadCancellation?.Cancel();
         using var run = new CancellationTokenSource();
         _loadCancellation = run;
-        _maxKeys = (_resumeAfterKey.Length == 0 ? 0 : IndexAfter(_resumeAfterKey)) + MaxKeysBeforePause;
+        _maxKeys = (_resumeAfterKey.Length == 0 ? 0 : IndexAfter(_resumeAfterKey)) + MaxLoadedKeysBeforePause;
         SetState(ListingState.Reading);
         try
         {
@@ -127,7 +127,7 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
     /// <summary>Applies recent writes and deletes to the list, so that it stays current without being reloaded.</summary>
     internal void ApplyWrites(IEnumerable<KeyWrite> writes)
     {
-        foreach (var write in writes.Where(write => Query.AcceptsName(write.Key)))
+        foreach (var write in writes.Where(write => Query.MatchesPrefixAndSearch(write.Key)))
         {
             var index = IndexOf(write.Key);
             var known = index >= 0 ? _keys[index] : null;
@@ -146,7 +146,7 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
                 MarkSizeStale(write.Key);
                 Version++;
             }
-            else if (!Query.DifferingOnly && IsInLoadedRange(write.Key))
+            else if (!Query.DivergentReplicasOnly && IsInLoadedRange(write.Key))
             {
                 _keys.Insert(~index, now);
                 MarkSizeStale(write.Key);
@@ -163,7 +163,7 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
     /// <summary>Fetches the current size of a few recently written keys, because write events do not include the size.</summary>
     internal async Task RefreshSizesAsync()
     {
-        if (_isRefreshingSizes || _staleSizeKeys.Count == 0 || cluster.Current.Reachable.FirstOrDefault() is not { } node)
+        if (_isRefreshingSizes || _staleSizeKeys.Count == 0 || cluster.Current.ReachableNodes.FirstOrDefault() is not { } node)
         {
             return;
         }
@@ -173,7 +173,8 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
         {
             // Refresh a few key sizes per call, or only one if many are outdated. Many outdated sizes mean that writes are frequent, so the
             // cluster is already busy.
-            foreach (var key in _staleSizeKeys.Take(_staleSizeKeys.Count < MaxKeysWithStaleSize ? KeySizesPerRefresh : 1).ToList())
+            foreach (var key in _staleSizeKeys.Take(_staleSizeKeys.Count < MaxKeysAwaitingSizeRefresh ? MaxSizeLookupsPerRefresh : 1)
+                .ToList())
             {
                 _staleSizeKeys.Remove(key);
                 var page = await nodes.ReadKeysAsync(node, key, after: "", limit: 1, CancellationToken.None);
@@ -201,10 +202,10 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
             await ReadPrefixMatchesAsync(cancellationToken);
         }
 
-        for (var found = 0; found < KeysBeforePause;)
+        for (var found = 0; found < KeysLoadedBeforeAutoPause;)
         {
             var page = await ReadPageAsync(
-                Query.Prefix, _resumeAfterKey, Query.DifferingOnly ? ReplicaComparisonPageSize : PageSize, cancellationToken);
+                Query.Prefix, _resumeAfterKey, Query.DivergentReplicasOnly ? ReplicaComparisonPageSize : PageSize, cancellationToken);
             var accepted = await FilterAsync(page.Keys, cancellationToken);
             ReplaceKeyRange(_resumeAfterKey, page.Next, accepted);
             found += accepted.Count;
@@ -244,14 +245,16 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
     private async Task<List<ListedKeyResponse>> FilterAsync(IReadOnlyList<ListedKeyResponse> page, CancellationToken cancellationToken)
     {
         var accepted = page.Where(Query.Accepts).ToList();
-        return Query.DifferingOnly ? await replicas.WhereReplicasDifferAsync(accepted, listed => listed.Key, cancellationToken) : accepted;
+        return Query.DivergentReplicasOnly
+            ? await replicas.FilterByDivergentReplicasAsync(accepted, listed => listed.Key, cancellationToken)
+            : accepted;
     }
 
     /// <summary>Reads a page from the first node that responds. A node that is listed as reachable may just have failed.</summary>
     private async Task<KeysResponse> ReadPageAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
         var error = new DaprDynamoException("No node is reachable.");
-        foreach (var node in cluster.Current.Reachable)
+        foreach (var node in cluster.Current.ReachableNodes)
         {
             try
             {
@@ -302,7 +305,7 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
 
     private void MarkSizeStale(string key)
     {
-        if (_staleSizeKeys.Count < MaxKeysWithStaleSize)
+        if (_staleSizeKeys.Count < MaxKeysAwaitingSizeRefresh)
         {
             _staleSizeKeys.Add(key);
         }

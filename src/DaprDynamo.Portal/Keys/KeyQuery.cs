@@ -18,23 +18,25 @@ public sealed record KeyQuery
     public bool ConflictsOnly { get; init; }
 
     /// <summary>Whether to list only keys whose replicas differ.</summary>
-    public bool DifferingOnly { get; init; }
+    public bool DivergentReplicasOnly { get; init; }
 
     /// <summary>Whether any condition other than the prefix is set.</summary>
-    public bool HasFilterBeyondPrefix => Search.Length > 0 || ConflictsOnly || DifferingOnly;
+    public bool HasFilterBeyondPrefix => Search.Length > 0 || ConflictsOnly || DivergentReplicasOnly;
 
     /// <summary>Whether a key matches the prefix and the search text.</summary>
-    public bool AcceptsName(string key)
+    public bool MatchesPrefixAndSearch(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
         return key.StartsWith(Prefix, StringComparison.Ordinal)
             && (Search.Length == 0 || key.Contains(Search, StringComparison.OrdinalIgnoreCase));
     }
 
-    /// <summary>Whether a key meets all conditions except <see cref="DifferingOnly"/>, which requires reading its replicas.</summary>
+    /// <summary>
+    /// Whether a key meets all conditions except <see cref="DivergentReplicasOnly"/>, which requires reading its replicas.
+    /// </summary>
     public bool Accepts(ListedKeyResponse listed)
     {
         ArgumentNullException.ThrowIfNull(listed);
-        return AcceptsName(listed.Key) && (!ConflictsOnly || listed.Siblings > 1);
+        return MatchesPrefixAndSearch(listed.Key) && (!ConflictsOnly || listed.Siblings > 1);
     }
 }

@@ -32,10 +32,12 @@ public static class KeySnippets
         return
         [
             new("curl", Curl(url, header)),
-            new("C#", CSharp(key, $"options.BaseAddress = new Uri(\"{node.GetLeftPart(UriPartial.Authority)}\");", needsToken)),
+            new(
+                "C#",
+                CreateCSharpSnippet(key, $"options.BaseAddress = new Uri(\"{node.GetLeftPart(UriPartial.Authority)}\");", needsToken)),
             new("JavaScript", JavaScript(url, needsToken)),
             new("curl, Dapr", Curl(dapr, header), IsThroughDapr: true),
-            new("C#, Dapr", CSharp(key, $"options.UseDapr(\"{appId}\");", needsToken), IsThroughDapr: true),
+            new("C#, Dapr", CreateCSharpSnippet(key, $"options.UseDapr(\"{appId}\");", needsToken), IsThroughDapr: true),
         ];
     }
 
@@ -64,7 +66,7 @@ public static class KeySnippets
           -d '{"value": {"any": "JSON"}, "clock": "CLOCK FROM THE READ"}'
         """;
 
-    private static string CSharp(string key, string address, bool needsToken) => $$"""
+    private static string CreateCSharpSnippet(string key, string address, bool needsToken) => $$"""
         // The package DaprDynamo.Client; "client" is an injected DaprDynamoClient.
         builder.Services.AddDaprDynamoClient(options =>
         {

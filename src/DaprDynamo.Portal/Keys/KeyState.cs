@@ -11,7 +11,7 @@ namespace DaprDynamo.Portal.Keys;
 public sealed record KeyState(Versioned<JsonElement> Current, IReadOnlyList<ComparedReplica> Replicas)
 {
     /// <summary>For each value, the node that coordinated its write; null if no replica that responded has the value.</summary>
-    public IReadOnlyList<string?> Writers { get; } =
+    public IReadOnlyList<string?> CoordinatorIdBySibling { get; } =
     [
         .. SiblingOrigins.FindDots(Current.Siblings, Replicas.Select(replica => replica.Replica?.Record).OfType<ReplicaRecordResponse>())
             .Select(dot => dot is null ? null : ParsedCausalContext.NodeOf(dot)),

@@ -23,7 +23,7 @@ public sealed record KeyWrite(string Key, string NodeId, DateTimeOffset At, int 
     {
         ArgumentNullException.ThrowIfNull(trace);
         // Use the trace's last report, which is the coordinator's if that has arrived.
-        var request = trace.Parts[^1].Request;
+        var request = trace.NodeReports[^1].Request;
         return request.Status switch
         {
             RequestStatus.Deleted => new(request.Key, request.Coordinator, request.At, request.Siblings),

@@ -9,7 +9,7 @@ namespace DaprDynamo.Portal.Keys;
 public sealed class ParsedCausalContext
 {
     private readonly Dictionary<string, long> _contiguousCounterByActor = new(StringComparer.Ordinal);
-    private readonly HashSet<(string Actor, long Counter)> _isolatedDots = [];
+    private readonly HashSet<(string Actor, long Counter)> _nonContiguousDots = [];
 
     private ParsedCausalContext()
     {
@@ -31,7 +31,7 @@ public sealed class ParsedCausalContext
 
         foreach (var dot in halves.Length > 1 ? DotsOf(halves[1]) : [])
         {
-            context._isolatedDots.Add(dot);
+            context._nonContiguousDots.Add(dot);
         }
 
         return context;
@@ -49,7 +49,7 @@ public sealed class ParsedCausalContext
     /// linearizable writes skip counter values.
     /// </summary>
     public IEnumerable<string> NodeIds =>
-        _contiguousCounterByActor.Keys.Concat(_isolatedDots.Select(static single => single.Actor)).Select(NodeOf).Distinct().Order(
+        _contiguousCounterByActor.Keys.Concat(_nonContiguousDots.Select(static single => single.Actor)).Select(NodeOf).Distinct().Order(
             StringComparer.Ordinal);
 
     /// <summary>Whether this context contains every dot of the other context.</summary>
@@ -57,16 +57,16 @@ public sealed class ParsedCausalContext
     {
         ArgumentNullException.ThrowIfNull(other);
         return other._contiguousCounterByActor.All(entry => ContainsAllUpTo(entry.Key, entry.Value))
-            && other._isolatedDots.All(single => Contains(single.Actor, single.Counter));
+            && other._nonContiguousDots.All(single => Contains(single.Actor, single.Counter));
     }
 
     private bool Contains(string actor, long counter) =>
-        counter <= _contiguousCounterByActor.GetValueOrDefault(actor) || _isolatedDots.Contains((actor, counter));
+        counter <= _contiguousCounterByActor.GetValueOrDefault(actor) || _nonContiguousDots.Contains((actor, counter));
 
     private bool ContainsAllUpTo(string actor, long counter)
     {
         var known = _contiguousCounterByActor.GetValueOrDefault(actor);
-        while (known < counter && _isolatedDots.Contains((actor, known + 1)))
+        while (known < counter && _nonContiguousDots.Contains((actor, known + 1)))
         {
             known++;
         }

@@ -34,7 +34,7 @@ public sealed class ReplicaReader(DaprDynamoAdminClient nodes, LiveCluster clust
     }
 
     /// <summary>Returns, in their original order, the items whose key has differing replicas in two consecutive checks.</summary>
-    internal async Task<List<T>> WhereReplicasDifferAsync<T>(
+    internal async Task<List<T>> FilterByDivergentReplicasAsync<T>(
         IReadOnlyList<T> items, Func<T, string> keyOf, CancellationToken cancellationToken)
     {
         var different = new ConcurrentDictionary<int, T>();

@@ -20,49 +20,51 @@ public sealed record SiblingField(string Path, IReadOnlyList<string?> Values, st
 /// </summary>
 public sealed class SiblingChoice
 {
-    /// <summary>The value in <see cref="Picks"/> that selects the union of the siblings' arrays instead of one sibling's version.</summary>
-    public const int Merged = -1;
+    /// <summary>
+    /// The value in <see cref="ChosenSiblingByField"/> that selects the union of the siblings' arrays instead of one sibling's version.
+    /// </summary>
+    public const int ArrayUnionIndex = -1;
 
     private readonly List<SiblingField> _fields = [];
-    private readonly List<int> _picks = [];
-    private readonly Part _rootPart;
+    private readonly List<int> _chosenSiblingByField = [];
+    private readonly Part _comparisonTreeRoot;
 
     /// <summary>Compares the siblings, and selects a default for each field in which they differ.</summary>
     /// <param name="siblings">The values, one or more.</param>
     public SiblingChoice(IReadOnlyList<JsonElement> siblings)
     {
         ArgumentNullException.ThrowIfNull(siblings);
-        _rootPart = Compare("", [.. siblings.Select(sibling => (JsonElement?)sibling)]);
+        _comparisonTreeRoot = Compare("", [.. siblings.Select(sibling => (JsonElement?)sibling)]);
     }
 
     /// <summary>The fields in which the siblings differ.</summary>
     public IReadOnlyList<SiblingField> Fields => _fields;
 
     /// <summary>
-    /// For each of <see cref="Fields"/>, the index of the sibling whose value is selected, or <see cref="Merged"/> for the union of the
-    /// siblings' arrays.
+    /// For each of <see cref="Fields"/>, the index of the sibling whose value is selected, or <see cref="ArrayUnionIndex"/> for the union
+    /// of the siblings' arrays.
     /// </summary>
-    public IReadOnlyList<int> Picks => _picks;
+    public IReadOnlyList<int> ChosenSiblingByField => _chosenSiblingByField;
 
     /// <summary>The resolved value as JSON, according to the current selections.</summary>
-    public string Result
+    public string ResolvedJson
     {
         get
         {
             var json = new StringBuilder();
-            TryAppendJson(json, _rootPart);
+            TryAppendJson(json, _comparisonTreeRoot);
             return json.ToString();
         }
     }
 
     /// <summary>Selects a sibling's version of a field.</summary>
     /// <param name="field">The field's index in <see cref="Fields"/>.</param>
-    /// <param name="sibling">The sibling's index, or <see cref="Merged"/> if the field has a union.</param>
+    /// <param name="sibling">The sibling's index, or <see cref="ArrayUnionIndex"/> if the field has a union.</param>
     public void Pick(int field, int sibling)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(sibling, _fields[field].Merged is null ? 0 : Merged);
+        ArgumentOutOfRangeException.ThrowIfLessThan(sibling, _fields[field].Merged is null ? 0 : ArrayUnionIndex);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(sibling, _fields[field].Values.Count);
-        _picks[field] = sibling;
+        _chosenSiblingByField[field] = sibling;
     }
 
     private Part Compare(string path, IReadOnlyList<JsonElement?> values)
@@ -93,7 +95,7 @@ public sealed class SiblingChoice
             ? SiblingMerge.Of(present).Value?.ToJsonString(ApiJson.Options)
             : null;
         _fields.Add(new(path, [.. values.Select(value => value is { } element ? TextOf(element) : null)], merged));
-        _picks.Add(merged is null ? values.Index().First(value => value.Item is not null).Index : Merged);
+        _chosenSiblingByField.Add(merged is null ? values.Index().First(value => value.Item is not null).Index : ArrayUnionIndex);
         return new Differing(_fields.Count - 1);
     }
 
@@ -109,8 +111,8 @@ public sealed class SiblingChoice
                 return true;
             case Differing differing:
                 var field = _fields[differing.Field];
-                var pick = _picks[differing.Field];
-                var picked = pick == Merged ? field.Merged : field.Values[pick];
+                var pick = _chosenSiblingByField[differing.Field];
+                var picked = pick == ArrayUnionIndex ? field.Merged : field.Values[pick];
                 json.Append(picked);
                 return picked is not null;
             default:

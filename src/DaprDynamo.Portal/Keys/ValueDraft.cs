@@ -5,18 +5,18 @@ namespace DaprDynamo.Portal.Keys;
 
 /// <summary>An unsaved edit of a key's value.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Base">The text when editing started. Another client may have changed the key since.</param>
+/// <param name="OriginalText">The text when editing started. Another client may have changed the key since.</param>
 /// <param name="Text">The edited text.</param>
-public sealed record ValueDraft(string Key, string Base, string Text)
+public sealed record ValueDraft(string Key, string OriginalText, string Text)
 {
     /// <summary>The key's current state if it has changed since editing started; otherwise null.</summary>
-    public KeyState? Newer { get; init; }
+    public KeyState? NewerStoredState { get; init; }
 
     /// <summary>
-    /// A hash of <see cref="Base"/>. The browser stores it with the text, so that an edit that is restored after a portal restart can
-    /// detect that the key has changed.
+    /// A hash of <see cref="OriginalText"/>. The browser stores it with the text, so that an edit that is restored after a portal restart
+    /// can detect that the key has changed.
     /// </summary>
-    public string BaseHash => HashOf(Base);
+    public string OriginalTextHash => HashOf(OriginalText);
 
     /// <summary>
     /// The text with standard indentation, so that comparisons ignore white space as the store does. Invalid JSON is returned unchanged.
@@ -24,30 +24,35 @@ public sealed record ValueDraft(string Key, string Base, string Text)
     public string IndentedText => JsonDraft.Of(Text).Value is { } value ? JsonIndenter.Indent(value) : Text;
 
     /// <summary>Whether the draft has unsaved changes.</summary>
-    public bool IsChanged => Text != Base;
+    public bool HasUnsavedChanges => Text != OriginalText;
 
-    /// <summary>Restores an edit that the browser has stored, and sets <see cref="Newer"/> if the key has changed since.</summary>
+    /// <summary>
+    /// Restores an edit that the browser has stored, and sets <see cref="NewerStoredState"/> if the key has changed since.
+    /// </summary>
     public static ValueDraft Restore(string key, string baseHash, string text, KeyState now)
     {
         ArgumentNullException.ThrowIfNull(now);
-        return HashOf(now.Text) == baseHash ? new(key, now.Text, text) : new(key, "", text) { Newer = now };
+        return HashOf(now.Text) == baseHash ? new(key, now.Text, text) : new(key, "", text) { NewerStoredState = now };
     }
 
     /// <summary>
-    /// Compares the draft with the key's current state, and sets <see cref="Newer"/> if there is a conflict. It is not a conflict if the
-    /// key already holds the edited text, because that means a save was applied but its response was lost.
+    /// Compares the draft with the key's current state, and sets <see cref="NewerStoredState"/> if there is a conflict. It is not a
+    /// conflict if the key already holds the edited text, because that means a save was applied but its response was lost.
     /// </summary>
-    public ValueDraft CompareWith(KeyState now)
+    public ValueDraft WithConflictCheckedAgainst(KeyState now)
     {
         ArgumentNullException.ThrowIfNull(now);
-        return now.Text == Base || now.Text == IndentedText ? this with { Base = now.Text, Newer = null } : this with { Newer = now };
+        return now.Text == OriginalText || now.Text == IndentedText
+            ? this with { OriginalText = now.Text, NewerStoredState = null }
+            : this with { NewerStoredState = now };
     }
 
     /// <summary>
     /// Returns a draft that is based on the newer value that was stored during editing, so that saving overwrites that value. Returns this
     /// draft if there is no newer value.
     /// </summary>
-    public ValueDraft Rebase() => Newer is null ? this : this with { Base = Newer.Text, Newer = null };
+    public ValueDraft Rebase() =>
+        NewerStoredState is null ? this : this with { OriginalText = NewerStoredState.Text, NewerStoredState = null };
 
     private static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)).AsSpan(0, 8));
 }

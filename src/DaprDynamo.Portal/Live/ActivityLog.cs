@@ -10,17 +10,17 @@ namespace DaprDynamo.Portal.Live;
 public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
 {
     /// <summary>The number of time steps (five-second intervals of activity) that are retained per node.</summary>
-    public const int MaxSteps = 180;
+    public const int MaxRetainedTimeSteps = 180;
 
     /// <summary>The duration of one step of the time series.</summary>
-    public static readonly TimeSpan Step = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan StepDuration = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// How long a node may go without a statistics sample before it counts as unresponsive. Activity during a longer gap is not charted.
     /// </summary>
     internal static readonly TimeSpan UnresponsiveAfter = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan Window = Step * MaxSteps;
+    private static readonly TimeSpan Window = StepDuration * MaxRetainedTimeSteps;
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
@@ -58,7 +58,7 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
                 _version++;
             }
 
-            foreach (var expiredNodeId in _nodes.Where(node => at - node.Value.Latest!.At > Window).Select(node => node.Key).ToList())
+            foreach (var expiredNodeId in _nodes.Where(node => at - node.Value.LatestSample!.At > Window).Select(node => node.Key).ToList())
             {
                 _nodes.Remove(expiredNodeId);
             }
@@ -72,8 +72,8 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     /// <param name="now">The current time.</param>
     public ActivityWindow Read(string? nodeId, DateTimeOffset now)
     {
-        var first = StepIndexOf(now) - MaxSteps + 1;
-        var byStep = new List<NodeStep>[MaxSteps];
+        var first = StepIndexOf(now) - MaxRetainedTimeSteps + 1;
+        var byStep = new List<NodeStep>[MaxRetainedTimeSteps];
         List<NodeActivity> nodes;
         lock (_lock)
         {
@@ -84,7 +84,7 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
                 foreach (var (index, step) in history.Steps)
                 {
                     var position = index - first;
-                    if (position is >= 0 and < MaxSteps)
+                    if (position is >= 0 and < MaxRetainedTimeSteps)
                     {
                         (byStep[position] ??= []).Add(step);
                     }
@@ -115,10 +115,10 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
         var change = _clockJumpDetector?.DetectJump() ?? TimeSpan.Zero;
         if (change != TimeSpan.Zero)
         {
-            _downsampledHistory.Shift(change);
+            _downsampledHistory.ShiftTimestamps(change);
             foreach (var history in _nodes.Values)
             {
-                history.Shift(change);
+                history.ShiftTimestamps(change);
             }
         }
     }
@@ -127,14 +127,14 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     [
         .. from history in _nodes.Values
            where nodeId is null || history.NodeId == nodeId
-           let latest = history.Latest!
+           let latest = history.LatestSample!
            select new NodeActivity(
                history.NodeId, latest.SinceStart, latest.Gauges, latest.UptimeSeconds, latest.At, now - latest.At > UnresponsiveAfter),
     ];
 
-    private static long StepIndexOf(DateTimeOffset at) => at.UtcTicks / Step.Ticks;
+    private static long StepIndexOf(DateTimeOffset at) => at.UtcTicks / StepDuration.Ticks;
 
-    private static DateTimeOffset StartOf(long step) => new(step * Step.Ticks, TimeSpan.Zero);
+    private static DateTimeOffset StartOf(long step) => new(step * StepDuration.Ticks, TimeSpan.Zero);
 
     private sealed record Sample(DateTimeOffset At, double UptimeSeconds, ActivityCounters SinceStart, ActivityGauges Gauges);
 
@@ -143,14 +143,14 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     {
         internal string NodeId => nodeId;
 
-        internal Sample? Latest { get; private set; }
+        internal Sample? LatestSample { get; private set; }
 
         internal LinkedList<(long Index, NodeStep Step)> Steps { get; private set; } = [];
 
-        internal void Shift(TimeSpan change)
+        internal void ShiftTimestamps(TimeSpan change)
         {
-            var steps = (long)Math.Round(change / Step);
-            Latest = Latest! with { At = Latest.At + change };
+            var steps = (long)Math.Round(change / StepDuration);
+            LatestSample = LatestSample! with { At = LatestSample.At + change };
             Steps = new(Steps.Select(existing => (existing.Index + steps, existing.Step)));
         }
 
@@ -158,8 +158,8 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
         /// <returns>False if the sample changes nothing that the charts show.</returns>
         internal bool Add(Sample sample)
         {
-            var previous = Latest;
-            Latest = sample;
+            var previous = LatestSample;
+            LatestSample = sample;
 
             // If the node has restarted or this is its first sample, measure from its start, when all counters were zero.
             var baseline = previous is null || sample.UptimeSeconds < previous.UptimeSeconds
@@ -185,7 +185,7 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
                 Steps.Last!.Value = (index, Steps.Last.Value.Step.MergeWith(step));
             }
 
-            while (Steps.First!.Value.Index <= index - MaxSteps)
+            while (Steps.First!.Value.Index <= index - MaxRetainedTimeSteps)
             {
                 Steps.RemoveFirst();
             }

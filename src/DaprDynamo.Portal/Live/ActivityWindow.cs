@@ -6,25 +6,27 @@ public sealed class ActivityWindow
     internal ActivityWindow(IReadOnlyList<ActivityStep> steps, IReadOnlyList<NodeActivity> nodes)
     {
         Steps = steps;
-        Nodes = nodes;
+        LatestNodeSamples = nodes;
     }
 
     /// <summary>The consecutive time steps, oldest first. The last step may be incomplete.</summary>
     public IReadOnlyList<ActivityStep> Steps { get; }
 
     /// <summary>The latest sample of each node, ordered by node ID.</summary>
-    public IReadOnlyList<NodeActivity> Nodes { get; }
+    public IReadOnlyList<NodeActivity> LatestNodeSamples { get; }
 
     /// <summary>The sum of the nodes' counters since they started.</summary>
-    public ActivityCounters SinceStart => ActivityCounters.Sum([.. Nodes.Select(node => node.SinceStart)]);
+    public ActivityCounters CountersSinceNodeStart =>
+        ActivityCounters.Sum([.. LatestNodeSamples.Select(node => node.CountersSinceNodeStart)]);
 
     /// <summary>The sum of the gauges of the nodes that responded recently; null if none did.</summary>
-    public ActivityGauges? Gauges => Nodes.Where(node => !node.IsUnresponsive).Select(node => node.Gauges).ToList() is { Count: > 0 } gauges
+    public ActivityGauges? Gauges => LatestNodeSamples.Where(node => !node.IsUnresponsive)
+        .Select(node => node.Gauges).ToList() is { Count: > 0 } gauges
         ? ActivityGauges.Sum(gauges)
         : null;
 
     /// <summary>The activity of the last minute, merged into one step.</summary>
-    public ActivityStep LastMinute => MergeLatestSteps((int)(TimeSpan.FromMinutes(1) / ActivityLog.Step));
+    public ActivityStep LastMinute => MergeLatestSteps((int)(TimeSpan.FromMinutes(1) / ActivityLog.StepDuration));
 
     /// <summary>Merges the given number of most recent steps, including the incomplete one.</summary>
     public ActivityStep MergeLatestSteps(int steps)
@@ -83,11 +85,11 @@ public sealed record NodeStep(string NodeId, double CoveredSeconds, ActivityCoun
 
 /// <summary>The latest statistics of a node.</summary>
 /// <param name="NodeId">The node's ID.</param>
-/// <param name="SinceStart">The cumulative counters since the node started.</param>
+/// <param name="CountersSinceNodeStart">The cumulative counters since the node started.</param>
 /// <param name="Gauges">The gauges in the latest sample.</param>
 /// <param name="UptimeSeconds">The uptime in the latest sample.</param>
 /// <param name="ReportedAt">When the latest sample was received.</param>
 /// <param name="IsUnresponsive">Whether the latest sample is stale because the node has stopped responding.</param>
 public sealed record NodeActivity(
-    string NodeId, ActivityCounters SinceStart, ActivityGauges Gauges, double UptimeSeconds, DateTimeOffset ReportedAt,
+    string NodeId, ActivityCounters CountersSinceNodeStart, ActivityGauges Gauges, double UptimeSeconds, DateTimeOffset ReportedAt,
     bool IsUnresponsive);

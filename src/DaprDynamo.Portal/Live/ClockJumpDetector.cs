@@ -12,7 +12,7 @@ internal sealed class ClockJumpDetector(TimeProvider time)
 
     // The largest forward clock jump that is treated as the machine waking from sleep, after which stored timestamps are still correct. A
     // larger jump means that the clock had not been set yet.
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromDays(7);
+    private static readonly TimeSpan MaxPlausibleSystemSleep = TimeSpan.FromDays(7);
 
     private DateTimeOffset _lastTime = time.GetUtcNow();
     private long _lastTimestamp = time.GetTimestamp();
@@ -30,6 +30,6 @@ internal sealed class ClockJumpDetector(TimeProvider time)
 
         _lastTime = now;
         _lastTimestamp = timestamp;
-        return change < TimeSpan.Zero || change > LongestSleep ? change : TimeSpan.Zero;
+        return change < TimeSpan.Zero || change > MaxPlausibleSystemSleep ? change : TimeSpan.Zero;
     }
 }

@@ -28,7 +28,7 @@ public sealed record HealthReason(string Text, string Href);
 /// <param name="Reasons">The reasons, most severe first; empty if the cluster is healthy.</param>
 public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason> Reasons)
 {
-    private const string ClusterPage = "cluster";
+    private const string ClusterPagePath = "cluster";
 
     /// <summary>Evaluates the cluster's health; returns null until a node has reported the cluster's state.</summary>
     /// <param name="cluster">The current snapshot.</param>
@@ -38,7 +38,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         ArgumentNullException.ThrowIfNull(cluster);
         if (cluster.Error is { } error)
         {
-            return new(HealthLevel.Unreachable, [new(error.TrimEnd('.'), ClusterPage)]);
+            return new(HealthLevel.Unreachable, [new(error.TrimEnd('.'), ClusterPagePath)]);
         }
 
         if (cluster is not { Ring: { } ring, Members: { } members })
@@ -51,13 +51,14 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             .Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
         if (unresponsive.Count == present.Count)
         {
-            return new(HealthLevel.Unreachable, [new("No node is responding", ClusterPage)]);
+            return new(HealthLevel.Unreachable, [new("No node is responding", ClusterPagePath)]);
         }
 
         // Count removed members as unusable replicas. They stay in the preference lists until other nodes have copied their partitions.
         var removed = members.Members.Where(member => member is { IsRemoved: true, State: not MemberState.Left })
             .Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
-        var impaired = present.Where(member => !unresponsive.Contains(member.NodeId) && member.Impairment() is not null).ToList();
+        var impaired =
+            present.Where(member => !unresponsive.Contains(member.NodeId) && member.GetHealthProblemLabel() is not null).ToList();
         var unusable = unresponsive.Concat(removed).Concat(impaired.Select(member => member.NodeId)).ToHashSet(StringComparer.Ordinal);
         var reasons = new List<HealthReason>();
         var minCopies = ring.PreferenceLists.Count == 0
@@ -65,23 +66,25 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             : ring.PreferenceLists.Min(owners => owners.Count(owner => !unusable.Contains(owner)));
         if (ring.Members.Count < ring.Replicas)
         {
-            reasons.Add(new($"Every key has {FormatReplicas(ring.Members.Count)} instead of the configured {ring.Replicas}", ClusterPage));
+            reasons.Add(
+                new($"Every key has {FormatReplicas(ring.Members.Count)} instead of the configured {ring.Replicas}", ClusterPagePath));
         }
 
         if (unresponsive.Count > 0)
         {
             var names = string.Join(", ", unresponsive.Order(StringComparer.Ordinal));
-            reasons.Add(new($"{names} {(unresponsive.Count == 1 ? "is" : "are")} not responding", ClusterPage));
-            reasons.Add(new($"Some keys have {FormatReplicas(minCopies)} available", ClusterPage));
+            reasons.Add(new($"{names} {(unresponsive.Count == 1 ? "is" : "are")} not responding", ClusterPagePath));
+            reasons.Add(new($"Some keys have {FormatReplicas(minCopies)} available", ClusterPagePath));
         }
 
         reasons.AddRange(impaired.Select(member =>
-            new HealthReason($"{member.NodeId}: {member.Impairment()}", $"{ClusterPage}/{Uri.EscapeDataString(member.NodeId)}")));
+            new HealthReason(
+                $"{member.NodeId}: {member.GetHealthProblemLabel()}", $"{ClusterPagePath}/{Uri.EscapeDataString(member.NodeId)}")));
         reasons.AddRange(removed.Select(nodeId => new HealthReason(
-            $"{nodeId} is being removed: other nodes are copying its data", $"{ClusterPage}/{Uri.EscapeDataString(nodeId)}")));
+            $"{nodeId} is being removed: other nodes are copying its data", $"{ClusterPagePath}/{Uri.EscapeDataString(nodeId)}")));
         reasons.AddRange(
-            present.Where(IsChanging).Select(member =>
-                new HealthReason($"{member.NodeId} {DescribeChange(member)}", $"{ClusterPage}/{Uri.EscapeDataString(member.NodeId)}")));
+            present.Where(IsMemberInTransition).Select(member =>
+                new HealthReason($"{member.NodeId} {DescribeChange(member)}", $"{ClusterPagePath}/{Uri.EscapeDataString(member.NodeId)}")));
         AddPendingWorkReasons(reasons, cluster, failuresLastMinute);
         var isAtRisk = minCopies < Math.Max(ring.ReadQuorum, ring.WriteQuorum);
         if (isAtRisk)
@@ -115,7 +118,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             .Sum(node => node.Stats?.Hints.Pending.Values.Sum() ?? 0);
         if (hints > 0)
         {
-            reasons.Add(new($"{FormatCount(hints, "hint")} pending delivery", ClusterPage));
+            reasons.Add(new($"{FormatCount(hints, "hint")} pending delivery", ClusterPagePath));
         }
 
         if (EstimateConflicts(cluster) is > 0 and var conflicts)
@@ -124,7 +127,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         }
     }
 
-    private static bool IsChanging(MemberResponse member) => member is not { State: MemberState.Ready, Phase: ChangePhase.None };
+    private static bool IsMemberInTransition(MemberResponse member) => member is not { State: MemberState.Ready, Phase: ChangePhase.None };
 
     private static string DescribeChange(MemberResponse member) => member.State switch
     {

@@ -4,7 +4,7 @@ namespace DaprDynamo.Portal.Live;
 public sealed class ClusterHealthCache(LiveCluster cluster, ActivityLog activity, TimeProvider time)
 {
     // The minimum interval between health evaluations if only statistics have changed. They arrive many times per second.
-    private static readonly TimeSpan StatsInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MinReevaluationInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
     private ClusterHealth? _health;
@@ -26,7 +26,7 @@ public sealed class ClusterHealthCache(LiveCluster cluster, ActivityLog activity
             var inputVersion = cluster.Version + activity.Version;
             var topologyVersion = cluster.TopologyVersion;
             if (topologyVersion != _evaluatedTopologyVersion
-                || (inputVersion != _evaluatedVersion && time.GetElapsedTime(_evaluatedAt) >= StatsInterval))
+                || (inputVersion != _evaluatedVersion && time.GetElapsedTime(_evaluatedAt) >= MinReevaluationInterval))
             {
                 _evaluatedVersion = inputVersion;
                 _evaluatedTopologyVersion = topologyVersion;

@@ -12,7 +12,7 @@ internal sealed class ClusterHealthCheck(LiveCluster cluster) : IHealthCheck
         return Task.FromResult(current switch
         {
             { Error: { } trouble } => HealthCheckResult.Unhealthy(trouble),
-            _ when current.Reachable.Any() => HealthCheckResult.Healthy("The portal can reach the cluster."),
+            _ when current.ReachableNodes.Any() => HealthCheckResult.Healthy("The portal can reach the cluster."),
             _ => HealthCheckResult.Unhealthy("No node has responded yet."),
         });
     }

@@ -78,7 +78,8 @@ public sealed class ClusterHistory(TimeProvider? time = null)
         var firstInWindow = entries.FindIndex(entry => entry.At > now - Retention);
         var expired = Math.Max(0, (firstInWindow < 0 ? entries.Count : firstInWindow) - 1);
         var excess = entries.Count + 1 - MaxSnapshots;
-        _entries = entries.RemoveRange(0, Math.Max(expired, excess)).Add(new TimedSnapshot(now, Trim(snapshot, latest?.Snapshot)));
+        _entries = entries.RemoveRange(0, Math.Max(expired, excess)).Add(
+            new TimedSnapshot(now, WithoutUnusedStatistics(snapshot, latest?.Snapshot)));
     }
 
     private static bool HasSameRing(ClusterSnapshot one, ClusterSnapshot other) =>
@@ -88,17 +89,17 @@ public sealed class ClusterHistory(TimeProvider? time = null)
     /// <summary>
     /// Reduces a snapshot's memory: drops statistics that history does not display, and reuses unchanged nodes from the previous snapshot.
     /// </summary>
-    private static ClusterSnapshot Trim(ClusterSnapshot snapshot, ClusterSnapshot? before) => snapshot with
+    private static ClusterSnapshot WithoutUnusedStatistics(ClusterSnapshot snapshot, ClusterSnapshot? before) => snapshot with
     {
         Nodes = snapshot.Nodes.ToImmutableSortedDictionary(
             node => node.Key,
             node => before?.Nodes.GetValueOrDefault(node.Key) is { } previous && previous.RendersSameAs(node.Value)
                 ? previous
-                : Trim(node.Value),
+                : WithoutUnusedStatistics(node.Value),
             StringComparer.Ordinal),
     };
 
-    private static NodeSnapshot Trim(NodeSnapshot node) => node.Stats is not { } stats ? node : node with
+    private static NodeSnapshot WithoutUnusedStatistics(NodeSnapshot node) => node.Stats is not { } stats ? node : node with
     {
         Stats = stats with { Operations = NoOperations, AntiEntropy = stats.AntiEntropy with { Latest = [] } },
     };

@@ -97,12 +97,12 @@ internal sealed class ClusterPoller(
                     continue;
                 }
 
-                if (best is null || RankOf(members, clusterId) > RankOf(best.Value.Members, clusterId))
+                if (best is null || RankMemberList(members, clusterId) > RankMemberList(best.Value.Members, clusterId))
                 {
                     best = (candidate, members);
                 }
 
-                if (RankOf(members, clusterId) == BestMemberListRank)
+                if (RankMemberList(members, clusterId) == BestMemberListRank)
                 {
                     break;
                 }
@@ -145,7 +145,7 @@ internal sealed class ClusterPoller(
     /// Ranks a node's member list, to choose which one to display; higher is better. A list from the known cluster outranks one from
     /// another cluster, and a list from a node that serves clients outranks one from a node that does not.
     /// </summary>
-    private static int RankOf(MembersResponse members, string? clusterId) =>
+    private static int RankMemberList(MembersResponse members, string? clusterId) =>
         (clusterId is null || members.Formation == clusterId ? 2 : 0) + (members.Trouble is null ? 1 : 0);
 
     /// <summary>
@@ -182,7 +182,7 @@ internal sealed class ClusterPoller(
     private IEnumerable<(NodeAddress Node, bool IsRemembered)> GetNodesToPoll(IEnumerable<NodeAddress> remembered)
     {
         var current = stores.Cluster.Current;
-        var known = current.Reachable.Concat(SeedNodes.Of(options, local)).Concat(current.Nodes.Values.Select(node => node.Address));
+        var known = current.ReachableNodes.Concat(SeedNodes.Of(options, local)).Concat(current.Nodes.Values.Select(node => node.Address));
         return known.Select(node => (Node: node, IsRemembered: false))
             .Concat(remembered.Select(node => (Node: node, IsRemembered: true)))
             .DistinctBy(candidate => candidate.Node.Uri);

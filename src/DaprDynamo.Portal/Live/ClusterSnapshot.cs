@@ -27,7 +27,7 @@ public sealed record ClusterSnapshot
     public DateTimeOffset? ErrorSince { get; init; }
 
     /// <summary>The nodes that currently respond to the portal, ordered by node ID.</summary>
-    public IEnumerable<NodeAddress> Reachable => Nodes.Values.Where(node => node.Feed == FeedState.Live).Select(node => node.Address);
+    public IEnumerable<NodeAddress> ReachableNodes => Nodes.Values.Where(node => node.Feed == FeedState.Live).Select(node => node.Address);
 }
 
 /// <summary>The portal's view of one node.</summary>
@@ -49,7 +49,7 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
     public long EventsDropped { get; init; }
 
     /// <summary>The number of requests that the node did not trace because it samples under heavy load.</summary>
-    public long SampledOut { get; init; }
+    public long UntracedRequestCount { get; init; }
 
     /// <summary>
     /// Returns whether two snapshots render identically. Counters that advance on an idle node, such as the uptime, are ignored, because

@@ -15,35 +15,35 @@ internal sealed class DownsampledActivityHistory
     private long _firstStepIndex = long.MaxValue;
 
     /// <summary>The current duration of one step.</summary>
-    internal TimeSpan Step { get; private set; } = ActivityLog.Step;
+    internal TimeSpan StepDuration { get; private set; } = ActivityLog.StepDuration;
 
     /// <summary>Adds a node's activity to the step that contains <paramref name="at"/>.</summary>
     internal void Add(NodeStep activity, DateTimeOffset at)
     {
-        var index = at.UtcTicks / Step.Ticks;
+        var index = at.UtcTicks / StepDuration.Ticks;
         _firstStepIndex = Math.Min(_firstStepIndex, index);
-        MergeIntoStep(_steps, index, activity);
+        MergeIntoTimeBucket(_steps, index, activity);
         while (index - _firstStepIndex >= MaxSteps)
         {
             var downsampled = new SortedDictionary<long, List<NodeStep>>();
             foreach (var (oldIndex, nodes) in _steps)
             {
-                nodes.ForEach(node => MergeIntoStep(downsampled, oldIndex / 2, node));
+                nodes.ForEach(node => MergeIntoTimeBucket(downsampled, oldIndex / 2, node));
             }
 
             _steps = downsampled;
             _firstStepIndex = _firstStepIndex / 2;
             index = index / 2;
-            Step = Step * 2;
+            StepDuration = StepDuration * 2;
         }
     }
 
     /// <summary>Moves the whole history forward or backward in time, to follow a jump of the wall clock.</summary>
-    internal void Shift(TimeSpan change)
+    internal void ShiftTimestamps(TimeSpan change)
     {
         if (_steps.Count > 0)
         {
-            var steps = (long)Math.Round(change / Step);
+            var steps = (long)Math.Round(change / StepDuration);
             _steps = new(_steps.ToDictionary(step => step.Key + steps, step => step.Value));
             _firstStepIndex = _firstStepIndex + steps;
         }
@@ -54,20 +54,20 @@ internal sealed class DownsampledActivityHistory
     /// <param name="now">The current time.</param>
     internal IReadOnlyList<ActivityStep> Read(string? nodeId, DateTimeOffset now)
     {
-        var last = now.UtcTicks / Step.Ticks;
+        var last = now.UtcTicks / StepDuration.Ticks;
         var steps = new List<ActivityStep>();
         for (var index = Math.Max(Math.Min(_firstStepIndex, last), last - MaxSteps + 1); index <= last; index++)
         {
             IReadOnlyList<NodeStep> nodes = _steps.TryGetValue(index, out var existing)
                 ? [.. existing.Where(node => nodeId is null || node.NodeId == nodeId)]
                 : [];
-            steps.Add(new ActivityStep(new DateTimeOffset(index * Step.Ticks, TimeSpan.Zero), nodes));
+            steps.Add(new ActivityStep(new DateTimeOffset(index * StepDuration.Ticks, TimeSpan.Zero), nodes));
         }
 
         return steps;
     }
 
-    private static void MergeIntoStep(SortedDictionary<long, List<NodeStep>> steps, long index, NodeStep activity)
+    private static void MergeIntoTimeBucket(SortedDictionary<long, List<NodeStep>> steps, long index, NodeStep activity)
     {
         if (!steps.TryGetValue(index, out var nodes))
         {

@@ -10,7 +10,7 @@ internal sealed class EventCursor
     /// The ID of the node's process run, which changes on every restart. <see cref="LastSequenceNumber"/> is valid only within that run.
     /// Empty before the first read.
     /// </summary>
-    internal string Session { get; set; } = "";
+    internal string NodeProcessRunId { get; set; } = "";
 
     /// <summary>The sequence number of the last event that was read or dropped; 0 before the first event.</summary>
     internal long LastSequenceNumber { get; set; }

@@ -11,7 +11,7 @@ public sealed record KeyMetrics(
     IReadOnlyList<double?> Requests, IReadOnlyList<double?> P99Ms, IReadOnlyList<double?> Keys, IReadOnlyList<double?> Conflicts)
 {
     /// <summary>The number of time steps in five minutes.</summary>
-    internal const int Steps = 60;
+    internal const int TimeStepCount = 60;
 
     private const double LatencyQuantile = 0.99;
 
@@ -24,7 +24,7 @@ public sealed record KeyMetrics(
     /// <param name="copies">The effective replication factor; at least 1.</param>
     internal static KeyMetrics Of(ActivityWindow window, int members, int copies)
     {
-        var steps = window.Steps.TakeLast(Steps + 1).ToList();
+        var steps = window.Steps.TakeLast(TimeStepCount + 1).ToList();
 
         // Drop the last step if some nodes have not reported it yet, because it would look like a sudden decline.
         steps = steps is [.., var before, var last] && last.Nodes.Count < before.Nodes.Count ? steps[..^1] : steps[1..];
@@ -53,7 +53,7 @@ public sealed class KeyMetricsCache(LiveCluster cluster, ActivityLog activity, T
     private readonly Lock _lock = new();
     private KeyMetrics _current = KeyMetrics.None;
     private long? _computedAt;
-    private long _computedVersion = -1;
+    private long _cachedActivityVersion = -1;
     private long _version;
 
     /// <summary>Returns the current metrics, and a version that increases only when they change.</summary>
@@ -61,9 +61,9 @@ public sealed class KeyMetricsCache(LiveCluster cluster, ActivityLog activity, T
     {
         lock (_lock)
         {
-            if (activity.Version != _computedVersion && (_computedAt is not { } last || time.GetElapsedTime(last) >= RefreshInterval))
+            if (activity.Version != _cachedActivityVersion && (_computedAt is not { } last || time.GetElapsedTime(last) >= RefreshInterval))
             {
-                _computedVersion = activity.Version;
+                _cachedActivityVersion = activity.Version;
                 _computedAt = time.GetTimestamp();
                 var ring = cluster.Current.Ring;
                 var members = Math.Max(1, ring?.Members.Count ?? 1);

@@ -12,7 +12,7 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
 {
     // The name under which the cluster ID is stored among the node entries. Earlier releases skip this entry, because its name is not a
     // valid node ID and its value is not an address.
-    private const string ClusterIdEntry = "$clusterId";
+    private const string ClusterIdPropertyName = "$clusterId";
 
     private readonly string _file = Path.Combine(options.EffectiveDataDirectory, "nodes.json");
     private IReadOnlyList<NodeAddress>? _nodes;
@@ -37,7 +37,7 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
             // Write a temporary file and rename it, so that a crash cannot leave a partial file.
             var temporaryPath = _file + ".new";
             var entries = next.ToDictionary(node => node.Name, string? (node) => node.Uri.OriginalString);
-            entries[ClusterIdEntry] = next.FirstOrDefault()?.ClusterId;
+            entries[ClusterIdPropertyName] = next.FirstOrDefault()?.ClusterId;
             await File.WriteAllTextAsync(temporaryPath, JsonSerializer.Serialize(entries), cancellationToken);
             File.Move(temporaryPath, _file, overwrite: true);
         }
@@ -57,7 +57,7 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
         try
         {
             var nodes = JsonSerializer.Deserialize<Dictionary<string, Uri>>(await File.ReadAllTextAsync(_file, cancellationToken)) ?? [];
-            var clusterId = nodes.GetValueOrDefault(ClusterIdEntry)?.OriginalString;
+            var clusterId = nodes.GetValueOrDefault(ClusterIdPropertyName)?.OriginalString;
             return
             [
                 .. nodes.Where(node => IsAddress(node.Value))

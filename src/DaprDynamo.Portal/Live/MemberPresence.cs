@@ -18,7 +18,7 @@ internal static class MemberPresence
     /// Returns a short label, such as "disk full" or "not ready", for a member that responds but cannot serve requests normally. Returns
     /// null if the member is healthy, or is not ready only because it is joining, leaving or otherwise changing the ring.
     /// </summary>
-    internal static string? Impairment(this MemberResponse member) => member switch
+    internal static string? GetHealthProblemLabel(this MemberResponse member) => member switch
     {
         { Disk: MemberDisk.Stalled } => "disk stalled",
         { Disk: MemberDisk.Failing } => "disk failing",

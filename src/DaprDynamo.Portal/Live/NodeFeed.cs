@@ -14,7 +14,7 @@ internal sealed class NodeFeed(
     private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(100);
 
     // The number of events in one response that indicates a backlog at the node. The next poll then starts without a pause.
-    private const int BacklogThreshold = 200;
+    private const int MinEventsToSkipPollPause = 200;
     private static readonly TimeSpan StatsInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
@@ -60,21 +60,21 @@ internal sealed class NodeFeed(
             try
             {
                 var response = await api.ReadEventsAsync(node, cursor.LastSequenceNumber, LongPollTimeout, cancellationToken);
-                if (response.Session != cursor.Session && cursor.LastSequenceNumber != 0)
+                if (response.Session != cursor.NodeProcessRunId && cursor.LastSequenceNumber != 0)
                 {
                     // Read the node's events again from the start. The node has restarted and renumbered them, so the old read position may
                     // have skipped some.
-                    cursor.Session = response.Session;
+                    cursor.NodeProcessRunId = response.Session;
                     cursor.LastSequenceNumber = 0;
                     continue;
                 }
 
                 var isFirst = cursor.LastSequenceNumber == 0;
-                cursor.Session = response.Session;
+                cursor.NodeProcessRunId = response.Session;
                 cursor.LastSequenceNumber = response.Next;
                 ApplyEvents(response, isFirst);
                 SetEventsError(error: null);
-                if (response.Events.Count < BacklogThreshold)
+                if (response.Events.Count < MinEventsToSkipPollPause)
                 {
                     await Task.Delay(PollPause, time, cancellationToken);
                 }
@@ -104,7 +104,8 @@ internal sealed class NodeFeed(
             UpdateSnapshot(current => current with { EventsDropped = current.EventsDropped + response.Dropped });
         }
 
-        UpdateSnapshot(current => current.SampledOut == response.SampledOut ? current : current with { SampledOut = response.SampledOut });
+        UpdateSnapshot(current =>
+            current.UntracedRequestCount == response.SampledOut ? current : current with { UntracedRequestCount = response.SampledOut });
     }
 
     private async Task PollStatsAsync(CancellationToken cancellationToken)

@@ -14,7 +14,7 @@ public sealed record RequestTrace
     /// <summary>
     /// The <see cref="Id"/> that the trace had when it was created. It stays the same when a second node's report of the request arrives.
     /// </summary>
-    public long FirstId
+    public long FirstAssignedId
     {
         get => field == 0 ? Id : field;
         init;
@@ -23,13 +23,13 @@ public sealed record RequestTrace
     /// <summary>
     /// The reports: first from the node that received the request, then from the coordinator if the request was forwarded. Never empty.
     /// </summary>
-    public required ImmutableArray<TracePart> Parts { get; init; }
+    public required ImmutableArray<TracePart> NodeReports { get; init; }
 
     /// <summary>The report of the node that received the request, or the coordinator's if only that one has arrived.</summary>
-    public RequestEvent Request => Parts[0].Request;
+    public RequestEvent Request => NodeReports[0].Request;
 
     /// <summary>The node that reported <see cref="Request"/>.</summary>
-    public string NodeId => Parts[0].NodeId;
+    public string NodeId => NodeReports[0].NodeId;
 
     /// <summary>When the request started.</summary>
     public DateTimeOffset At => Request.At;
@@ -41,15 +41,15 @@ public sealed record RequestTrace
     /// Whether <paramref name="part"/> is the missing second report of this forwarded request. Such a request has two reports: one from the
     /// node that forwarded it, and one from the coordinator.
     /// </summary>
-    internal bool IsCompletedBy(TracePart part) =>
-        Parts is [var existing] && existing.NodeId != part.NodeId && existing.Request.IsForwarded != part.Request.IsForwarded
+    internal bool IsMissingOtherNodeReport(TracePart part) =>
+        NodeReports is [var existing] && existing.NodeId != part.NodeId && existing.Request.IsForwarded != part.Request.IsForwarded
         && existing.Request.TraceId is not null && existing.Request.TraceId == part.Request.TraceId
         && existing.Request.Key == part.Request.Key && existing.Request.Verb == part.Request.Verb
         && (existing.Request.IsForwarded ? WasForwardedTo(part, existing.NodeId) : WasForwardedTo(existing, part.NodeId));
 
     /// <summary>Returns a copy that includes the second report of a forwarded request. The forwarding node's report comes first.</summary>
-    internal RequestTrace WithSecondReport(TracePart part) =>
-        this with { Parts = part.Request.IsForwarded ? [Parts[0], part] : [part, Parts[0]] };
+    internal RequestTrace WithOtherNodeReport(TracePart part) =>
+        this with { NodeReports = part.Request.IsForwarded ? [NodeReports[0], part] : [part, NodeReports[0]] };
 
     private static bool WasForwardedTo(TracePart from, string toId) =>
         from.Request.Calls.Any(call => call.Kind == RequestCallKind.Coordinate && call.NodeId == toId);

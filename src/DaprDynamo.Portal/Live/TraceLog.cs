@@ -113,10 +113,11 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     {
         _version++;
         if (part.Request.TraceId is { } traceId && _byTraceId.TryGetValue(traceId, out var related)
-            && related.FindIndex(trace => trace.IsCompletedBy(part)) is >= 0 and var partialIndex)
+            && related.FindIndex(trace => trace.IsMissingOtherNodeReport(part)) is >= 0 and var partialIndex)
         {
             _lastId++;
-            var completed = related[partialIndex].WithSecondReport(part) with { Id = _lastId, FirstId = related[partialIndex].FirstId };
+            var completed = related[partialIndex].WithOtherNodeReport(
+                part) with { Id = _lastId, FirstAssignedId = related[partialIndex].FirstAssignedId };
             // Remove the trace that holds only the other node's report of this forwarded request, because the merged trace replaces it.
             // Search from the end, because that report usually arrived just before.
             Remove(_traces.FindLastIndex(retained => retained.Id == related[partialIndex].Id));
@@ -125,7 +126,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
 
         _lastId++;
-        Append(new RequestTrace { Id = _lastId, Parts = [part] });
+        Append(new RequestTrace { Id = _lastId, NodeReports = [part] });
         if (_traces.Count > capacity)
         {
             Remove(0);

@@ -7,7 +7,7 @@ namespace DaprDynamo.Portal.Nodes;
 public interface INodeStarter
 {
     /// <summary>The running nodes, in the format of <see cref="PortalOptions.Nodes"/>. They replace the configured seeds.</summary>
-    IReadOnlyList<string> Running { get; }
+    IReadOnlyList<string> RunningNodeIdsAndAddresses { get; }
 
     /// <summary>The ID that the next node will have.</summary>
     string NextId { get; }

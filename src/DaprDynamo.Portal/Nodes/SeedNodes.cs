@@ -9,6 +9,6 @@ internal static class SeedNodes
 {
     /// <summary>Returns the running nodes of the local cluster if there is one, and otherwise the configured seeds.</summary>
     internal static IEnumerable<NodeAddress> Of(PortalOptions options, INodeStarter? local) =>
-        (local?.Running ?? options.EffectiveNodes)
+        (local?.RunningNodeIdsAndAddresses ?? options.EffectiveNodes)
             .Select(text => Seed.TryParse(text, out var seed) ? new NodeAddress(seed.Name, seed.Address) : null).OfType<NodeAddress>();
 }

@@ -18,7 +18,7 @@ internal static class EventSourceErrors
     /// </summary>
     internal static Task RejectAsync(HttpContext context, Problem problem) =>
         IsTemporaryEventSourceError(context, problem.Status)
-            ? EventStream.RejectTemporarilyAsync(context, problem)
+            ? EventStream.RejectWithErrorEventAsync(context, problem)
             : problem.WriteAsync(context);
 
     /// <summary>
@@ -41,9 +41,9 @@ internal static class EventSourceErrors
         };
         transform.SuppressResponseBody = true;
         context.Response.Clear();
-        await EventStream.RejectTemporarilyAsync(context, problem);
+        await EventStream.RejectWithErrorEventAsync(context, problem);
     }
 
     private static bool IsTemporaryEventSourceError(HttpContext context, int status) =>
-        EventStream.IsTemporary(status) && context.Request.Path == KeyApi.Path && EventStream.IsFromEventSource(context.Request);
+        EventStream.IsTransientErrorStatus(status) && context.Request.Path == KeyApi.Path && EventStream.IsFromEventSource(context.Request);
 }

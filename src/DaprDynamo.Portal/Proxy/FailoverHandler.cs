@@ -45,7 +45,7 @@ internal sealed class FailoverHandler(
     private static readonly TimeSpan TimeoutMargin = TimeSpan.FromSeconds(1);
 
     private readonly bool _throughDapr = options.Transport == TransportKind.Dapr;
-    private readonly StreamRouting _streams = new(TimeProvider.System);
+    private readonly StreamRouting _streamRouting = new(TimeProvider.System);
     private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, TimeProvider.System);
 
     /// <summary>The time within which this handler returns a response, or its own error, for any request except a long poll.</summary>
@@ -66,9 +66,9 @@ internal sealed class FailoverHandler(
         var forwarded = await ForwardedRequest.ReadAsync(request, cancellationToken);
         var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
         var startedAt = Stopwatch.GetTimestamp();
-        var send = new FailoverRequest(isStream ? _streams.OrderNodesForReconnect(nodes) : nodes, RetrySafetyOf(request), SendToAsync)
+        var send = new FailoverRequest(isStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, RetrySafetyOf(request), SendToAsync)
         {
-            Wait = wait,
+            LongPollTimeout = wait,
             IsSingleKey = target.Key is not null,
         };
 
@@ -82,12 +82,12 @@ internal sealed class FailoverHandler(
         // Do not relay a node's rejection of a TTL renewal (a read that extends the key's expiry) if an earlier attempt has an unknown
         // outcome. That attempt may have extended the expiry, so a 503 would wrongly tell the caller that nothing changed.
         var isRenewal = RequestEffects.Of(request.Method.Method, request.RequestUri.PathAndQuery) == RequestEffect.Renew;
-        var isMisleading = isRenewal && result is { FollowsUnknownAttempt: true, Verdict.Kind: VerdictKind.Rejected };
+        var isMisleading = isRenewal && result is { OtherAttemptMayHaveApplied: true, Verdict.Kind: VerdictKind.Rejected };
         if (result.Response is { } response && !isMisleading)
         {
             if (response.Content.Headers.ContentType?.MediaType == NodeRequests.StreamMediaType)
             {
-                await RelayedStream.WrapAsync(response, () => _streams.RecordStreamEnded(result.Node!), stopping, signInEnd);
+                await RelayedStream.WrapAsync(response, () => _streamRouting.RecordStreamEnded(result.Node!), stopping, signInEnd);
             }
 
             return response;
@@ -106,7 +106,7 @@ internal sealed class FailoverHandler(
 
         var problem = result.Verdict switch
         {
-            var verdict when verdict == Verdict.NotDelivered => Problem.Unreachable,
+            var verdict when verdict == Verdict.NotDelivered => Problem.NoNodeReachable,
             _ when isRead && !isRenewal => Problem.ReadTimedOut,
             _ when deadline.IsCancellationRequested => Problem.WriteTimedOut,
             _ => Problem.WriteResponseLost,

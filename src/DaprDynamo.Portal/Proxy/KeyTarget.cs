@@ -11,7 +11,7 @@ namespace DaprDynamo.Portal.Proxy;
 /// <param name="KeyError">The error message for the client if the key is invalid; otherwise null.</param>
 internal sealed record KeyTarget(string PathAndQuery, Key? Key, string? KeyError)
 {
-    private const string EncodingIsBase64Url = KeyApi.EncodingParameter + "=" + KeyApi.Base64UrlEncoding;
+    private const string Base64UrlEncodingParameter = KeyApi.EncodingParameter + "=" + KeyApi.Base64UrlEncoding;
 
     // Dot segments and double slashes can be part of a key, so the path must not be normalized.
     private static readonly UriCreationOptions WithoutNormalization = new() { DangerousDisablePathAndQueryCanonicalization = true };
@@ -41,7 +41,7 @@ internal sealed record KeyTarget(string PathAndQuery, Key? Key, string? KeyError
             // it now appears twice, and the node correctly rejects the request.
             if (!isBase64Url)
             {
-                query = query.Length == 0 ? EncodingIsBase64Url : $"{query}&{EncodingIsBase64Url}";
+                query = query.Length == 0 ? Base64UrlEncodingParameter : $"{query}&{Base64UrlEncodingParameter}";
             }
 
             pathAndQuery = $"{KeyApi.PathPrefix}{Base64Url.EncodeToString(utf8)}?{query}";

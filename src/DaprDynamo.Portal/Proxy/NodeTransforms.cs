@@ -38,7 +38,8 @@ internal static class NodeTransforms
         {
             SetAddress(transform);
             SetHeaders(transform.ProxyRequest, transform.HttpContext.TraceIdentifier);
-            transform.ProxyRequest.Options.Set(FailoverHandler.SignInEndedTokenKey, signIns.GetEndedToken(transform.HttpContext.User));
+            transform.ProxyRequest.Options.Set(
+                FailoverHandler.SignInEndedTokenKey, signIns.GetSignInCancellationToken(transform.HttpContext.User));
             return ValueTask.CompletedTask;
         });
         transforms.ResponseTransforms.Add(new ResponseFuncTransform(RemoveUnrequestedClusterId));

@@ -16,7 +16,7 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
     /// <returns>The rejection; null if the request may continue.</returns>
     internal async Task<Problem?> AdmitAsync(HttpContext context)
     {
-        if (!await SatisfiesPolicyAsync(context, Policies.View))
+        if (!await SatisfiesPolicyAsync(context, Policies.ViewPolicy))
         {
             return BearerHandler.GetRejection(context);
         }
@@ -35,14 +35,14 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
     private async Task<Problem?> EnforceReadOnlyAccessAsync(HttpContext context)
     {
         var effect = RequestEffects.Of(context.Request);
-        if (effect == RequestEffect.Read || await SatisfiesPolicyAsync(context, Policies.Change))
+        if (effect == RequestEffect.Read || await SatisfiesPolicyAsync(context, Policies.ModifyPolicy))
         {
             return null;
         }
 
         if (effect == RequestEffect.Renew)
         {
-            Renewals.Skip(context, Renewals.ReadOnly);
+            TtlRenewalGuard.SkipTtlRenewal(context, TtlRenewalGuard.ReadOnlySkipReason);
             return null;
         }
 

@@ -44,7 +44,7 @@ internal sealed class ProxyEndpoints(
     private readonly HttpMessageInvoker _http = new(nodes, disposeHandler: false);
     private readonly HttpTransformer _transformer = transforms.Create(transform => transform.AddNodeTransforms(options.ApiToken, signIns));
 
-    private readonly ForwarderRequestConfig _config = new()
+    private readonly ForwarderRequestConfig _forwarderConfig = new()
     {
         Version = HttpVersion.Version11,
         // Abort a forwarded request after this long without any data, which also covers a response that stalls partway.
@@ -72,7 +72,7 @@ internal sealed class ProxyEndpoints(
         // Bypass the authorization middleware. ProxyAccess authorizes these requests instead, so that a rejected caller gets problem
         // details and not a redirect to the sign-in page.
         var proxied = routes.MapGroup("").AllowAnonymous();
-        proxied.Map(RawTargetRouting.RoutedPattern, HandleAsync).WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBodySizeBytes));
+        proxied.Map(RawTargetRouting.KeyRoutePattern, HandleAsync).WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBodySizeBytes));
         proxied.Map(KeyApi.Path, HandleAsync).WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBatchSizeBytes));
     }
 
@@ -108,7 +108,7 @@ internal sealed class ProxyEndpoints(
         }
         catch (IOException broken) when (broken is not BadHttpRequestException)
         {
-            await Problem.BrokenBody.WriteAsync(context);
+            await Problem.UnreadableRequestBody.WriteAsync(context);
             return;
         }
 
@@ -136,7 +136,7 @@ internal sealed class ProxyEndpoints(
             headers.Remove(name);
         }
 
-        var error = waits ? await ForwardWatchAsync(context) : await ForwardAsync(context, _config, CancellationToken.None);
+        var error = waits ? await ForwardWatchAsync(context) : await ForwardAsync(context, _forwarderConfig, CancellationToken.None);
         if (error != ForwarderError.None && !context.Response.HasStarted)
         {
             context.Response.Clear();
@@ -152,7 +152,8 @@ internal sealed class ProxyEndpoints(
         // unblock a write to a client that has stopped reading.
         using var abort = new CancellationTokenSource();
         await using var onStop = lifetime.ApplicationStopping.Register(() => abort.CancelAfter(StreamStopGracePeriod));
-        await using var onSignInEnd = signIns.GetEndedToken(context.User).Register(() => abort.CancelAfter(StreamStopGracePeriod));
+        await using var onSignInEnd =
+            signIns.GetSignInCancellationToken(context.User).Register(() => abort.CancelAfter(StreamStopGracePeriod));
         return await ForwardAsync(context, _watchConfig, abort.Token);
     }
 

@@ -10,15 +10,15 @@ namespace DaprDynamo.Portal.Proxy;
 internal static class RawTargetRouting
 {
     /// <summary>The route pattern of single-key requests. Logs show it instead of the path.</summary>
-    internal const string RoutedPattern = KeyApi.PathPrefix + "{key}";
+    internal const string KeyRoutePattern = KeyApi.PathPrefix + "{key}";
 
-    private const string RoutedPath = KeyApi.PathPrefix + "key";
+    private const string PlaceholderKeyPath = KeyApi.PathPrefix + "key";
 
     internal static void UseRawTargetRouting(this IApplicationBuilder app) => app.Use(static (context, next) =>
     {
         if (RawTargetOf(context) is { } target && !KeyPath.IsOfManyKeys(target))
         {
-            context.Request.Path = RoutedPath;
+            context.Request.Path = PlaceholderKeyPath;
         }
 
         return next(context);

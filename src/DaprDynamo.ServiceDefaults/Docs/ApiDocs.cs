@@ -38,7 +38,7 @@ public static class ApiDocs
                 document.Info.Title = title;
                 document.Info.Version = version;
                 await new SchemaGenerator(document, context).AddAllAsync(cancellationToken);
-                ApiDocument.Complete(document, [.. operations, .. HealthDescription.Operations]);
+                ApiDocument.AddOperationsAndSecurity(document, [.. operations, .. HealthDescription.Operations]);
             }));
 
     /// <summary>Maps the document and the reference page. The page loads nothing from other origins.</summary>

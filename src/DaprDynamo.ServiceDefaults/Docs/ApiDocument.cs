@@ -33,7 +33,7 @@ internal static class ApiDocument
     private static readonly OpenApiHeader RenewalSkippedHeader = new()
     {
         Description = "Present if 'ttl' was ignored because the caller may only read. The expiry is unchanged. The value is the reason: "
-            + $"'{Renewals.ReadOnly}' (a viewer, or a read-only portal) or '{Renewals.CrossOrigin}' (a web page on another origin)",
+            + $"'{TtlRenewalGuard.ReadOnlySkipReason}' (a viewer, or a read-only portal) or '{TtlRenewalGuard.CrossOriginSkipReason}' (a web page on another origin)",
         Schema = new OpenApiSchema { Type = JsonSchemaType.String },
     };
 
@@ -41,7 +41,7 @@ internal static class ApiDocument
     /// Adds the manually described operations to the OpenAPI document. Also adds the bearer token requirement and the error response
     /// schemas to the operations that ASP.NET Core has generated.
     /// </summary>
-    internal static void Complete(OpenApiDocument document, IEnumerable<ApiOperation> operations)
+    internal static void AddOperationsAndSecurity(OpenApiDocument document, IEnumerable<ApiOperation> operations)
     {
         document.AddComponent(ApiSchemas.Health, HealthDescription.CreateSchema());
         document.AddComponent(SecuritySchemeName, new OpenApiSecurityScheme
@@ -87,7 +87,7 @@ internal static class ApiDocument
             AddResponse(operation, answer, document);
         }
 
-        foreach (var response in described.CanRenew ? operation.Responses.Values.OfType<OpenApiResponse>() : [])
+        foreach (var response in described.CanExtendTtl ? operation.Responses.Values.OfType<OpenApiResponse>() : [])
         {
             response.Headers ??= new Dictionary<string, IOpenApiHeader>(StringComparer.Ordinal);
             response.Headers[KeyApi.RenewalSkippedHeader] = RenewalSkippedHeader;

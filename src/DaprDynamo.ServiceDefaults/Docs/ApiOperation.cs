@@ -27,7 +27,7 @@ public sealed record ApiOperation(HttpMethod Method, string Path, string Id, str
     /// Whether the operation can extend a value's expiry. If so, all its responses are documented with the header that reports a skipped
     /// renewal.
     /// </summary>
-    public bool CanRenew { get; init; }
+    public bool CanExtendTtl { get; init; }
 
     /// <summary>Whether the operation needs no token, even if the host has one.</summary>
     public bool AllowsAnonymous { get; init; }

@@ -12,13 +12,13 @@ public static class ApiSchemas
     public const string Values = "Values";
 
     /// <summary>The result of a write.</summary>
-    public const string Done = "Done";
+    public const string WriteResult = "Done";
 
     /// <summary>The body of a create.</summary>
-    public const string FirstValue = "FirstValue";
+    public const string CreateRequestBody = "FirstValue";
 
     /// <summary>The OpenAPI schema name of a put request's body.</summary>
-    public const string NextValue = "NextValue";
+    public const string PutRequestBody = "NextValue";
 
     /// <summary>One page of a list.</summary>
     public const string KeyPage = "KeyPage";

@@ -24,7 +24,7 @@ internal static class BatchApiDescription
             The portal accepts a batch of gets from a caller who may only read. It then ignores `ttl`, and reports this in the header
             `X-Dynamo-Renewal-Skipped`. If such a caller's batch contains a write, the whole batch is rejected with 403.
             """,
-        CanRenew = true,
+        CanExtendTtl = true,
         Parameters = [.. OptionParameters.Of(KeyEndpoint.Batch)],
         Body = ApiSchemas.Batch,
         Responses =
@@ -41,7 +41,8 @@ internal static class BatchApiDescription
 
     private static string DescribeOptionsOfVerb(string verb, KeyEndpoint endpoint)
     {
-        var names = KeyApiOptions.All.Where(option => option.InProperty.HasFlag(endpoint)).Select(static option => $"`{option.Name}`");
+        var names = KeyApiOptions.All.Where(option => option.EndpointsAcceptingInJson.HasFlag(endpoint)).Select(
+            static option => $"`{option.Name}`");
         return $"- `{verb}` takes {string.Join(", ", names)}.";
     }
 }

@@ -57,7 +57,7 @@ public static class KeyApiDescription
         a second value (a sibling).
         """;
 
-    private static readonly ApiResponse[] RangeErrors =
+    private static readonly ApiResponse[] KeyRangeErrorResponses =
     [
         new(400, "Invalid parameter, or an option that this operation does not take"),
         new(503, "Overloaded, or still starting"),
@@ -65,7 +65,7 @@ public static class KeyApiDescription
     ];
 
     /// <summary>The operations on a range of keys.</summary>
-    private static readonly ApiOperation[] RangeOperations =
+    private static readonly ApiOperation[] KeyRangeOperations =
     [
         new(HttpMethod.Get, KeysPath, "listKeys", Tag, "List or watch keys")
         {
@@ -92,7 +92,7 @@ public static class KeyApiDescription
             [
                 new(200, "A page of keys, or a stream of changes", ApiSchemas.KeyPage) { EventSchema = ApiSchemas.WatchEvent },
                 new(410, "Watches only: some changes since this event ID are no longer available"),
-                .. RangeErrors,
+                .. KeyRangeErrorResponses,
             ],
         },
         new(HttpMethod.Delete, KeysPath, "deleteKeys", Tag, "Delete keys by prefix")
@@ -103,7 +103,7 @@ public static class KeyApiDescription
                 is rejected if it has an unknown parameter or a conditional header such as `If-Match`.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.DeletePrefix)],
-            Responses = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. RangeErrors],
+            Responses = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. KeyRangeErrorResponses],
         },
     ];
 
@@ -122,7 +122,7 @@ public static class KeyApiDescription
                 A renewal needs the right to write. A caller who may only read gets the values without the renewal, and the response has
                 the header `X-Dynamo-Renewal-Skipped`.
                 """,
-            CanRenew = true,
+            CanExtendTtl = true,
 
             // Sort If-Match last, as in the OpenAPI documents of earlier releases. Generated clients take positional arguments, so the
             // order must not change.
@@ -145,10 +145,10 @@ public static class KeyApiDescription
                 decoded bytes.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Create)],
-            Body = ApiSchemas.FirstValue,
+            Body = ApiSchemas.CreateRequestBody,
             Responses =
             [
-                new(201, "Created", ApiSchemas.Done, HasETag: true), new(
+                new(201, "Created", ApiSchemas.WriteResult, HasETag: true), new(
                     409, "The key already has a value. The response contains its values and clock", HasETag: true),
                 ConditionFailed, IdempotencyKeyReusedResponse, .. BodyErrors, DiskFull, .. SingleKeyErrors,
             ],
@@ -157,7 +157,7 @@ public static class KeyApiDescription
         {
             Description = ConditionalWriteDescription,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Put)],
-            Body = ApiSchemas.NextValue,
+            Body = ApiSchemas.PutRequestBody,
             Responses =
             [
                 new(
@@ -165,11 +165,11 @@ public static class KeyApiDescription
                     "The value was written. It replaces the values that were returned with the clock you sent. "
                     + "Any other values remain as siblings. "
                     + "Repeating the same request changes nothing",
-                    ApiSchemas.Done, HasETag: true),
+                    ApiSchemas.WriteResult, HasETag: true),
                 new(
                     201,
                     "Created (with 'If-None-Match: *')",
-                    ApiSchemas.Done, HasETag: true), ConditionFailed, IdempotencyKeyReusedResponse, .. BodyErrors, DiskFull,
+                    ApiSchemas.WriteResult, HasETag: true), ConditionFailed, IdempotencyKeyReusedResponse, .. BodyErrors, DiskFull,
                     .. SingleKeyErrors,
             ],
         },
@@ -183,11 +183,11 @@ public static class KeyApiDescription
                     200,
                     "The values were deleted. If you sent a clock, any values that were not returned with that clock remain. "
                     + "The response contains the remaining values and a new clock",
-                    ApiSchemas.Done, HasETag: true),
+                    ApiSchemas.WriteResult, HasETag: true),
                 KeyNotFoundResponse, ConditionFailed, IdempotencyKeyReusedResponse, DiskFull, .. SingleKeyErrors,
             ],
         },
-        .. RangeOperations,
+        .. KeyRangeOperations,
         BatchApiDescription.Operation,
     ];
 

@@ -28,9 +28,9 @@ internal static class KeyApiSchemas
             $$"""{{{ExampleNotFoundJson}},"title":"Not Found","traceId":"4bf92f3577b34da6a3ce929d0e0e4736"}""",
             "type", "title", "status", "detail", "traceId"),
         new(ApiSchemas.Values, typeof(KeyStateResponse), $$"""{{{ExampleKeyStateJson}}}""", "value", "clock"),
-        new(ApiSchemas.Done, typeof(KeyWriteResponse), $$"""{"message":"Written.",{{ExampleClockJson}},{{ExampleETagJson}}}"""),
-        new(ApiSchemas.FirstValue, typeof(KeyCreateRequest), $$"""{"value":{{ExampleValueJson}}}"""),
-        new(ApiSchemas.NextValue, typeof(KeyPutRequest), $$"""{"value":{{ExampleValueJson}},{{ExampleClockJson}}}"""),
+        new(ApiSchemas.WriteResult, typeof(KeyWriteResponse), $$"""{"message":"Written.",{{ExampleClockJson}},{{ExampleETagJson}}}"""),
+        new(ApiSchemas.CreateRequestBody, typeof(KeyCreateRequest), $$"""{"value":{{ExampleValueJson}}}"""),
+        new(ApiSchemas.PutRequestBody, typeof(KeyPutRequest), $$"""{"value":{{ExampleValueJson}},{{ExampleClockJson}}}"""),
 
         // Leave the items of a page untyped. The list operation returns either key names or keys with values, and client generators handle
         // such unions badly.

@@ -22,13 +22,13 @@ internal static class OptionParameters
 
         foreach (var option in KeyApiOptions.All)
         {
-            if ((option.InQuery & endpoints) != 0)
+            if ((option.EndpointsAcceptingInQuery & endpoints) != 0)
             {
                 var isNumber = option.Name is KeyApi.QuorumParameter or KeyApi.WaitParameter or KeyApi.LimitParameter;
                 yield return new(option.Name, Describe(option.Name, endpoints), isNumber);
             }
 
-            if ((option.InHeader & endpoints) != 0)
+            if ((option.EndpointsAcceptingInHeader & endpoints) != 0)
             {
                 yield return new(option.HeaderName!, Describe(option.HeaderName!, endpoints), IsHeader: true);
             }

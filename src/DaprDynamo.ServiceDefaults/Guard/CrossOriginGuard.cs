@@ -80,12 +80,12 @@ public sealed class CrossOriginGuard
     /// Removes the <c>ttl</c> option from a read if a web page on another origin may have sent it, so that the page cannot extend a key's
     /// expiry. Call this method for every request that passed the origin check.
     /// </summary>
-    public void SkipCrossOriginRenewal(HttpRequest request)
+    public void RemoveTtlFromCrossOriginRead(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         if (!MayRenewTtl(request) && RequestEffects.Of(request) == RequestEffect.Renew)
         {
-            Renewals.Skip(request.HttpContext, Renewals.CrossOrigin);
+            TtlRenewalGuard.SkipTtlRenewal(request.HttpContext, TtlRenewalGuard.CrossOriginSkipReason);
         }
     }
 

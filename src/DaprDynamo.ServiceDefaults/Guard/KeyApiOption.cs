@@ -21,25 +21,25 @@ public sealed record KeyApiOption(string Name)
     public string? HeaderName { get; init; }
 
     /// <summary>The endpoints that accept this option as a query parameter.</summary>
-    public KeyEndpoint InQuery { get; init; }
+    public KeyEndpoint EndpointsAcceptingInQuery { get; init; }
 
     /// <summary>The endpoints that accept this option as an HTTP header.</summary>
-    public KeyEndpoint InHeader { get; init; }
+    public KeyEndpoint EndpointsAcceptingInHeader { get; init; }
 
     /// <summary>The endpoints that accept this option as a JSON property.</summary>
-    public KeyEndpoint InProperty { get; init; }
+    public KeyEndpoint EndpointsAcceptingInJson { get; init; }
 
     /// <summary>The endpoints that tolerate this option as an HTTP header, but ignore it.</summary>
-    public KeyEndpoint IgnoredInHeader { get; init; }
+    public KeyEndpoint EndpointsIgnoringInHeader { get; init; }
 
     /// <summary>The endpoints that accept this option as a JSON property, but ignore it.</summary>
-    public KeyEndpoint IgnoredInProperty { get; init; }
+    public KeyEndpoint EndpointsIgnoringInJson { get; init; }
 
     /// <summary>
     /// Whether HTTP clients send an unrelated header that has the same name as this option. Such a header is ignored instead of being
     /// rejected as a misplaced option.
     /// </summary>
-    public bool IsNameOfUnrelatedHeader { get; init; }
+    public bool SharesNameWithUnrelatedHeader { get; init; }
 
     /// <summary>Whether the option is a Boolean, so that <c>false</c> is the same as omitting it.</summary>
     public bool IsFlag { get; init; }
@@ -47,9 +47,9 @@ public sealed record KeyApiOption(string Name)
     /// <summary>Returns the endpoints on which the option takes effect if it is sent in the given part of the request.</summary>
     public KeyEndpoint EndpointsIn(OptionLocation location) => location switch
     {
-        OptionLocation.Query => InQuery,
-        OptionLocation.Header => InHeader,
-        _ => InProperty,
+        OptionLocation.Query => EndpointsAcceptingInQuery,
+        OptionLocation.Header => EndpointsAcceptingInHeader,
+        _ => EndpointsAcceptingInJson,
     };
 
     /// <summary>
@@ -60,8 +60,8 @@ public sealed record KeyApiOption(string Name)
     {
         var ignoring = location switch
         {
-            OptionLocation.Header => IgnoredInHeader,
-            OptionLocation.Property => IgnoredInProperty,
+            OptionLocation.Header => EndpointsIgnoringInHeader,
+            OptionLocation.Property => EndpointsIgnoringInJson,
             _ => KeyEndpoint.None,
         };
         return ((EndpointsIn(location) | ignoring) & endpoint) != 0;

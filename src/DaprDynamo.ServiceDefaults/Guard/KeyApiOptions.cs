@@ -29,27 +29,31 @@ public static class KeyApiOptions
     /// <summary>All options. Generated clients take their arguments in this order, so add new options at the end.</summary>
     public static IReadOnlyList<KeyApiOption> All { get; } =
     [
-        new(Value) { InProperty = Create | Put | BatchCreate | BatchPut },
-        new(KeyApi.QuorumParameter) { InQuery = SingleKey, InProperty = BatchOperation },
-        new(KeyApi.EncodingParameter) { InQuery = SingleKey, IsNameOfUnrelatedHeader = true },
-        new(KeyApi.ConsistencyParameter) { InQuery = Get, InProperty = BatchGet },
-        new(KeyApi.OverwriteParameter) { InQuery = Put, InProperty = BatchPut, IsFlag = true },
-        new(KeyApi.TimeToLiveParameter) { InQuery = Get | Create | Put, InProperty = BatchGet | BatchCreate | BatchPut },
-        new(KeyApi.WaitParameter) { InQuery = Get },
+        new(Value) { EndpointsAcceptingInJson = Create | Put | BatchCreate | BatchPut },
+        new(KeyApi.QuorumParameter) { EndpointsAcceptingInQuery = SingleKey, EndpointsAcceptingInJson = BatchOperation },
+        new(KeyApi.EncodingParameter) { EndpointsAcceptingInQuery = SingleKey, SharesNameWithUnrelatedHeader = true },
+        new(KeyApi.ConsistencyParameter) { EndpointsAcceptingInQuery = Get, EndpointsAcceptingInJson = BatchGet },
+        new(KeyApi.OverwriteParameter) { EndpointsAcceptingInQuery = Put, EndpointsAcceptingInJson = BatchPut, IsFlag = true },
+        new(KeyApi.TimeToLiveParameter) { EndpointsAcceptingInQuery =
+            Get | Create | Put, EndpointsAcceptingInJson = BatchGet | BatchCreate | BatchPut },
+        new(KeyApi.WaitParameter) { EndpointsAcceptingInQuery = Get },
 
         // A create ignores the vector clock instead of rejecting it, because a create replaces no values. A client can therefore copy a key
         // by posting the body of a GET response, which includes a clock, to another key.
         new(KeyApi.ClockParameter)
         {
-            InQuery = Delete, InProperty = Put | BatchPut | BatchDelete, IgnoredInProperty = Create | BatchCreate,
+            EndpointsAcceptingInQuery = Delete, EndpointsAcceptingInJson = Put | BatchPut | BatchDelete,
+            EndpointsIgnoringInJson = Create | BatchCreate,
         },
-        new(IfMatch) { HeaderName = HeaderNames.IfMatch, InHeader = Get | Put | Delete, InProperty = BatchGet | BatchPut | BatchDelete },
+        new(IfMatch) { HeaderName = HeaderNames.IfMatch, EndpointsAcceptingInHeader =
+            Get | Put | Delete, EndpointsAcceptingInJson = BatchGet | BatchPut | BatchDelete },
 
         // Lists and watches ignore If-None-Match instead of rejecting it, because browsers and caches add it to any GET. They have no ETag,
         // so the full response is correct.
         new(IfNoneMatch)
         {
-            HeaderName = HeaderNames.IfNoneMatch, InHeader = SingleKey, InProperty = BatchOperation, IgnoredInHeader = List | Watch,
+            HeaderName = HeaderNames.IfNoneMatch, EndpointsAcceptingInHeader = SingleKey, EndpointsAcceptingInJson = BatchOperation,
+            EndpointsIgnoringInHeader = List | Watch,
         },
 
         // Define the idempotency key option. Endpoints that are safe to repeat ignore it instead of rejecting it, because existing clients
@@ -57,26 +61,26 @@ public static class KeyApiOptions
         new(KeyApi.IdempotencyKeyProperty)
         {
             HeaderName = KeyApi.IdempotencyKeyHeader,
-            InHeader = Create | Put | Delete | Batch,
-            InProperty = BatchCreate | BatchPut | BatchDelete,
-            IgnoredInHeader = Get | List | Watch | DeletePrefix,
+            EndpointsAcceptingInHeader = Create | Put | Delete | Batch,
+            EndpointsAcceptingInJson = BatchCreate | BatchPut | BatchDelete,
+            EndpointsIgnoringInHeader = Get | List | Watch | DeletePrefix,
         },
 
         // The following options apply to listings and watches. A property with the same name in the body of a single-key write is ignored
         // rather than rejected: it has no meaning for one key, so it is probably the caller's own data, and every release has ignored it.
-        new(KeyApi.PrefixParameter) { InQuery = List | Watch | DeletePrefix, IgnoredInProperty = Create | Put },
-        new(KeyApi.AfterParameter) { InQuery = List | DeletePrefix, IgnoredInProperty = Create | Put },
-        new(KeyApi.LimitParameter) { InQuery = List, IgnoredInProperty = Create | Put },
-        new(KeyApi.ValuesParameter) { InQuery = List, IgnoredInProperty = Create | Put, IsFlag = true },
+        new(KeyApi.PrefixParameter) { EndpointsAcceptingInQuery = List | Watch | DeletePrefix, EndpointsIgnoringInJson = Create | Put },
+        new(KeyApi.AfterParameter) { EndpointsAcceptingInQuery = List | DeletePrefix, EndpointsIgnoringInJson = Create | Put },
+        new(KeyApi.LimitParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put },
+        new(KeyApi.ValuesParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
         new(KeyApi.FromParameter)
         {
             HeaderName = KeyApi.LastEventIdHeader,
-            InQuery = Watch,
-            InHeader = Watch,
-            IgnoredInProperty = Create | Put,
-            IsNameOfUnrelatedHeader = true,
+            EndpointsAcceptingInQuery = Watch,
+            EndpointsAcceptingInHeader = Watch,
+            EndpointsIgnoringInJson = Create | Put,
+            SharesNameWithUnrelatedHeader = true,
         },
-        new(KeyApi.DryRunParameter) { InQuery = DeletePrefix, IsFlag = true },
+        new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
         new(Atomic) { IsFlag = true },
     ];
 

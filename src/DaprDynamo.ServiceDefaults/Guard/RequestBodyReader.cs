@@ -15,13 +15,13 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
 
     // The fraction of the process's memory that request bodies may use. It is small, because a value is copied several times while it is
     // checked, stored and sent to its replicas.
-    private const double MemoryFraction = 1 / 24.0;
+    private const double MaxProcessMemoryFraction = 1 / 24.0;
 
-    private readonly long _maxSizeBytes = maxSizeBytes ?? ProcessLimits.ShareOfMemory(MemoryFraction, MaxBudgetBytes);
-    private long _sizeBytes;
+    private readonly long _maxSizeBytes = maxSizeBytes ?? ProcessLimits.ShareOfMemory(MaxProcessMemoryFraction, MaxBudgetBytes);
+    private long _inFlightSizeBytes;
 
     /// <summary>The total size of the bodies of the requests in flight, in bytes.</summary>
-    public long SizeBytes => Interlocked.Read(ref _sizeBytes);
+    public long InFlightSizeBytes => Interlocked.Read(ref _inFlightSizeBytes);
 
     /// <summary>Reads a request's whole body, which counts against the budget until the request completes.</summary>
     /// <returns>The body; null if it would exceed the budget.</returns>
@@ -44,7 +44,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     /// long-lived request does not keep its share.
     /// </summary>
     /// <inheritdoc cref="ReadAsync(HttpRequest)"/>
-    public async Task<byte[]?> ReadTransientAsync(HttpRequest request)
+    public async Task<byte[]?> ReadAndReleaseReservationAsync(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         using var share = new Reservation(this);
@@ -80,16 +80,16 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
         public void Dispose()
         {
             var reserved = Interlocked.Exchange(ref _sizeBytes, 0);
-            Interlocked.Add(ref owner._sizeBytes, -reserved);
+            Interlocked.Add(ref owner._inFlightSizeBytes, -reserved);
         }
 
         internal bool TryGrowTo(long sizeBytes)
         {
             var more = sizeBytes - _sizeBytes;
-            var total = Interlocked.Add(ref owner._sizeBytes, more);
+            var total = Interlocked.Add(ref owner._inFlightSizeBytes, more);
             if (total > owner._maxSizeBytes)
             {
-                Interlocked.Add(ref owner._sizeBytes, -more);
+                Interlocked.Add(ref owner._inFlightSizeBytes, -more);
                 return false;
             }
 

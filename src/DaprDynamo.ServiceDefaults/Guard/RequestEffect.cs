@@ -8,7 +8,9 @@ public enum RequestEffect
     /// <summary>Changes nothing.</summary>
     Read,
 
-    /// <summary>Reads values and extends their expiry. <see cref="Renewals.Skip"/> turns it into <see cref="Read"/>.</summary>
+    /// <summary>
+    /// Reads values and extends their expiry. <see cref="TtlRenewalGuard.SkipTtlRenewal"/> turns it into <see cref="Read"/>.
+    /// </summary>
     Renew,
 
     /// <summary>Changes keys, membership or anything else, or is not known to be harmless.</summary>

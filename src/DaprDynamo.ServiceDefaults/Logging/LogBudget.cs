@@ -12,16 +12,16 @@ internal sealed class LogBudget(long maxSizeBytes)
     private const int PropertyValueOverheadBytes = 96;
     private const int ExceptionOverheadBytes = 8 * 1024;
 
-    private const int AvailableMemoryDivisor = 32;
-    private const long MaxSharedSizeBytes = 32 * 1024 * 1024;
+    private const int AvailableMemoryToBudgetRatio = 32;
+    private const long MaxBufferedLogSizeBytes = 32 * 1024 * 1024;
 
     private long _usedBytes;
 
     /// <summary>The budget for all Seq queues of the process. Hosts in one process share it, because they share the heap.</summary>
-    internal static LogBudget Seq { get; } = CreateFromAvailableMemory();
+    internal static LogBudget ForSeqQueues { get; } = CreateFromAvailableMemory();
 
     /// <summary>The budget for all console queues of the process.</summary>
-    internal static LogBudget Console { get; } = CreateFromAvailableMemory();
+    internal static LogBudget ForConsoleQueues { get; } = CreateFromAvailableMemory();
 
     /// <summary>The bytes that are currently reserved.</summary>
     internal long UsedBytes => Interlocked.Read(ref _usedBytes);
@@ -34,7 +34,7 @@ internal sealed class LogBudget(long maxSizeBytes)
     internal long? Reserve(LogEvent logEvent)
     {
         var sizeBytes = SizeOf(logEvent);
-        var limit = IsRoutine(logEvent) ? maxSizeBytes * 3 / 4 : maxSizeBytes;
+        var limit = IsDebugOrPerRequestEvent(logEvent) ? maxSizeBytes * 3 / 4 : maxSizeBytes;
         var usedBytes = Interlocked.Add(ref _usedBytes, sizeBytes);
         if (usedBytes <= limit)
         {
@@ -48,13 +48,13 @@ internal sealed class LogBudget(long maxSizeBytes)
     internal void Release(long sizeBytes) => Interlocked.Add(ref _usedBytes, -sizeBytes);
 
     private static LogBudget CreateFromAvailableMemory() =>
-        new(Math.Min(MaxSharedSizeBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / AvailableMemoryDivisor));
+        new(Math.Min(MaxBufferedLogSizeBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / AvailableMemoryToBudgetRatio));
 
     /// <summary>
     /// Returns whether a log event is routine: debug output, or an event that hosts write for each request (it has <c>Route</c>) or key
     /// operation (it has <c>KeyHash</c>).
     /// </summary>
-    private static bool IsRoutine(LogEvent logEvent) =>
+    private static bool IsDebugOrPerRequestEvent(LogEvent logEvent) =>
         logEvent.Level < LogEventLevel.Information
         || logEvent.Properties.ContainsKey("Route")
         || logEvent.Properties.ContainsKey("KeyHash");

@@ -34,12 +34,12 @@ internal sealed class LogDestinations : IAsyncDisposable, IDisposable
         var reports = new Lazy<Serilog.ILogger>(() => new LoggerConfiguration()
             .EnrichWithIdentity(identity).Enrich.With<SafeProperties>().WriteTo.Sink(_console!).CreateLogger());
         _consoleReport = new DeliveryReport("the console", TimeProvider.System, () => reports.Value);
-        _consoleQueue = console is null ? null : new BackgroundSink(console, LogBudget.Console, _consoleReport);
+        _consoleQueue = console is null ? null : new BackgroundSink(console, LogBudget.ForConsoleQueues, _consoleReport);
         _console = new Broadcast(_consoleQueue, direct);
         if (seq is var (server, apiKey))
         {
             _seqReport = new DeliveryReport($"Seq at {server.Scheme}://{server.Authority}", TimeProvider.System, () => reports.Value);
-            _seq = new SeqSink(server, apiKey, LogBudget.Seq, _seqReport);
+            _seq = new SeqSink(server, apiKey, LogBudget.ForSeqQueues, _seqReport);
         }
 
         Sink = new Broadcast(_console, _seq);

@@ -22,7 +22,7 @@ internal sealed class SeqSink : ILogEventSink, ITextFormatter, ILoggingFailureLi
 
     private readonly ConcurrentDictionary<LogEvent, long> _reservedBytesByEvent = [];
     private readonly SeqCompactJsonFormatter _formatter = new();
-    private readonly LoggingLevelSwitch _acceptedLevel = new(LogEventLevel.Verbose);
+    private readonly LoggingLevelSwitch _serverMinimumLevel = new(LogEventLevel.Verbose);
     private readonly CancellationTokenSource _shutdown = new();
     private readonly LogBudget _budget;
     private readonly DeliveryReport _report;
@@ -41,7 +41,7 @@ internal sealed class SeqSink : ILogEventSink, ITextFormatter, ILoggingFailureLi
                 server.OriginalString,
                 batchPostingLimit: BatchSize,
                 apiKey: apiKey,
-                controlLevelSwitch: _acceptedLevel,
+                controlLevelSwitch: _serverMinimumLevel,
                 messageHandler: new SeqHandler(OnBatchCompleted, _shutdown.Token),
                 // Disable the library's own queue limit, which would drop events without counting them. The memory budget limits the queue
                 // instead.
@@ -52,7 +52,7 @@ internal sealed class SeqSink : ILogEventSink, ITextFormatter, ILoggingFailureLi
 
     public void Emit(LogEvent logEvent)
     {
-        if (_isClosed || logEvent.Level < _acceptedLevel.MinimumLevel)
+        if (_isClosed || logEvent.Level < _serverMinimumLevel.MinimumLevel)
         {
             return;
         }
@@ -68,9 +68,9 @@ internal sealed class SeqSink : ILogEventSink, ITextFormatter, ILoggingFailureLi
 
         // Release the event's memory if Seq has raised its minimum level since the check above, because the library then silently ignores
         // the event.
-        if (logEvent.Level < _acceptedLevel.MinimumLevel)
+        if (logEvent.Level < _serverMinimumLevel.MinimumLevel)
         {
-            Release([logEvent]);
+            ReleaseReservedMemory([logEvent]);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class SeqSink : ILogEventSink, ITextFormatter, ILoggingFailureLi
     {
         if (rejection is null)
         {
-            Release(_batch);
+            ReleaseReservedMemory(_batch);
             _report.RecordSuccess();
         }
         else
@@ -130,13 +130,13 @@ internal sealed class SeqSink : ILogEventSink, ITextFormatter, ILoggingFailureLi
 
     private void Drop(IEnumerable<LogEvent> events)
     {
-        var count = Release(events);
+        var count = ReleaseReservedMemory(events);
         _report.RecordDrops(count);
     }
 
     /// <summary>Releases the memory that the given log events had reserved.</summary>
     /// <returns>How many of the events were still pending.</returns>
-    private int Release(IEnumerable<LogEvent> events)
+    private int ReleaseReservedMemory(IEnumerable<LogEvent> events)
     {
         var count = 0;
         foreach (var logEvent in events)

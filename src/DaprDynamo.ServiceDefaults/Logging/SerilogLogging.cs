@@ -26,7 +26,7 @@ internal static class SerilogLogging
     internal static void AddSerilogLogging(this WebApplicationBuilder builder, ServiceIdentity identity, ServiceDefaultsOptions options)
     {
         var configuration = builder.Configuration;
-        var seq = ReadSeq(configuration);
+        var seq = ReadSeqServerSettings(configuration);
         var start = new StartOutcome();
         var sinkSwitches = new Dictionary<string, LoggingLevelSwitch>(StringComparer.Ordinal);
         builder.Services.AddSingleton(start);
@@ -128,7 +128,8 @@ internal static class SerilogLogging
 
     private static bool IsUnder(string key, string section) => $"{key}:".StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 
-    private static (Uri Server, string ApiKey)? ReadSeq(ConfigurationManager settings) => settings[HostSettings.SeqServerUrl] switch
+    private static (Uri Server, string ApiKey)? ReadSeqServerSettings(
+        ConfigurationManager settings) => settings[HostSettings.SeqServerUrl] switch
     {
         null or "" => null,
         var text when Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" =>

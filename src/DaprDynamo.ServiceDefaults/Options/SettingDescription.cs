@@ -28,20 +28,20 @@ public sealed record SettingDescription(string Key, string Type, string Default,
     }
 
     /// <summary>Describes settings that have no options type. Each public constant of the given class holds one setting's key.</summary>
-    public static IReadOnlyList<SettingDescription> OfNames(Type names)
+    public static IReadOnlyList<SettingDescription> FromKeyConstants(Type constantsClass)
     {
-        ArgumentNullException.ThrowIfNull(names);
-        var documentation = ReadXmlSummaries(names.Assembly);
+        ArgumentNullException.ThrowIfNull(constantsClass);
+        var documentation = ReadXmlSummaries(constantsClass.Assembly);
         return
         [
-            .. names.GetFields(BindingFlags.Public | BindingFlags.Static)
+            .. constantsClass.GetFields(BindingFlags.Public | BindingFlags.Static)
                 .Where(field => field.IsLiteral)
                 .Select(field => new SettingDescription(
                     (string)field.GetRawConstantValue()!,
                     Type: "text",
                     Default: "",
                     Range: "",
-                    documentation.GetValueOrDefault($"F:{names.FullName}.{field.Name}", ""))),
+                    documentation.GetValueOrDefault($"F:{constantsClass.FullName}.{field.Name}", ""))),
         ];
     }
 

@@ -46,7 +46,7 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Writes additional JSON properties (extension members); null if there are none.</summary>
-    public Action<Utf8JsonWriter>? WriteMembers { get; init; }
+    public Action<Utf8JsonWriter>? WriteExtraJsonProperties { get; init; }
 
     /// <summary>The value of the <c>Retry-After</c> header, in seconds; null to omit the header.</summary>
     public int? RetryAfterSeconds { get; init; }
@@ -94,7 +94,7 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
             writer.WriteNumber("status", Status);
             writer.WriteString("detail", Detail);
             writer.WriteString("traceId", Activity.Current?.TraceId.ToHexString() ?? requestId);
-            WriteMembers?.Invoke(writer);
+            WriteExtraJsonProperties?.Invoke(writer);
             writer.WriteEndObject();
         }
 

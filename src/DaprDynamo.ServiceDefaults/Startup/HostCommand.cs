@@ -10,7 +10,7 @@ public static class HostCommand
     /// An argument that stops a host from watching its settings files. Settings are read only once, and each watcher would use one of the
     /// few inotify instances that Linux allows per user.
     /// </summary>
-    public const string ReadSettingsOnce = "--hostBuilder:reloadConfigOnChange=false";
+    public const string DisableConfigReloadArgument = "--hostBuilder:reloadConfigOnChange=false";
 
     // The settings that ASP.NET Core and libraries read, outside the host's own section.
     private static readonly string[] FrameworkKeys =

@@ -35,7 +35,7 @@ public static class EventStream
         && cache.NoCache;
 
     /// <summary>Returns whether an error with this status may be gone when the client reconnects.</summary>
-    public static bool IsTemporary(int status) =>
+    public static bool IsTransientErrorStatus(int status) =>
         status is StatusCodes.Status429TooManyRequests or StatusCodes.Status502BadGateway
             or StatusCodes.Status503ServiceUnavailable or StatusCodes.Status504GatewayTimeout;
 
@@ -78,7 +78,7 @@ public static class EventStream
     /// Rejects a watch with a 200 stream that reports the problem as an event and then ends. An <c>EventSource</c> reconnects after that,
     /// whereas an error status would close it permanently.
     /// </summary>
-    public static async Task RejectTemporarilyAsync(HttpContext context, HttpProblem problem)
+    public static async Task RejectWithErrorEventAsync(HttpContext context, HttpProblem problem)
     {
         Begin(context);
         context.Features.Set(new Rejection(problem));
@@ -95,7 +95,7 @@ public static class EventStream
     }
 
     /// <summary>
-    /// Returns the effective HTTP status of a response. If <see cref="RejectTemporarilyAsync"/> sent an error as an event inside a 200
+    /// Returns the effective HTTP status of a response. If <see cref="RejectWithErrorEventAsync"/> sent an error as an event inside a 200
     /// response, this is the status of that error.
     /// </summary>
     public static int StatusOf(HttpContext context)

@@ -41,11 +41,11 @@ public sealed class UnmeasuredWaitsHandler(Func<SocketsHttpHandler> create) : De
 
     private static SocketsHttpHandler WithoutMetrics(SocketsHttpHandler handler)
     {
-        handler.MeterFactory = new UnexportedMeters();
+        handler.MeterFactory = new UnexportedMeterFactory();
         return handler;
     }
 
-    private sealed class UnexportedMeters : IMeterFactory
+    private sealed class UnexportedMeterFactory : IMeterFactory
     {
         private static readonly Meter Meter = new("Unexported");
 

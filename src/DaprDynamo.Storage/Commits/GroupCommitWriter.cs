@@ -22,7 +22,7 @@ internal sealed class GroupCommitWriter<TSession>(
     private const int SlowCommitThresholdMs = 1000;
 
     private readonly Channel<IPendingChange<TSession>> _queue = Channel.CreateBounded<IPendingChange<TSession>>(
-        new BoundedChannelOptions(options.MaxWaitingChanges)
+        new BoundedChannelOptions(options.WriteQueueCapacity)
         {
             SingleReader = true,
             FullMode = BoundedChannelFullMode.Wait,
@@ -68,7 +68,7 @@ internal sealed class GroupCommitWriter<TSession>(
 
         return Task.FromException<TResult>(_isClosing
             ? new ObjectDisposedException(name)
-            : new StoreBusyException($"The write queue is full: {options.MaxWaitingChanges} changes are waiting. Try again shortly."));
+            : new StoreBusyException($"The write queue is full: {options.WriteQueueCapacity} changes are waiting. Try again shortly."));
     }
 
     /// <summary>

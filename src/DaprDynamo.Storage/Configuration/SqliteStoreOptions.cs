@@ -15,7 +15,7 @@ public sealed record SqliteStoreOptions
     /// <summary>
     /// The capacity of the write queue, 1 to 1,000,000. When it is full, a change fails immediately with <c>StoreBusyException</c>.
     /// </summary>
-    public int MaxWaitingChanges { get; init; } = 4096;
+    public int WriteQueueCapacity { get; init; } = 4096;
 
     /// <summary>The maximum number of changes in one commit, 1 to 100,000.</summary>
     public int MaxCommitChanges { get; init; } = 256;
@@ -45,7 +45,7 @@ public sealed record SqliteStoreOptions
     /// The maximum size in bytes, 0 or more, of a database file that gets a full integrity check on startup. Checking a larger file would
     /// take too long; its corruption is detected by the checksum of each row that is read.
     /// </summary>
-    public long MaxCheckSizeBytes { get; init; } = 128L * 1024 * 1024;
+    public long MaxSizeBytesForIntegrityCheck { get; init; } = 128L * 1024 * 1024;
 
     /// <summary>
     /// Whether to replace the data directory's generation (the random number in the IDs of this node's writes) with a new one. Set it for
@@ -61,12 +61,12 @@ public sealed record SqliteStoreOptions
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(Folder);
         RequirePositiveUpTo(ReadConnections, 64, nameof(ReadConnections));
-        RequirePositiveUpTo(MaxWaitingChanges, 1_000_000, nameof(MaxWaitingChanges));
+        RequirePositiveUpTo(WriteQueueCapacity, 1_000_000, nameof(WriteQueueCapacity));
         RequirePositiveUpTo(MaxCommitChanges, 100_000, nameof(MaxCommitChanges));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxCommitSizeBytes, 1, nameof(MaxCommitSizeBytes));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxWalSizeBytes, 1, nameof(MaxWalSizeBytes));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSizeBytes, 1, nameof(MaxSizeBytes));
-        ArgumentOutOfRangeException.ThrowIfNegative(MaxCheckSizeBytes, nameof(MaxCheckSizeBytes));
+        ArgumentOutOfRangeException.ThrowIfNegative(MaxSizeBytesForIntegrityCheck, nameof(MaxSizeBytesForIntegrityCheck));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxCacheSizeBytes, nameof(MaxCacheSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxLogSizeBytes, nameof(MaxLogSizeBytes));
     }

@@ -10,7 +10,7 @@ namespace DaprDynamo.Storage.Database;
 internal readonly record struct CachedKeyState
 {
     // A sentinel that means "the key is known to have no record". It is needed because a null field means "unknown".
-    private static readonly StoredRecord AbsentRecordSentinel = new(DottedVersionVectorSet.Empty, Epoch: 0, ChangedAtMs: 0);
+    private static readonly StoredRecord AbsentRecordSentinel = new(DottedVersionVectorSet.Empty, ActorEpoch: 0, ChangedAtMs: 0);
     private static readonly StoredRegister AbsentRegisterSentinel = new(ReadOnlyMemory<byte>.Empty);
 
     private readonly StoredRecord? _record;
@@ -25,20 +25,20 @@ internal readonly record struct CachedKeyState
     /// <summary>
     /// Whether this entry says what the key's stored record is, or that the key has none. If false, look in the next storage layer.
     /// </summary>
-    public bool IsRecordKnown => _record is not null;
+    public bool IsRecordCached => _record is not null;
 
     /// <summary>
-    /// The key's stored record; null if the key has none, or if this entry does not cover it (see <see cref="IsRecordKnown"/>).
+    /// The key's stored record; null if the key has none, or if this entry does not cover it (see <see cref="IsRecordCached"/>).
     /// </summary>
     public StoredRecord? Record => ReferenceEquals(_record, AbsentRecordSentinel) ? null : _record;
 
     /// <summary>
     /// Whether this entry says what the key's Paxos register is, or that the key has none. If false, look in the next storage layer.
     /// </summary>
-    public bool IsRegisterKnown => _register is not null;
+    public bool IsRegisterCached => _register is not null;
 
     /// <summary>
-    /// The key's Paxos register; null if the key has none, or if this entry does not cover it (see <see cref="IsRegisterKnown"/>).
+    /// The key's Paxos register; null if the key has none, or if this entry does not cover it (see <see cref="IsRegisterCached"/>).
     /// </summary>
     public StoredRegister? Register => ReferenceEquals(_register, AbsentRegisterSentinel) ? null : _register;
 

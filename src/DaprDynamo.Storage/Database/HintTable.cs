@@ -53,7 +53,7 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
     public int Put(string ownerId, Hint hint, bool isNew)
     {
         var versions = RecordCodec.Encode(hint.Record.Versions);
-        var epoch = hint.Record.Epoch;
+        var epoch = hint.Record.ActorEpoch;
         var changedAtMs = hint.Record.ChangedAtMs;
         var checksum = RowChecksum.OfRecord(ownerId, hint.Key.Utf8.Span, epoch, changedAtMs, versions.Span);
         var statement = isNew ? _add : _replace;

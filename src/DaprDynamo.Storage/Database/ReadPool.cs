@@ -8,7 +8,7 @@ internal sealed class ReadPool : IAsyncDisposable
 {
     // The reads that wait for a thread. This object is also the lock that guards the queue and _isClosed. Idle threads block on it in
     // Monitor.Wait, which uses no CPU.
-    private readonly Queue<Read> _queue = new();
+    private readonly Queue<QueuedRead> _queue = new();
     private readonly StoreExceptionFactory _exceptions;
     private readonly TaskCompletionSource _allThreadsExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _runningThreadCount;
@@ -32,7 +32,7 @@ internal sealed class ReadPool : IAsyncDisposable
             return ValueTask.FromCanceled<T>(cancellationToken);
         }
 
-        var pending = new Read<T>(read, cancellationToken);
+        var pending = new QueuedRead<T>(read, cancellationToken);
         lock (_queue)
         {
             if (_isClosed)
@@ -78,7 +78,7 @@ internal sealed class ReadPool : IAsyncDisposable
         }
     }
 
-    private Read? WaitForNextRead()
+    private QueuedRead? WaitForNextRead()
     {
         lock (_queue)
         {
@@ -96,14 +96,14 @@ internal sealed class ReadPool : IAsyncDisposable
         }
     }
 
-    private abstract class Read
+    private abstract class QueuedRead
     {
         public abstract void Run(ReadSession session, StoreExceptionFactory exceptions);
 
         public abstract void Fail(Exception error);
     }
 
-    private sealed class Read<T>(Func<ReadSession, T> read, CancellationToken cancellationToken) : Read
+    private sealed class QueuedRead<T>(Func<ReadSession, T> read, CancellationToken cancellationToken) : QueuedRead
     {
         private readonly TaskCompletionSource<T> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -63,7 +63,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     {
         var page = new List<StoredReceipt>();
         using var row =
-            _selectPage.Read(ToSortableInt64(after.Position), ToSortableInt64(after.RequestId), ToSortableInt64(lastPosition), limit);
+            _selectPage.Read(ToSortableInt64(after.RingPosition), ToSortableInt64(after.RequestId), ToSortableInt64(lastPosition), limit);
         while (row.Read())
         {
             page.Add(Read(row));
@@ -79,7 +79,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     /// <returns>That row's primary key; null if fewer than <paramref name="limit"/> receipts remain.</returns>
     public ReceiptKey? LastKeyOfPage(ReceiptKey after, int limit)
     {
-        using var row = _selectLastKeyOfPage.Read(ToSortableInt64(after.Position), ToSortableInt64(after.RequestId), limit - 1);
+        using var row = _selectLastKeyOfPage.Read(ToSortableInt64(after.RingPosition), ToSortableInt64(after.RequestId), limit - 1);
         return row.Read() ? new(FromSortableInt64(row.Integer(0)), FromSortableInt64(row.Integer(1))) : null;
     }
 
@@ -102,7 +102,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     public int DeleteExpired(ReceiptKey after, ReceiptKey last, (long FromMs, long ToMs) retained)
     {
         _deleteExpired.Run(
-            ToSortableInt64(after.Position), ToSortableInt64(after.RequestId), ToSortableInt64(last.Position),
+            ToSortableInt64(after.RingPosition), ToSortableInt64(after.RequestId), ToSortableInt64(last.RingPosition),
             ToSortableInt64(last.RequestId),
             retained.FromMs, retained.ToMs);
         return raw.sqlite3_changes(connection.Handle);

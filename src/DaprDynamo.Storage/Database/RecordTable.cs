@@ -64,12 +64,12 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
             {
                 var (key, record) = RecordRow.Read(row, column: 0, owner: "", exceptions);
                 RequireKeyInPartition(partition, key);
-                if (!newer.GetValueOrDefault(key).IsRecordKnown)
+                if (!newer.GetValueOrDefault(key).IsRecordCached)
                 {
                     page.Add(new(key, record));
                 }
             }
-            catch (StoreCorruptException corruption) when (corruption.Key is { } key && newer.GetValueOrDefault(key).IsRecordKnown)
+            catch (StoreCorruptException corruption) when (corruption.Key is { } key && newer.GetValueOrDefault(key).IsRecordCached)
             {
                 // Ignore the corrupt row, because the memtable has a newer, intact version of this record.
             }
@@ -106,7 +106,7 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
             }
 
             RequireKeyInPartition(partition, key);
-            if (!newer.GetValueOrDefault(key).IsRecordKnown)
+            if (!newer.GetValueOrDefault(key).IsRecordCached)
             {
                 found.Add(new ListedKey(key, (int)row.Integer(2), row.Integer(3), row.Integer(1)) { ExpiresAtMs = row.Integer(4) });
             }
@@ -114,7 +114,7 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
 
         found = MergeMemTableEntries(
             found, newer, limit, listed => listed.Key, (key, record) => ListedKey.Of(key, record.Versions, record.ChangedAtMs));
-        var live = found.FindAll(listed => listed.Siblings > 0);
+        var live = found.FindAll(listed => listed.SiblingCount > 0);
         return new KeyScan(live, found.Count - live.Count, found.Count < limit ? null : found[^1].Key);
     }
 
@@ -126,9 +126,9 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         _put.Run(
             space.PartitionOf(key),
             key.Utf8,
-            unchecked((long)record.Epoch),
+            unchecked((long)record.ActorEpoch),
             record.ChangedAtMs,
-            RowChecksum.OfRecord("", key.Utf8.Span, record.Epoch, record.ChangedAtMs, versions.Span),
+            RowChecksum.OfRecord("", key.Utf8.Span, record.ActorEpoch, record.ChangedAtMs, versions.Span),
             record.Versions.Siblings.Length,
             record.Versions.ValuesSizeBytes,
             record.Versions.ExpiresAtMs,

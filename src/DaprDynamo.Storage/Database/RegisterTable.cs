@@ -45,7 +45,7 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
             cancellationToken.ThrowIfCancellationRequested();
             // Skip a row with a corrupt key, because its real key is unknown.
             if (Key.TryFromUtf8(row.Bytes(0), out var key) && space.PartitionOf(key) == partition
-                && !newer.GetValueOrDefault(key).IsRegisterKnown)
+                && !newer.GetValueOrDefault(key).IsRegisterCached)
             {
                 page.Add(new(key, Read(row)));
                 rows++;

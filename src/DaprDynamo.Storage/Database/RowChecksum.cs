@@ -40,10 +40,10 @@ internal static class RowChecksum
     /// <summary>Computes the checksum of a metadata entry.</summary>
     public static long OfMetadata(string name, ReadOnlySpan<byte> value) => OfNameHashAndValue(OfText(name), value);
 
-    private static long OfNameHashAndValue(uint name, ReadOnlySpan<byte> value)
+    private static long OfNameHashAndValue(uint nameHash, ReadOnlySpan<byte> value)
     {
         Span<byte> parts = stackalloc byte[8];
-        BinaryPrimitives.WriteUInt32LittleEndian(parts, name);
+        BinaryPrimitives.WriteUInt32LittleEndian(parts, nameHash);
         BinaryPrimitives.WriteUInt32LittleEndian(parts[4..], Crc32C.Of(value));
         return Crc32C.Of(parts);
     }

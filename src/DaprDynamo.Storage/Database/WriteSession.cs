@@ -145,7 +145,7 @@ internal sealed class WriteSession : IWriteSession
             {
                 TrackWrittenBytes(_records.Put(key, record));
             }
-            else if (state.IsRecordKnown)
+            else if (state.IsRecordCached)
             {
                 _records.Remove(key);
                 TrackWrittenBytes(0);
@@ -155,7 +155,7 @@ internal sealed class WriteSession : IWriteSession
             {
                 TrackWrittenBytes(_registers.Put(key, register));
             }
-            else if (state.IsRegisterKnown)
+            else if (state.IsRegisterCached)
             {
                 _registers.Remove(key);
                 TrackWrittenBytes(0);

@@ -15,7 +15,7 @@ internal static partial class DiskSync
     {
         if (OperatingSystem.IsLinux())
         {
-            Flush(file, SyncData);
+            Flush(file, Fdatasync);
         }
         else
         {
@@ -44,7 +44,7 @@ internal static partial class DiskSync
             using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
             try
             {
-                Flush(handle, Sync);
+                Flush(handle, Fsync);
             }
             catch (IOException error) when (DiskErrors.IsUnsupported(error))
             {
@@ -67,10 +67,10 @@ internal static partial class DiskSync
     }
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static partial int SyncData(SafeFileHandle file);
+    private static partial int Fdatasync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int Sync(SafeFileHandle file);
+    private static partial int Fsync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Open(string path, int flags);

@@ -52,8 +52,8 @@ internal sealed record LogBatch(
 
         foreach (var (key, state) in changes.Keys)
         {
-            sizeBytes += state.IsRecordKnown ? SizeBytesOf(key, BytesOf(state.Record)) : 0;
-            sizeBytes += state.IsRegisterKnown ? SizeBytesOf(key, BytesOf(state.Register)) : 0;
+            sizeBytes += state.IsRecordCached ? SizeBytesOf(key, BytesOf(state.Record)) : 0;
+            sizeBytes += state.IsRegisterCached ? SizeBytesOf(key, BytesOf(state.Register)) : 0;
         }
 
         return sizeBytes;
@@ -77,12 +77,13 @@ internal sealed record LogBatch(
         var rest = batch[HeaderSizeBytes..];
         foreach (var (key, state) in keys)
         {
-            if (state.IsRecordKnown)
+            if (state.IsRecordCached)
             {
-                Write(ref rest, key.Utf8.Span, mark: 0, state.Record?.Epoch ?? 0, state.Record?.ChangedAtMs ?? 0, BytesOf(state.Record));
+                Write(
+                    ref rest, key.Utf8.Span, mark: 0, state.Record?.ActorEpoch ?? 0, state.Record?.ChangedAtMs ?? 0, BytesOf(state.Record));
             }
 
-            if (state.IsRegisterKnown)
+            if (state.IsRegisterCached)
             {
                 Write(ref rest, key.Utf8.Span, RegisterFlag, epoch: 0, changedAtMs: 0, BytesOf(state.Register));
             }

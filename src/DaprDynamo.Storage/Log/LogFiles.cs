@@ -120,9 +120,9 @@ internal sealed class LogFiles(
     /// Reads the logs that a crash left behind, and starts the next log. The caller must flush the recovered batches to the database before
     /// it appends, because the new log overwrites them.
     /// </summary>
-    /// <param name="first">The number of the oldest log that is not flushed to the database.</param>
+    /// <param name="oldestUnflushedLogNumber">The number of the oldest log that is not flushed to the database.</param>
     /// <exception cref="StoreCorruptException">A batch that was durable is missing or corrupt.</exception>
-    public List<LogBatch> Recover(ulong first)
+    public List<LogBatch> Recover(ulong oldestUnflushedLogNumber)
     {
         var batches = new List<LogBatch>();
         if (_paths.FirstOrDefault(path => !File.Exists(path)) is { } missing)
@@ -137,9 +137,9 @@ internal sealed class LogFiles(
             // Sync the log files before reading them. A killed process may have left batches in the page cache only, and a power failure
             // could otherwise lose those batches after clients have read their data.
             Array.ForEach(_files, file => file!.Sync());
-            ReadBatches(first, batches);
+            ReadBatches(oldestUnflushedLogNumber, batches);
             isFirstEmpty = batches.Count == 0;
-            ReadBatches(first + 1, batches);
+            ReadBatches(oldestUnflushedLogNumber + 1, batches);
         }
         catch (IOException error) when (DiskErrors.IsDiskFull(error))
         {
@@ -152,10 +152,10 @@ internal sealed class LogFiles(
 
         if (isFirstEmpty && batches.Count > 0)
         {
-            throw exceptions.Corrupt($"the write-ahead log '{PathOf(first)}' has lost its contents");
+            throw exceptions.Corrupt($"the write-ahead log '{PathOf(oldestUnflushedLogNumber)}' has lost its contents");
         }
 
-        StartLog(first + 2);
+        StartLog(oldestUnflushedLogNumber + 2);
         return batches;
     }
 

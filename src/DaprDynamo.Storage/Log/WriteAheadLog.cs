@@ -30,9 +30,9 @@ internal sealed class WriteAheadLog
 {
     // The maximum number of keys in one chunk of a memtable flush. Flushes pause between chunks, because all replicas of a key fill their
     // logs at the same time. Without pauses, the flushes would saturate the CPUs of all those replicas together, and delay every request.
-    private const int MaxChunkKeys = 128;
-    private const int MaxChunkReceipts = 1024;
-    private const int MaxChunkSizeBytes = 256 * 1024;
+    private const int MaxKeysPerFlushChunk = 128;
+    private const int MaxReceiptsPerFlushChunk = 1024;
+    private const int MaxFlushChunkSizeBytes = 256 * 1024;
     private static readonly TimeSpan ThrottleDelay = TimeSpan.FromMilliseconds(15);
 
     private readonly LogFiles _files;
@@ -43,7 +43,7 @@ internal sealed class WriteAheadLog
     private readonly ILogger _logger;
     private MemTablePair _memTables;
     private Task _flushTask = Task.CompletedTask;
-    private TaskCompletionSource _stopThrottling = new();
+    private TaskCompletionSource _stopFlushThrottlingSignal = new();
     private bool _mustFlushRecoveredLogs;
     private long _flushedChunkCount;
 
@@ -71,7 +71,7 @@ internal sealed class WriteAheadLog
         _time = time;
         _logger = logger;
         _mustFlushRecoveredLogs = files.CurrentLogNumber != 0;
-        _memTables = new(new MemTable(space), Full: _mustFlushRecoveredLogs ? Replay(recovered) : null);
+        _memTables = new(new MemTable(space), BeingFlushed: _mustFlushRecoveredLogs ? Replay(recovered) : null);
     }
 
     /// <summary>The size of the log files, in bytes.</summary>
@@ -89,7 +89,7 @@ internal sealed class WriteAheadLog
     /// </summary>
     public MemTable[] MemTables => Volatile.Read(ref _memTables) switch
     {
-        { Full: { } full } tables => [tables.Current, full],
+        { BeingFlushed: { } full } tables => [tables.Current, full],
         var tables => [tables.Current],
     };
 
@@ -97,17 +97,17 @@ internal sealed class WriteAheadLog
     public CachedKeyState Find(Key key)
     {
         var tables = Volatile.Read(ref _memTables);
-        return tables.Current.Find(key).OverlayOn(tables.Full?.Find(key) ?? default);
+        return tables.Current.Find(key).OverlayOn(tables.BeingFlushed?.Find(key) ?? default);
     }
 
     /// <summary>
     /// Returns the memtable entries of a partition whose keys are greater than <paramref name="after"/>; all if it is null.
     /// </summary>
-    public IReadOnlyDictionary<Key, CachedKeyState> EntriesAfter(int partition, Key? after)
+    public IReadOnlyDictionary<Key, CachedKeyState> GetMemTableEntriesAfter(int partition, Key? after)
     {
         var tables = Volatile.Read(ref _memTables);
         var keys = new Dictionary<Key, CachedKeyState>();
-        tables.Full?.CopyPartitionEntriesTo(keys, partition, after);
+        tables.BeingFlushed?.CopyPartitionEntriesTo(keys, partition, after);
         tables.Current.CopyPartitionEntriesTo(keys, partition, after);
         return keys;
     }
@@ -245,21 +245,21 @@ internal sealed class WriteAheadLog
     {
         FinishFlush();
         _files.StartLog(_files.CurrentLogNumber + 1);
-        Volatile.Write(ref _memTables, new(new MemTable(_space), Full: _memTables.Current));
-        _stopThrottling = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _flushTask = FlushAsync(_stopThrottling.Task);
+        Volatile.Write(ref _memTables, new(new MemTable(_space), BeingFlushed: _memTables.Current));
+        _stopFlushThrottlingSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _flushTask = FlushAsync(_stopFlushThrottlingSignal.Task);
     }
 
     // Waits until the previous log's memtable is in the database. A running flush continues without pauses, and a failed flush is retried.
     private void FinishFlush()
     {
-        _stopThrottling.TrySetResult();
+        _stopFlushThrottlingSignal.TrySetResult();
         if (_flushTask.IsCompleted)
         {
             // Mark any failure of the previous flush as observed, to avoid an UnobservedTaskException. The retry below throws if the
             // problem persists.
             _ = _flushTask.Exception;
-            _flushTask = FlushAsync(_stopThrottling.Task);
+            _flushTask = FlushAsync(_stopFlushThrottlingSignal.Task);
         }
 
         Wait(_flushTask);
@@ -267,13 +267,13 @@ internal sealed class WriteAheadLog
 
     private async Task FlushAsync(Task stopThrottling)
     {
-        if (_memTables.Full is not { } full)
+        if (_memTables.BeingFlushed is not { } full)
         {
             return;
         }
 
         var flushed = 0;
-        foreach (var keys in full.EnumerateInChunks(MaxChunkKeys, MaxChunkSizeBytes))
+        foreach (var keys in full.EnumerateInChunks(MaxKeysPerFlushChunk, MaxFlushChunkSizeBytes))
         {
             await _databaseWriter.WriteAsync(session =>
                 session.WriteRecordsAndRegisters(keys, full.StoreRecordCounts!), CancellationToken.None).ConfigureAwait(false);
@@ -287,7 +287,7 @@ internal sealed class WriteAheadLog
             }
         }
 
-        foreach (var receipts in full.ReadReceiptPage(after: default, ulong.MaxValue, int.MaxValue).Chunk(MaxChunkReceipts))
+        foreach (var receipts in full.ReadReceiptPage(after: default, ulong.MaxValue, int.MaxValue).Chunk(MaxReceiptsPerFlushChunk))
         {
             await _databaseWriter.WriteAsync(session => session.PutReceipts(receipts), CancellationToken.None).ConfigureAwait(false);
             Interlocked.Increment(ref _flushedChunkCount);
@@ -295,7 +295,7 @@ internal sealed class WriteAheadLog
 
         await _databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(_files.CurrentLogNumber), CancellationToken.None)
             .ConfigureAwait(false);
-        Volatile.Write(ref _memTables, _memTables with { Full = null });
+        Volatile.Write(ref _memTables, _memTables with { BeingFlushed = null });
         await VacuumDatabaseAsync(stopThrottling).ConfigureAwait(false);
     }
 
@@ -329,5 +329,5 @@ internal sealed class WriteAheadLog
     /// The two memtables: <c>Current</c> belongs to the current write-ahead log, and <c>Full</c> belongs to the previous log. <c>Full</c>
     /// is null once it has been flushed to the database.
     /// </summary>
-    private sealed record MemTablePair(MemTable Current, MemTable? Full);
+    private sealed record MemTablePair(MemTable Current, MemTable? BeingFlushed);
 }

@@ -17,7 +17,7 @@ public sealed record PeerTls
     public Func<X509Certificate2?> OwnCertificate { get; init; } = static () => null;
 
     /// <summary>Whether to reject a peer whose port does not use TLS.</summary>
-    public bool IsRequired { get; init; }
+    public bool IsTlsRequired { get; init; }
 
     /// <summary>Creates the policy for validating one peer's certificate; null for the system default.</summary>
     public X509ChainPolicy? NewChainPolicy()

@@ -19,7 +19,7 @@ internal static class StreamFailure
             StatusCode.Unimplemented => new(
                 new PeerFailure(PeerFailureKind.Unreachable,
                     $"Expected {peerId}, but the service that responded is not a DaprDynamo node ({status}).")
-                { IsFromOtherService = true },
+                { IsFromNonNodeService = true },
                 isUnexpectedPeer: true,
                 inner: error),
             // Report that a Dapr sidecar rejected the call. The cause is an access control policy, or a wrong token between sidecar and

@@ -53,7 +53,7 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
                 new PeerFailure(PeerFailureKind.Unreachable, $"{address} belongs to {peer.NodeId}, not to {peerId}."));
         }
 
-        if (_tls.IsRequired && !peer.HasTls)
+        if (_tls.IsTlsRequired && !peer.HasTls)
         {
             throw new LinkRejectedException(
                 new PeerFailure(PeerFailureKind.Unreachable, $"{peerId} does not use TLS, but this node requires it (Dynamo:PeerTlsOnly)."),
@@ -148,7 +148,7 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
             {
                 // Conclude that the address belongs to another service only for status 404 or 405. Any other status may come from a proxy
                 // in front of a real node.
-                IsFromOtherService = response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed,
+                IsFromNonNodeService = response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed,
             },
             isUnexpectedPeer: true);
     }

@@ -44,7 +44,8 @@ internal static class CodecsRun
     private static IEnumerable<Comparison> CompareRequests(int valueSizeBytes)
     {
         var echo = new ClockEcho(0x1234_5678_9abc_def0, 86_400_000);
-        var request = new MergeReplica(Key.FromText("cart/1234567"), CreateRecord(valueSizeBytes), MergeCause.Write, echo) { Epoch = 7 };
+        var request =
+            new MergeReplica(Key.FromText("cart/1234567"), CreateRecord(valueSizeBytes), MergeCause.Write, echo) { RingEpoch = 7 };
         var bytes = request.Encode().ToArray();
         RequireEqual(bytes, ToGenerated(request).ToByteArray());
         var frame = new byte[bytes.Length];
@@ -102,7 +103,8 @@ internal static class CodecsRun
     }
 
     private static RequestBundle FromGenerated(Bundle bundle) =>
-        new([.. bundle.Requests.Select(static request => new ReadReplica(Key.FromUtf8(request.Read.Key.Span)) { Epoch = request.Epoch })]);
+        new([.. bundle.Requests.Select(
+            static request => new ReadReplica(Key.FromUtf8(request.Read.Key.Span)) { RingEpoch = request.Epoch })]);
 
     private static DottedVersionVectorSet CreateRecord(int valueSizeBytes) =>
         DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor(SenderId, 1, 1), new byte[valueSizeBytes], out _);
@@ -114,9 +116,9 @@ internal static class CodecsRun
             Key = UnsafeByteOperations.UnsafeWrap(request.Key.Utf8),
             Record = EncodeRecord(request.Versions),
             Cause = (int)request.Cause,
-            Echo = new() { Session = request.Echo.Session, ClockMs = request.Echo.ClockMs },
+            Echo = new() { Session = request.ReceiverClockReading.Session, ClockMs = request.ReceiverClockReading.ClockMs },
         },
-        Epoch = request.Epoch,
+        Epoch = request.RingEpoch,
     };
 
     private static Response ToGenerated(ReplicaRead response) => new() { Record = EncodeRecord(response.Versions) };
@@ -128,7 +130,7 @@ internal static class CodecsRun
         return new(Key.FromUtf8(merge.Key.Span), DecodeRecord(merge.Record), (MergeCause)merge.Cause, echo)
         {
             SenderId = SenderId,
-            Epoch = request.Epoch,
+            RingEpoch = request.Epoch,
         };
     }
 

@@ -31,7 +31,7 @@ internal sealed class PeerRun(int reads) : IPeerRequestHandler
     private const string Cluster = "benchmark";
     private const int ValueSizeBytes = 128;
     private static readonly int[] Callers = [4, 32, 256];
-    private static readonly ReadReplica Read = new(Key.FromText("key")) { SenderId = "node-1", Epoch = 1 };
+    private static readonly ReadReplica Read = new(Key.FromText("key")) { SenderId = "node-1", RingEpoch = 1 };
 
     private readonly PeerResponse _response = new ReplicaRead(
         DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 1, 1), new byte[ValueSizeBytes], out _));

@@ -131,7 +131,7 @@ public sealed class LocalClusterErrorTests : IDisposable
     {
         File.WriteAllText(Path.Combine(_folder.Path, "nodes"), nodeList);
         ClusterFolder.Open(
-            new LocalClusterOptions { Nodes = NodeCount, IsNodeCountSpecified = isNodesGiven, Port = 1, DataDirectory = _folder.Path });
+            new LocalClusterOptions { NodeCount = NodeCount, IsNodeCountSpecified = isNodesGiven, Port = 1, DataDirectory = _folder.Path });
     }
 
     private static void ShouldShowNoStackTrace(string text)

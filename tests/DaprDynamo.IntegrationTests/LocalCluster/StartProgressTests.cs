@@ -14,7 +14,7 @@ public sealed class StartProgressTests
         var progress = new StartProgress(_time);
         for (var step = 0; step < 100; step++)
         {
-            _time.Advance(StartProgress.StallLimit);
+            _time.Advance(StartProgress.StallTimeout);
             Assert.False(progress.IsStalled($"step {step}"));
         }
     }
@@ -23,12 +23,12 @@ public sealed class StartProgressTests
     public void Slow_start_reports_progress_at_intervals_that_grow_to_30_seconds()
     {
         var progress = new StartProgress(_time);
-        Assert.False(progress.TryStartReport());
+        Assert.False(progress.TryClaimProgressReport());
         List<int> shownAt = [];
         for (var second = 1; second <= 180; second++)
         {
             _time.Advance(TimeSpan.FromSeconds(1));
-            if (progress.TryStartReport())
+            if (progress.TryClaimProgressReport())
             {
                 shownAt.Add(second);
             }
@@ -43,7 +43,7 @@ public sealed class StartProgressTests
         var progress = new StartProgress(_time);
         Assert.False(progress.IsStalled("node-1 is Starting."));
 
-        _time.Advance(StartProgress.StallLimit);
+        _time.Advance(StartProgress.StallTimeout);
         Assert.False(progress.IsStalled("node-1 is Starting."));
         _time.Advance(TimeSpan.FromMilliseconds(1));
         Assert.True(progress.IsStalled("node-1 is Starting."));

@@ -53,8 +53,8 @@ internal sealed class AcknowledgedWrites
             TimeProvider.System,
             NullLogger.Instance,
             none);
-        Assert.True(_generation == 0 || _generation == store.Generation, "The generation changed.");
-        _generation = store.Generation;
+        Assert.True(_generation == 0 || _generation == store.StorageGeneration, "The generation changed.");
+        _generation = store.StorageGeneration;
         var records = 0;
         for (var partition = 0; partition < CrashRecords.Space.Count; partition++)
         {

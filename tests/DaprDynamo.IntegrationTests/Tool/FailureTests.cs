@@ -48,11 +48,11 @@ public sealed class FailureTests
 
         Assert.Equal(
             new Failure("n1 cannot be reached. Start that node, or pass another node's URL with --address.", ExitCodes.Unavailable),
-            Failure.FromException(error, isChange: false));
+            Failure.FromException(error, isMutating: false));
     }
 
     private static async Task<int> ExitCodeAsync(Task call) =>
-        Failure.FromException(await Assert.ThrowsAnyAsync<DaprDynamoException>(() => call), isChange: true)!.ExitCode;
+        Failure.FromException(await Assert.ThrowsAnyAsync<DaprDynamoException>(() => call), isMutating: true)!.ExitCode;
 
     private static DaprDynamoClient Client(Func<HttpResponseMessage> respond) =>
         new(new HttpClient(new Handler(respond)), new() { Nodes = ["http://n1", "http://n2"] }, new NoDelays());

@@ -36,7 +36,7 @@ public sealed class MemberChangeFailureTests
 
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => change(new MembershipChanger(cluster, static _ => { })));
 
-        return Failure.FromException(failure, isChange: true)!.ExitCode;
+        return Failure.FromException(failure, isMutating: true)!.ExitCode;
     }
 
     private static IResult Respond(HttpRequest request, string failingPath)

@@ -64,7 +64,7 @@ internal sealed class ToolRun : IDisposable
             In = new StringReader(Encoding.UTF8.GetString(input)),
             OpenInput = () => new MemoryStream(input),
             GetVariable = Environment.GetValueOrDefault,
-            IsOutTerminal = IsOutTerminal,
+            IsStdoutTerminal = IsOutTerminal,
         };
         var exitCode = await ToolCommands.RunAsync(ToolCommands.Create(terminal, RecordStartAsync, stop.Token), arguments, terminal);
         return new ToolResult(exitCode, output.ToString(), error.ToString());

@@ -85,7 +85,7 @@ internal sealed partial class PortalUnderTest : IAsyncDisposable
 
     /// <summary>Evaluates the authorization policy that a page checks before it changes anything.</summary>
     internal async Task<bool> MayChangeAsync(ClaimsPrincipal user) =>
-        (await _portal.Host.Services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, Policies.Change)).Succeeded;
+        (await _portal.Host.Services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, Policies.ModifyPolicy)).Succeeded;
 
     /// <summary>Loads the sign-in page and submits its form with a token.</summary>
     internal Task<HttpResponseMessage> SignInAsync(string token, string path = "/sign-in") =>

@@ -102,13 +102,13 @@ public sealed class AuditLogTests : IDisposable
     {
         using var log = Open();
         var actions = new AuditSummarizer(log, TimeProvider.System);
-        for (var number = 1; number <= AuditSummarizer.MaxIndividualEntries + 1234; number++)
+        for (var number = 1; number <= AuditSummarizer.MaxEntriesBeforeSummarizing + 1234; number++)
         {
             await actions.WriteAsync("operator", "10.0.0.9", "put keys", $"put key {number}", "done");
         }
 
         var entries = await log.ReadLatestAsync(100);
-        Assert.Equal(AuditSummarizer.MaxIndividualEntries + 1, entries.Count);
+        Assert.Equal(AuditSummarizer.MaxEntriesBeforeSummarizing + 1, entries.Count);
         Assert.Equal("at least 1,000 more", Assert.Single(entries, entry => entry.What == "put keys").Outcome);
     }
 

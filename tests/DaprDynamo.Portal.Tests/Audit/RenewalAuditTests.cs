@@ -29,7 +29,7 @@ public sealed class RenewalAuditTests : IDisposable
     [Fact]
     public async Task Repeated_renewals_are_summarized_and_flushed_on_shutdown()
     {
-        for (var read = 0; read < AuditSummarizer.MaxIndividualEntries + 100_000; read++)
+        for (var read = 0; read < AuditSummarizer.MaxEntriesBeforeSummarizing + 100_000; read++)
         {
             _renewals.Record("operator", "10.0.0.9", "renew keys", "renew key a", "done");
         }
@@ -37,7 +37,7 @@ public sealed class RenewalAuditTests : IDisposable
         await _renewals.StopAsync(CancellationToken.None);
 
         var entries = await _log.ReadLatestAsync(int.MaxValue);
-        Assert.Equal(AuditSummarizer.MaxIndividualEntries + 1, entries.Count);
+        Assert.Equal(AuditSummarizer.MaxEntriesBeforeSummarizing + 1, entries.Count);
         Assert.Equal("at least 100,000 more", Assert.Single(entries, entry => entry.What == "renew keys").Outcome);
     }
 

@@ -24,8 +24,8 @@ internal sealed class FakeUser : AuthenticationStateProvider
         services.RemoveAll<AuthenticationStateProvider>();
         services.AddAuthorizationCore(options =>
         {
-            options.AddPolicy(Policies.View, policy => policy.RequireAuthenticatedUser());
-            options.AddPolicy(Policies.Change, policy => policy.RequireAssertion(_ => user.MayChange));
+            options.AddPolicy(Policies.ViewPolicy, policy => policy.RequireAuthenticatedUser());
+            options.AddPolicy(Policies.ModifyPolicy, policy => policy.RequireAssertion(_ => user.MayChange));
         });
         services.AddSingleton<AuthenticationStateProvider>(user);
         services.AddCascadingAuthenticationState();

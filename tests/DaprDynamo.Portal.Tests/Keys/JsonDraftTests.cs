@@ -27,7 +27,7 @@ public sealed class JsonDraftTests
         var draft = JsonDraft.Of(new string('[', 120) + new string(']', 120));
         Assert.Null(draft.Error);
         Assert.Null(JsonDraft.Of(JsonIndenter.Indent(draft.Value!.Value)).Error);
-        Assert.Null(JsonDraft.Of(new SiblingChoice([draft.Value.Value]).Result).Error);
+        Assert.Null(JsonDraft.Of(new SiblingChoice([draft.Value.Value]).ResolvedJson).Error);
     }
 
     [Fact]

@@ -88,7 +88,7 @@ public sealed class KeyListingTests : IDisposable
             };
             return Task.FromResult(CreateReplicaResponse(nodeId, digest));
         };
-        await _listing.StartAsync(new KeyQuery { Prefix = "cart/100", DifferingOnly = true });
+        await _listing.StartAsync(new KeyQuery { Prefix = "cart/100", DivergentReplicasOnly = true });
         Assert.Equal(["cart/1007", "cart/1008"], Names);
         Assert.Equal((ListingState.Complete, 10), (_listing.State, _listing.ScannedCount));
     }
@@ -169,9 +169,10 @@ public sealed class KeyListingTests : IDisposable
     public async Task Listing_pauses_when_new_keys_push_it_to_its_size_limit_and_can_be_resumed()
     {
         await _listing.StartAsync(KeyQuery.All);
-        _listing.ApplyWrites([.. Enumerable.Range(10_000, KeyListing.KeysBeforePause).Select(number => Write($"cart/new/{number}", 1))]);
+        _listing.ApplyWrites(
+            [.. Enumerable.Range(10_000, KeyListing.KeysLoadedBeforeAutoPause).Select(number => Write($"cart/new/{number}", 1))]);
         Assert.Equal(ListingState.Paused, _listing.State);
-        Assert.InRange(_listing.Keys.Count, KeyListing.KeysBeforePause, 11_000);
+        Assert.InRange(_listing.Keys.Count, KeyListing.KeysLoadedBeforeAutoPause, 11_000);
         Assert.DoesNotContain("sku/1", Names);
         await _listing.ResumeAsync();
         Assert.Equal((ListingState.Complete, "sku/1"), (_listing.State, Names.Last()));

@@ -16,7 +16,7 @@ public sealed class SiblingChoiceTests
     {
         var choice = Of(siblings);
         Assert.Equal(paths, string.Join(' ', choice.Fields.Select(field => field.Path)));
-        Assert.Equal(result, choice.Result);
+        Assert.Equal(result, choice.ResolvedJson);
     }
 
     [Fact]
@@ -26,16 +26,16 @@ public sealed class SiblingChoiceTests
         choice.Pick(0, 1);
         choice.Pick(1, 1);
         choice.Pick(2, 1);
-        Assert.Equal("""{"items":["eggs"],"note":"y"}""", choice.Result);
+        Assert.Equal("""{"items":["eggs"],"note":"y"}""", choice.ResolvedJson);
     }
 
     [Fact]
     public void Merging_siblings_keeps_the_original_bytes_of_fields_on_which_they_agree() =>
-        Assert.Equal("""{"\u0061":1.0,"b":"\u0416"}""", Of("""{"\u0061":1.0,"b":"\u0416"}|{"a":1,"b":"y"}""").Result);
+        Assert.Equal("""{"\u0061":1.0,"b":"\u0416"}""", Of("""{"\u0061":1.0,"b":"\u0416"}|{"a":1,"b":"y"}""").ResolvedJson);
 
     [Fact]
     public void Choosing_to_combine_conflicting_values_throws_unless_they_are_arrays() =>
-        Assert.Throws<ArgumentOutOfRangeException>(() => Of("1|2").Pick(0, SiblingChoice.Merged));
+        Assert.Throws<ArgumentOutOfRangeException>(() => Of("1|2").Pick(0, SiblingChoice.ArrayUnionIndex));
 
     private static SiblingChoice Of(string siblings) => new([.. siblings.Split('|').Select(text => JsonElement.Parse(text))]);
 }

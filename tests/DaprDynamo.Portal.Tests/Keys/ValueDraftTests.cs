@@ -12,26 +12,29 @@ public sealed class ValueDraftTests
     private static readonly ValueDraft Draft = new("cart", Before.Text, "3");
 
     [Fact]
-    public void Unchanged_value_is_not_reported_as_a_newer_write() => Assert.Null(Draft.CompareWith(State("1")).Newer);
+    public void Unchanged_value_is_not_reported_as_a_newer_write() =>
+        Assert.Null(Draft.WithConflictCheckedAgainst(State("1")).NewerStoredState);
 
     [Fact]
     public void Stored_value_that_equals_the_edit_is_not_reported_as_a_newer_write() =>
-        Assert.Equal(("3", null), (Draft.CompareWith(State("3")).Base, Draft.CompareWith(State("3")).Newer));
+        Assert.Equal(
+            ("3", null),
+            (Draft.WithConflictCheckedAgainst(State("3")).OriginalText, Draft.WithConflictCheckedAgainst(State("3")).NewerStoredState));
 
     [Fact]
     public void Rebasing_a_draft_keeps_the_edited_text_and_uses_the_newer_write_as_its_base()
     {
-        var compared = Draft.CompareWith(After);
-        Assert.Same(After, compared.Newer);
+        var compared = Draft.WithConflictCheckedAgainst(After);
+        Assert.Same(After, compared.NewerStoredState);
         Assert.Equal(new ValueDraft("cart", After.Text, "3"), compared.Rebase());
     }
 
     [Fact]
     public void Restored_draft_detects_whether_the_stored_value_changed_since_editing_began()
     {
-        Assert.Equal(Draft, ValueDraft.Restore("cart", Draft.BaseHash, "3", State("1")));
-        var late = ValueDraft.Restore("cart", Draft.BaseHash, "3", After);
-        Assert.Equal((After, "3"), (late.Newer, late.Text));
+        Assert.Equal(Draft, ValueDraft.Restore("cart", Draft.OriginalTextHash, "3", State("1")));
+        var late = ValueDraft.Restore("cart", Draft.OriginalTextHash, "3", After);
+        Assert.Equal((After, "3"), (late.NewerStoredState, late.Text));
     }
 
     [Fact]

@@ -30,8 +30,8 @@ public sealed class ActivityLogTests
         _log.Add("node-1", TestStats.Of(3600, 0, (1, 50)), Start);
         var window = _log.Read(null, Start);
         Assert.All(window.Steps, step => Assert.Null(step.PerSecond(counters => counters.Requests)));
-        Assert.Equal(50, window.SinceStart.Requests);
-        Assert.Equal(ActivityLog.MaxSteps, window.Steps.Count);
+        Assert.Equal(50, window.CountersSinceNodeStart.Requests);
+        Assert.Equal(ActivityLog.MaxRetainedTimeSteps, window.Steps.Count);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ActivityLogTests
         _log.Add("node-1", TestStats.Of(2, 0, (1, 6)), Start.AddSeconds(4));
         var window = _log.Read(null, Start.AddSeconds(4));
         Assert.Equal(3, window.Steps[^1].PerSecond(counters => counters.Requests));
-        Assert.Equal(6, window.SinceStart.Requests);
+        Assert.Equal(6, window.CountersSinceNodeStart.Requests);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class ActivityLogTests
         _log.Add("node-1", TestStats.Of(162, 0, (1, 9060)), Start.AddSeconds(62));
         var window = _log.Read(null, Start.AddSeconds(62));
         Assert.Equal([5.0], window.Steps.Select(step => step.PerSecond(counters => counters.Requests)).OfType<double>());
-        Assert.Equal(9060, window.SinceStart.Requests);
+        Assert.Equal(9060, window.CountersSinceNodeStart.Requests);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class ActivityLogTests
         _log.Add("node-1", TestStats.Of(100), Start);
         _log.Add("node-2", TestStats.Of(100), Start.AddSeconds(30));
         var window = _log.Read(null, Start.AddSeconds(31));
-        Assert.Equal([true, false], window.Nodes.Select(node => node.IsUnresponsive));
+        Assert.Equal([true, false], window.LatestNodeSamples.Select(node => node.IsUnresponsive));
         Assert.Equal(10, window.Gauges?.LiveKeys);
         Assert.Null(_log.Read("node-1", Start.AddSeconds(31)).Gauges);
     }
@@ -77,13 +77,14 @@ public sealed class ActivityLogTests
 
         var all = _log.Read(null, Start.AddSeconds(2));
         Assert.Equal(20, all.Steps[^1].PerSecond(counters => counters.Requests));
-        Assert.Equal((1, 64), (all.SinceStart.Latencies.PercentileMs(0.5), all.SinceStart.Latencies.PercentileMs(0.95)));
+        Assert.Equal(
+            (1, 64), (all.CountersSinceNodeStart.Latencies.PercentileMs(0.5), all.CountersSinceNodeStart.Latencies.PercentileMs(0.95)));
         Assert.Equal(20, all.Gauges?.LiveKeys);
-        Assert.Equal(6, all.SinceStart.Repairs["read"]);
+        Assert.Equal(6, all.CountersSinceNodeStart.Repairs["read"]);
 
         var one = _log.Read("node-1", Start.AddSeconds(2));
         Assert.Equal(10, one.Steps[^1].PerSecond(counters => counters.Requests));
-        Assert.Equal("node-1", Assert.Single(one.Nodes).NodeId);
+        Assert.Equal("node-1", Assert.Single(one.LatestNodeSamples).NodeId);
     }
 
     [Fact]
@@ -97,8 +98,8 @@ public sealed class ActivityLogTests
 
         var now = Start.AddSeconds(3600);
         var window = _log.Read(null, now);
-        Assert.Equal(ActivityLog.MaxSteps, window.Steps.Count(step => step.Nodes.Count > 0));
-        Assert.Equal("node-1", Assert.Single(window.Nodes).NodeId);
+        Assert.Equal(ActivityLog.MaxRetainedTimeSteps, window.Steps.Count(step => step.Nodes.Count > 0));
+        Assert.Equal("node-1", Assert.Single(window.LatestNodeSamples).NodeId);
         Assert.All(window.Steps, step => Assert.Equal(1, step.PerSecond(counters => counters.Requests)));
 
         // An hour later, all samples are outside the 15-minute window.
@@ -144,9 +145,9 @@ public sealed class ActivityLogTests
             for (var second = 0; second < 200; second++)
             {
                 _log.Add($"node-{node}", TestStats.Of(100 + second, 0, (1, second)), Start.AddSeconds(second));
-                Assert.Equal(ActivityLog.MaxSteps, _log.Read(null, Start.AddSeconds(second)).Steps.Count);
+                Assert.Equal(ActivityLog.MaxRetainedTimeSteps, _log.Read(null, Start.AddSeconds(second)).Steps.Count);
             }
         });
-        Assert.Equal(8 * 199, _log.Read(null, Start.AddSeconds(200)).SinceStart.Requests);
+        Assert.Equal(8 * 199, _log.Read(null, Start.AddSeconds(200)).CountersSinceNodeStart.Requests);
     }
 }

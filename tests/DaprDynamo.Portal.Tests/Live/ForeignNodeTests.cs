@@ -44,7 +44,7 @@ public sealed class ForeignNodeTests
 
         await nodes.StopAsync("node-1");
         await nodes.RestartAsync("node-1", withEmptyDisk: true);
-        await Poll.UntilAsync(() => cluster.Current.Reachable.Any(node => node.ClusterId != previous), () => portal.Output(20));
+        await Poll.UntilAsync(() => cluster.Current.ReachableNodes.Any(node => node.ClusterId != previous), () => portal.Output(20));
 
         using var write = await nodes.Http.PostAsJsonAsync(new Uri(portal.Address, "/v1/cart"), new { value = 1 });
         nodes.Http.DefaultRequestHeaders.Add(KeyApi.ClusterIdHeader, previous);

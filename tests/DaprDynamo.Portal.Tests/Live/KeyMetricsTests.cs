@@ -20,7 +20,7 @@ public sealed class KeyMetricsTests
         // All 3 members replicate every key and each reporting node stores 10, so the cluster has 10 keys.
         var metrics = KeyMetrics.Of(_activity.Read(null, Start.AddSeconds(2)), members: 3, copies: 3);
         Assert.Equal(10, metrics.Keys[^1]);
-        Assert.Equal(KeyMetrics.Steps, metrics.Keys.Count);
+        Assert.Equal(KeyMetrics.TimeStepCount, metrics.Keys.Count);
         Assert.Null(metrics.Keys[0]);
     }
 

@@ -33,7 +33,7 @@ internal static class TestRequests
         new(nodeId, kind, null, false, startMs, durationMs, outcome, kind == RequestCallKind.Read ? 1 : null, null);
 
     internal static RequestTrace Trace(params (string NodeId, RequestEvent Request)[] parts) =>
-        new() { Id = 1, Parts = [.. parts.Select(part => new TracePart(part.NodeId, part.Request))] };
+        new() { Id = 1, NodeReports = [.. parts.Select(part => new TracePart(part.NodeId, part.Request))] };
 
     /// <summary>
     /// Builds the trace of a forwarded write: node-9 received it, could not reach node-1, and forwarded it to node-2, which coordinated it.

@@ -23,7 +23,7 @@ public sealed class TraceLogTests
             }
 
             var trace = Assert.Single(log.Read(_ => true));
-            Assert.Equal(["node-1", "node-2"], trace.Parts.Select(part => part.NodeId));
+            Assert.Equal(["node-1", "node-2"], trace.NodeReports.Select(part => part.NodeId));
             Assert.Equal(trace, Assert.Single(log.Find("t1")));
         }
     }

@@ -19,7 +19,7 @@ public sealed class WallClockJumpTests
 
         var steps = log.ReadAll(null, _time.Now).Steps;
 
-        Assert.Equal(ActivityLog.Step, steps[1].At - steps[0].At);
+        Assert.Equal(ActivityLog.StepDuration, steps[1].At - steps[0].At);
         Assert.InRange(steps.Count(step => step.Nodes.Count > 0), 620 / 5, 640 / 5);
     }
 

@@ -135,7 +135,7 @@ public sealed class FailoverHandlerTests
     public async Task Proxy_returns_503_when_no_node_is_reachable()
     {
         var handler = new ScriptedHandler(_ => throw ConnectionRefused(), _ => throw ConnectionRefused(), _ => throw ConnectionRefused());
-        await AssertProblemAsync(Problem.Unreachable, await SendAsync(handler, isRead: false));
+        await AssertProblemAsync(Problem.NoNodeReachable, await SendAsync(handler, isRead: false));
     }
 
     [Theory]

@@ -98,7 +98,7 @@ public sealed class ProxyLimitTests
                 $"POST /v1/slow HTTP/1.1\r\nHost: {portal.Address.Authority}\r\nContent-Type: application/json\r\n"
                     + "Content-Length: 2000000\r\n\r\n{"),
             limit.Token);
-        await Poll.UntilAsync(() => bodies.SizeBytes == 1, () => $"{bodies.SizeBytes} bytes are buffered.");
+        await Poll.UntilAsync(() => bodies.InFlightSizeBytes == 1, () => $"{bodies.InFlightSizeBytes} bytes are buffered.");
 
         using var http = new HttpClient();
         using var served = await http.GetAsync(new Uri(portal.Address, "/v1/cart"));

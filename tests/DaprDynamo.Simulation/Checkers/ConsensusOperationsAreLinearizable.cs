@@ -204,7 +204,7 @@ internal sealed class ConsensusOperationsAreLinearizable : IChecker
                 { Status: OperationStatus.Found or OperationStatus.NotFound or OperationStatus.ConditionFailed, Versions: var found }
                     when entry.Operation is ReadKey || !entry.IsRetried =>
                     new(entry, found.Context, found.Context, DotsOf(found)),
-                { Status: OperationStatus.Deleted, Seen: var reported } =>
+                { Status: OperationStatus.Deleted, CausalContext: var reported } =>
                     new(entry, reported, reported, []) { IsAtLinearizationPoint = registers.WasDeleteProposed(entry.Key, reported) },
                 _ => null,
             };

@@ -12,7 +12,7 @@ internal sealed class DeletedDataStaysDeleted : IChecker
     {
         foreach (var entry in run.History.Where(entry => entry.IsAcknowledgedDelete))
         {
-            var deleted = entry.SentContext ?? entry.Result!.Seen;
+            var deleted = entry.SentContext ?? entry.Result!.CausalContext;
             foreach (var seen in ObservedAfterConvergence(run).Where(seen => seen.Key == entry.Key && deleted.Contains(seen.Sibling.Dot)))
             {
                 yield return $"key '{entry.Key}': {seen.Sibling.Dot} is back in {seen.Where}, though {entry} deleted {deleted}.";

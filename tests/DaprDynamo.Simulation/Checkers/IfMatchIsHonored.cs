@@ -60,7 +60,7 @@ internal sealed class IfMatchIsHonored : IChecker
             from removal in entries
             where removal is { Operation.IsLinearizable: false, Result.HasWritten: true } && removal.CompletedAt < conditional.InvokedAt
             where removal.Result!.Responders.Length * 2 > run.Quorum.Replicas
-            let removed = removal.SentContext ?? (removal.IsAcknowledgedDelete ? removal.Result!.Seen : VersionVector.Empty)
+            let removed = removal.SentContext ?? (removal.IsAcknowledgedDelete ? removal.Result!.CausalContext : VersionVector.Empty)
             where named.Any(removed.Contains)
             select $"{conditional} took effect, though {removal} had removed its value before it began.";
     }

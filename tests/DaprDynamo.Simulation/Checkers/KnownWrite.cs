@@ -67,7 +67,7 @@ internal sealed record IssuedDelete(HistoryEntry Entry, VersionVector? Context)
             return new(entry, Context: null);
         }
 
-        var reported = entry.Result is { Seen.IsEmpty: false } result ? result.Seen : null;
+        var reported = entry.Result is { CausalContext.IsEmpty: false } result ? result.CausalContext : null;
         return new(entry, entry.SentContext ?? reported);
     }
 }

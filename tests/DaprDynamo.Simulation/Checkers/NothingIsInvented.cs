@@ -52,7 +52,7 @@ internal sealed class NothingIsInvented : IChecker
     {
         foreach (var entry in run.History.Where(entry => entry.IsAcknowledgedWrite))
         {
-            var seen = entry.Result!.Seen;
+            var seen = entry.Result!.CausalContext;
             var dot = WriteIndex.DotOf(entry);
 
             // If the write sets an expiry, allow its response to lack the written value. The write may have inherited the previous value's

@@ -21,11 +21,11 @@ internal sealed class ReadsSeeAcknowledgedWrites : IChecker
             .ToDictionary(group => group.Key, group => group.Select(seen => seen.Sibling.Dot).ToHashSet());
         foreach (var (read, write) in RequiredWrites(run))
         {
-            if (!read.Result!.Seen.Contains(write.Dot)
+            if (!read.Result!.CausalContext.Contains(write.Dot)
                 && !MayBeReaped(run.Writes[read.Key], write, read, observedDots.GetValueOrDefault(read.Key) ?? []))
             {
                 yield return $"key '{read.Key}': {read} has not seen {write}, which was acknowledged before it began; "
-                    + $"it saw {read.Result.Seen}.";
+                    + $"it saw {read.Result.CausalContext}.";
             }
         }
     }

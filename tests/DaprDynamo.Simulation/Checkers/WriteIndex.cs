@@ -100,14 +100,14 @@ internal sealed class WriteIndex
     /// instead show a later state, which includes later writes of the same actor.
     /// </summary>
     internal static bool ReportsStateAtWrite(HistoryEntry writer, Dot dot) =>
-        writer.IsAcknowledgedWrite && writer.Result!.Seen.HighestCounterOf(dot.Actor) == dot.Counter;
+        writer.IsAcknowledgedWrite && writer.Result!.CausalContext.HighestCounterOf(dot.Actor) == dot.Counter;
 
     /// <summary>
     /// Corrects the causal context of a retried delete to that of its original Paxos proposal, and returns any other delete unchanged. Once
     /// the tombstone has been reaped, the response to a retry reports only the delete's own dot, and not the values that it removed.
     /// </summary>
     private IssuedDelete WithProposedContext(
-        IssuedDelete delete) => delete is { Entry.Result.Retry: RetryKind.Replay, Context: { } reported }
+        IssuedDelete delete) => delete is { Entry.Result.RetryKind: RetryKind.Replay, Context: { } reported }
         ? delete with { Context = _registers.FirstDeleteCovering(delete.Entry.Key, reported) ?? reported }
         : delete;
 
@@ -128,7 +128,7 @@ internal sealed class WriteIndex
         for (var number = writer.Number - 1; number > 0; number--)
         {
             var source = history[number - 1];
-            if (source.Client == writer.Client && ReferenceEquals(source.Result?.Seen, given))
+            if (source.Client == writer.Client && ReferenceEquals(source.Result?.CausalContext, given))
             {
                 return source.IsAcknowledgedWrite && _writesSeenByWriter.TryGetValue(source, out var before) && DotOf(source) is { } dot
                     ? before.With(dot)
@@ -156,7 +156,7 @@ internal sealed class WriteIndex
             return _registers.ContextSupersededBy(writer.Key, dot) ?? VersionVector.Empty;
         }
 
-        return writer.IsAcknowledgedWrite ? writer.Result!.Seen.Without(dot) : VersionVector.Empty;
+        return writer.IsAcknowledgedWrite ? writer.Result!.CausalContext.Without(dot) : VersionVector.Empty;
     }
 
     private static IEnumerable<ObservedSibling> SiblingsInResponses(IReadOnlyList<HistoryEntry> history) =>

@@ -40,7 +40,7 @@ internal sealed class ClientMemory
         if (result.Status is OperationStatus.Found or OperationStatus.Created or OperationStatus.Written or OperationStatus.AlreadyExists
             || (result.Status is OperationStatus.ConditionFailed && result.Versions.IsLive))
         {
-            Add(_contexts, entry.Key, result.Seen);
+            Add(_contexts, entry.Key, result.CausalContext);
             _withoutValue.Remove(entry.Key);
 
             // Remember the ETag. For a successful write, do so only if the written value has no siblings, because the real API returns no

@@ -204,7 +204,7 @@ internal sealed class ClientTransport(Simulator simulator, SimulatedCluster clus
         if (entry.Result is { } result)
         {
             simulator.Digest.Add((long)result.Status);
-            foreach (var (actor, first, last) in result.Seen.Ranges)
+            foreach (var (actor, first, last) in result.CausalContext.Ranges)
             {
                 simulator.Digest.Add(actor.NodeId);
                 simulator.Digest.Add((long)actor.Generation);
@@ -217,7 +217,7 @@ internal sealed class ClientTransport(Simulator simulator, SimulatedCluster clus
         simulator.Trace.Write(
             simulator.NowTicks,
             entry.Client,
-            $"{what} {entry} on {entry.Key} at {entry.NodeId} -> {entry.Result?.Versions} seen {entry.Result?.Seen}");
+            $"{what} {entry} on {entry.Key} at {entry.NodeId} -> {entry.Result?.Versions} seen {entry.Result?.CausalContext}");
     }
 
     /// <summary>

@@ -65,6 +65,7 @@ internal sealed class LockContender(Random random)
     private WriteKey CreateIdempotentWrite(ReadOnlyMemory<byte>? value, Condition expected)
     {
         var requestId = (ulong)random.NextInt64(1, long.MaxValue);
-        return WriteKey.Linearizable(LockKey, quorum: null, value, expected) with { Request = new(requestId, Fingerprint: 1, requestId) };
+        return WriteKey.Linearizable(
+            LockKey, quorum: null, value, expected) with { IdempotencyIdentity = new(requestId, Fingerprint: 1, requestId) };
     }
 }

@@ -68,7 +68,7 @@ internal sealed class SimulatedClient(
     private void ContendForLock(LockContender contender, SimulatedNode node, TimeSpan timeout)
     {
         // Send no operation while the node does not know the cluster time, because it would reject the lock's TTL.
-        if (node.Engine?.TimeMs is not { } nowMs)
+        if (node.Engine?.ClusterTimeMs is not { } nowMs)
         {
             Start();
             return;
@@ -107,7 +107,7 @@ internal sealed class SimulatedClient(
     /// </summary>
     private void RetryOrContinue(HistoryEntry entry, int retriesLeft)
     {
-        if (retriesLeft > 0 && entry is { IsInDoubt: true, Operation: WriteKey { Request.IsIdempotent: true } })
+        if (retriesLeft > 0 && entry is { IsInDoubt: true, Operation: WriteKey { IdempotencyIdentity.IsIdempotent: true } })
         {
             var wait = random.Exponential(Options.ThinkTimeMean);
             if (IsWithinIdempotencyWindow(entry, until: simulator.Now + wait + entry.Timeout))
@@ -170,7 +170,7 @@ internal sealed class SimulatedClient(
     /// <summary>At random, gives a write a TTL or makes a read extend the TTL. Expiry times are based on the node's cluster time.</summary>
     private KeyOperation WithExpiry(KeyOperation operation, SimulatedNode node)
     {
-        if (Options.Expiry is not { } expiry || node.Engine?.TimeMs is not { } nowMs)
+        if (Options.Expiry is not { } expiry || node.Engine?.ClusterTimeMs is not { } nowMs)
         {
             return operation;
         }
@@ -215,7 +215,7 @@ internal sealed class SimulatedClient(
         WriteKey Decide(ReadOnlyMemory<byte>? written, Condition expected) => WriteKey.Linearizable(
             key, PickQuorum(Options.MinWriteQuorum), written, expected) with
         {
-            Request = requestId == 0 ? default : new(requestId, Fingerprint: 1, LegacyId: requestId),
+            IdempotencyIdentity = requestId == 0 ? default : new(requestId, Fingerprint: 1, LegacyId: requestId),
         };
     }
 

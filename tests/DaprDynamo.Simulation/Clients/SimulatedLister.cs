@@ -60,7 +60,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
             }
 
             isAnswered = true;
-            if (page is not { UncertainPartitions.IsEmpty: true })
+            if (page is not { PartitionsBelowReadQuorum.IsEmpty: true })
             {
                 // The page failed, or may lack keys because too few replicas responded. Discard the listing and start a new one.
                 BeginNextListing();

@@ -28,10 +28,10 @@ internal sealed class FaultyPaxosReader(SimulatedDisk disk, InjectedBug bug)
         }
 
         var register = RegisterCodec.Decode(stored.Bytes);
-        var promised = register.Promised;
-        return promised.Number == 0 || promised == register.Committed.Ballot
+        var promised = register.PromisedBallot;
+        return promised.Number == 0 || promised == register.LastCommittedProposalId.Ballot
             ? stored
-            : new(RegisterCodec.Encode(register with { Promised = promised with { Number = promised.Number - 1 } }));
+            : new(RegisterCodec.Encode(register with { PromisedBallot = promised with { Number = promised.Number - 1 } }));
     }
 
     /// <summary>

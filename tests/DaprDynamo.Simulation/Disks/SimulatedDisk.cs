@@ -74,7 +74,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <param name="keepGeneration">Injects a bug: the new disk reuses the storage generation of the old one.</param>
     internal void ReplaceWithEmptyDisk(bool keepGeneration = false)
     {
-        DurableStore = keepGeneration ? new MemoryRecordStore(space, DurableStore.Generation) : NewStore(space, random);
+        DurableStore = keepGeneration ? new MemoryRecordStore(space, DurableStore.StorageGeneration) : NewStore(space, random);
         _corrupt.Clear();
     }
 
@@ -114,7 +114,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>Takes a snapshot of the disk's contents.</summary>
     internal MemoryRecordStore TakeSnapshot()
     {
-        var copy = new MemoryRecordStore(space, DurableStore.Generation);
+        var copy = new MemoryRecordStore(space, DurableStore.StorageGeneration);
         for (var partition = 0; partition < space.Count; partition++)
         {
             foreach (var (key, record) in StoredPages.RecordsOf(DurableStore, partition))
@@ -164,7 +164,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     internal void ChangeGeneration(ulong generation)
     {
         StorageGenerationsStarted++;
-        _ = DurableStore.ChangeGenerationAsync(generation, CancellationToken.None).AsTask();
+        _ = DurableStore.SetStorageGenerationAsync(generation, CancellationToken.None).AsTask();
     }
 
     internal void Corrupt(string? ownerId, Key key)

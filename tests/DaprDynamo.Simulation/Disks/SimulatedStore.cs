@@ -28,7 +28,7 @@ internal sealed partial class SimulatedStore(
     private readonly FaultyPaxosReader _paxos = new(disk, bug);
     private bool _syncing;
 
-    public ulong Generation => disk.DurableStore.Generation;
+    public ulong StorageGeneration => disk.DurableStore.StorageGeneration;
 
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) => Read(
         () =>
@@ -190,7 +190,7 @@ internal sealed partial class SimulatedStore(
         },
         cancellationToken);
 
-    public async ValueTask ChangeGenerationAsync(ulong generation, CancellationToken cancellationToken)
+    public async ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken)
     {
         if (bug is InjectedBug.KeepsItsGenerationWithoutItsDisk or InjectedBug.OverlooksThatItsDiskIsOlder
             or InjectedBug.ForgetsDiskMarks)

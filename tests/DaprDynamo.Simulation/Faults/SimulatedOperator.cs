@@ -162,7 +162,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             return true;
         }
 
-        if (leaver.IsUp && leaver.Engine!.Admin.HasLeft)
+        if (leaver.IsUp && leaver.Engine!.Admin.HasLeftCluster)
         {
             cluster.Retire(leaver);
             return true;
@@ -192,7 +192,8 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
     private static bool NeedsEmptyDataDirectory(SimulatedNode node) =>
         node.Engine?.NotServingReason?.Contains("with an empty data directory", StringComparison.Ordinal) == true;
 
-    private static bool IsReady(SimulatedNode node) => node.IsUp && RecordOf(node) is { State: MemberState.Ready, Phase: ChangePhase.None };
+    private static bool IsReady(SimulatedNode node) =>
+        node.IsUp && RecordOf(node) is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
 
     private static MemberRecord? RecordOf(SimulatedNode node) => node.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId);
 

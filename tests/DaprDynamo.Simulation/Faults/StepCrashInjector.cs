@@ -87,9 +87,9 @@ internal sealed class StepCrashInjector(Simulator simulator, SimulatedCluster cl
     private static Step? StepBetween(MemberRecord? before, MemberRecord now) => now switch
     {
         { State: MemberState.New } when before is not { State: MemberState.New } => Step.New,
-        { Phase: ChangePhase.Copying } when before is not { Phase: ChangePhase.Copying } => Step.Copying,
-        { Phase: ChangePhase.Switched } when before is not { Phase: ChangePhase.Switched } => Step.Switched,
-        { Phase: ChangePhase.None } when before is { Phase: ChangePhase.Switched } => Step.Finished,
+        { RingChangePhase: ChangePhase.Copying } when before is not { RingChangePhase: ChangePhase.Copying } => Step.Copying,
+        { RingChangePhase: ChangePhase.Switched } when before is not { RingChangePhase: ChangePhase.Switched } => Step.Switched,
+        { RingChangePhase: ChangePhase.None } when before is { RingChangePhase: ChangePhase.Switched } => Step.Finished,
         _ => null,
     };
 
@@ -103,7 +103,7 @@ internal sealed class StepCrashInjector(Simulator simulator, SimulatedCluster cl
             return;
         }
 
-        var isFirstMessage = _seenPrepares.Add((prepare.SenderId, prepare.Epoch));
+        var isFirstMessage = _seenPrepares.Add((prepare.SenderId, prepare.RingEpoch));
         if (isFirstMessage && cluster.Nodes.FirstOrDefault(node => node.NodeId == prepare.SenderId) is { IsUp: true } leader)
         {
             OnStepReached(Step.Prepared, leader.NodeId, leader.Engine!.Membership.Current.With([prepare.Proposed]));

@@ -51,7 +51,7 @@ internal sealed class MirrorConnection(Simulator simulator, SimulatedNode node, 
             var page = await _engine.Keys.ListKeysAsync(prefix, after, PageLimit, ScanEffort.Candidates, deadline, closed);
             var reads = await Task.WhenAll(page.Keys.Select(key => _engine.Keys.ReadListedAsync(key.Key, deadline, closed)));
             var areAllRead = reads.All(static read => read.Status is OperationStatus.Found or OperationStatus.NotFound);
-            if (!page.UncertainPartitions.IsEmpty || !areAllRead)
+            if (!page.PartitionsBelowReadQuorum.IsEmpty || !areAllRead)
             {
                 return;
             }

@@ -123,7 +123,7 @@ internal sealed class SimulatedMirror(
 
         _isSlow = !_isHealed && random.Chance(options.SlowShare);
         _disconnectAt = options.MeanConnectedTime is { } mean ? simulator.Now + random.Exponential(mean) : TimeSpan.MaxValue;
-        Trace($"watches from {string.Join(", ", _position.Feeds.Select(feed => $"{feed.Key}:{feed.Value.Number}"))}");
+        Trace($"watches from {string.Join(", ", _position.FeedPositionsByNode.Select(feed => $"{feed.Key}:{feed.Value.Number}"))}");
         _connection.Watch(_position, _isSlow ? random.BetweenMs(50, 3_000) : TimeSpan.Zero, OnBatch);
     }
 
@@ -152,7 +152,7 @@ internal sealed class SimulatedMirror(
             log.Gaps.Add(new(Name, simulator.Now, simulator.Now - _positionReceivedAt));
         }
 
-        _position = batch.UpTo;
+        _position = batch.ResumePosition;
         _positionReceivedAt = simulator.Now;
     }
 

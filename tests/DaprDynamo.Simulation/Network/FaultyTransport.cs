@@ -54,9 +54,9 @@ internal sealed class FaultyTransport(
             (InjectedBug.RestoresFromWhoAnswers, ReadReplica read, PeerFailure) when disk.IsCorrupt(null, read.Key) =>
                 new ReplicaRead(DottedVersionVectorSet.Empty),
             (InjectedBug.SkipsOnePartition, PullRecords pull, RecordsPulled) when pull.Partition == _skippedPartition =>
-                new RecordsPulled([], IsLast: true),
+                new RecordsPulled([], IsLastPage: true),
             (InjectedBug.CopiesFromOneMember, PullRecords pull, RecordsPulled) when !IsFirstSource(pull, target.NodeId) =>
-                new RecordsPulled([], IsLast: true),
+                new RecordsPulled([], IsLastPage: true),
             (InjectedBug.OverlooksThatItsDiskIsOlder, SyncMembers, MembersSynced synced) =>
                 synced with { Records = synced.Records.RemoveAll(record => record.NodeId == selfId) },
             (InjectedBug.TakesReturnsForNewer, SyncMembers, MembersSynced synced) when view() is { } known =>
@@ -74,7 +74,7 @@ internal sealed class FaultyTransport(
     }
 
     private bool IsFirstSource(PullRecords pull, string nodeId) =>
-        _firstSources.TryAdd((pull.Epoch, pull.Partition), nodeId) || _firstSources[(pull.Epoch, pull.Partition)] == nodeId;
+        _firstSources.TryAdd((pull.RingEpoch, pull.Partition), nodeId) || _firstSources[(pull.RingEpoch, pull.Partition)] == nodeId;
 
     private static RecordsPulled WithEmptyRecords(RecordsPulled page) =>
         page with { Records = [.. page.Records.Select(pair => KeyValuePair.Create(pair.Key, DottedVersionVectorSet.Empty))] };

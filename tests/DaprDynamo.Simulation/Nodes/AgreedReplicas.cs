@@ -14,8 +14,9 @@ internal sealed record AgreedReplicas(IReadOnlySet<string> Writing, IReadOnlySet
     {
         AgreedReplicas? keepers = null;
         // The nodes nearly always have the same view, so evaluate each distinct view only once.
-        var views = cluster.Nodes.Where(node => node.IsUp).Select(node => node.Engine!.Membership.Current).DistinctBy(view => view.Digest);
-        foreach (var view in views.Where(view => !view.Placement.Members.IsEmpty))
+        var views = cluster.Nodes.Where(node => node.IsUp).Select(node => node.Engine!.Membership.Current).DistinctBy(
+            view => view.MembershipDigest);
+        foreach (var view in views.Where(view => !view.ReadPlacement.Members.IsEmpty))
         {
             var seen = new AgreedReplicas(
                 view.WriteGroupsOf(key).SelectMany(group => group).ToHashSet(),

@@ -12,15 +12,15 @@ internal sealed class EngineCounts
     /// <summary>Adds the final statistics of one engine instance.</summary>
     internal void Add(NodeStatistics done)
     {
-        Add("hedges", done.Hedges);
-        Add("forwards", done.Forwards);
+        Add("hedges", done.HedgedRequests);
+        Add("forwards", done.ForwardedWrites);
         Add("fallbacks", done.FallbackWrites);
         Add("fallback coordinations", done.FallbackCoordinations);
         Add("hints delivered", done.HintsDelivered);
         Add("hints passed on", done.HintsRedirected);
         Add("read repairs", done.ReadRepairs);
-        Add("exchanges", done.Exchanges);
-        Add("exchange repairs", done.ExchangeRepairs);
+        Add("exchanges", done.AntiEntropyExchanges);
+        Add("exchange repairs", done.AntiEntropyRepairs);
         Add("tombstones reaped", done.TombstonesReaped);
     }
 

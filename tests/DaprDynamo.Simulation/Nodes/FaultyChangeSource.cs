@@ -36,7 +36,7 @@ internal sealed class FaultyChangeSource(StorageNode node, SimulatedDisk disk, I
             (InjectedBug.LogsNoHintsOrRepairs, _, ChangesRead page) =>
                 Rewrite(page, EntriesOf(page).Where(entry => IsReplicaOf(entry.Key) && !_repairedDigests.Contains(entry.Digest))),
             (InjectedBug.StallsAtRenewedKeys, ReadChanges read, ChangesRead page) when EntriesOf(page).Exists(IsUnexpiredRenewal) =>
-                page with { UpTo = read.After, Changes = default },
+                page with { LastScannedEntry = read.AfterEntryNumber, Changes = default },
             (InjectedBug.ReportsNewKeysAsDeleted, _, ChangesRead page) =>
                 Rewrite(page, EntriesOf(page).Select(static entry => entry with { Traits = ChangeTraits.WasLive })),
             (InjectedBug.ReportsNewKeysAsDeleted, ReadReplica read, ReplicaRead { Versions.IsLive: true } found) =>
@@ -55,7 +55,7 @@ internal sealed class FaultyChangeSource(StorageNode node, SimulatedDisk disk, I
     private bool IsReplicaOf(Key key) => node.Membership.Current.PreferenceListOf(key).ReplicaIds.Contains(node.Membership.SelfId);
 
     private bool IsUnexpiredRenewal(Entry entry) =>
-        entry.Traits.HasFlag(ChangeTraits.IsRenewal) && RecordOf(entry.Key).ExpiresAtMs > node.TimeMs;
+        entry.Traits.HasFlag(ChangeTraits.IsRenewal) && RecordOf(entry.Key).ExpiresAtMs > node.ClusterTimeMs;
 
     private DottedVersionVectorSet RecordOf(Key key) =>
         StoredPages.RecordOf(disk.DurableStore, key)?.Versions ?? DottedVersionVectorSet.Empty;
@@ -66,7 +66,7 @@ internal sealed class FaultyChangeSource(StorageNode node, SimulatedDisk disk, I
         var left = page.Changes.Span;
         while (PackedChange.TryRead(ref left, out var entry))
         {
-            entries.Add(new(Key.FromUtf8(entry.Key), entry.Digest, entry.Traits));
+            entries.Add(new(Key.FromUtf8(entry.Key), entry.RecordDigestOrExpiryMs, entry.Flags));
         }
 
         return entries;

@@ -24,14 +24,14 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 await ReapImmediatelyAsync(confirm, deadline, cancellationToken),
             (InjectedBug.SkipsRepairs, MergeReplica { Cause: not MergeCause.Write }) => ReplicaMerged.Instance,
             (InjectedBug.TakesOldRecords, MergeReplica merge) =>
-                await node.HandleAsync(merge with { Echo = await NowAsync(deadline) }, deadline, cancellationToken),
+                await node.HandleAsync(merge with { ReceiverClockReading = await NowAsync(deadline) }, deadline, cancellationToken),
             (InjectedBug.TakesOldRecords, StoreHint hint) =>
-                await node.HandleAsync(hint with { Echo = await NowAsync(deadline) }, deadline, cancellationToken),
+                await node.HandleAsync(hint with { ReceiverClockReading = await NowAsync(deadline) }, deadline, cancellationToken),
             (InjectedBug.HandsHintsToOldOwnersOnly, MergeReplica { Cause: MergeCause.Handoff } merge) when !IsServing(merge.Key) =>
                 ReplicaMerged.Instance,
             (InjectedBug.AgreesToEveryChange, PrepareChange) => new ChangePrepared(null),
-            (InjectedBug.TakesStaleEpochs, _) when request.Epoch < node.Membership.Current.Epoch =>
-                await node.HandleAsync(request with { Epoch = node.Membership.Current.Epoch }, deadline, cancellationToken),
+            (InjectedBug.TakesStaleEpochs, _) when request.RingEpoch < node.Membership.Current.RingEpoch =>
+                await node.HandleAsync(request with { RingEpoch = node.Membership.Current.RingEpoch }, deadline, cancellationToken),
             (InjectedBug.OverlooksThatItsDiskIsOlder, SyncMembers sync) => await node.HandleAsync(
                 sync with
                 {
@@ -56,10 +56,10 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.ShowsUndecidedWrites, AcceptRequest accept) => await AcceptAndExposeAsync(accept, deadline, cancellationToken),
             (InjectedBug.SkipsKeysWhileTheRingChanges, ListKeys) when node.Membership.Current.Ring.IsChanging =>
                 OmitKeys(await node.HandleAsync(request, deadline, cancellationToken)),
-            (InjectedBug.IgnoresUnconditionalDeletes, PrepareRequest { Basis: { } basis } read) =>
-                await node.HandleAsync(read with { Basis = basis with { Values = null } }, deadline, cancellationToken),
+            (InjectedBug.IgnoresUnconditionalDeletes, PrepareRequest { ProposerRecordSummary: { } basis } read) =>
+                await node.HandleAsync(read with { ProposerRecordSummary = basis with { ValueDots = null } }, deadline, cancellationToken),
             (InjectedBug.IgnoresUnconditionalDeletes, AcceptRequest { Basis: { } basis } accept) =>
-                await node.HandleAsync(accept with { Basis = basis with { Values = null } }, deadline, cancellationToken),
+                await node.HandleAsync(accept with { Basis = basis with { ValueDots = null } }, deadline, cancellationToken),
             (InjectedBug.LetsGoAtSwitch, _) => await DropPartitionsAndHandleAsync(request, deadline, cancellationToken),
             _ => AlterResponse(request, await node.HandleAsync(request, deadline, cancellationToken)),
         };
@@ -68,7 +68,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
     private PeerResponse AlterResponse(PeerRequest request, PeerResponse response) => (bug, request, response) switch
     {
         (InjectedBug.ClaimsToHaveCopied, Ping, Pong pong) =>
-            pong with { Status = pong.Status with { CopiedEpoch = node.Membership.Current.Epoch } },
+            pong with { Status = pong.Status with { LastTransferredRingEpoch = node.Membership.Current.RingEpoch } },
         (InjectedBug.CutsComparisonsShort, CompareKeys, KeysCompared compared) => new KeysCompared([.. compared.Different.Take(1)]),
         (InjectedBug.ForgetsDiskMarks or InjectedBug.OverlooksThatItsDiskIsOlder, Ping, Pong pong) => FaultyGossip.WithoutWatermarks(pong),
         (InjectedBug.IgnoresHintsForOthers, ConfirmTombstones, TombstonesConfirmed confirmed) => new TombstonesConfirmed(
@@ -130,9 +130,9 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
     private Task<PeerResponse> DropPartitionsAndHandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
         var view = node.Membership.Current;
-        if (view.ChangingMembers.Any(record => record.Phase == ChangePhase.Switched))
+        if (view.ChangingMembers.Any(record => record.RingChangePhase == ChangePhase.Switched))
         {
-            disk.DropRecords(partition => !view.Placement.PreferenceListOf(partition).ReplicaIds.Contains(node.Membership.SelfId));
+            disk.DropRecords(partition => !view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Contains(node.Membership.SelfId));
         }
 
         return node.HandleAsync(request, deadline, cancellationToken);
@@ -146,7 +146,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 ? held with
                 {
                     Register = new(RegisterCodec.Encode(
-                        RegisterCodec.Decode(register.Bytes) with { Promised = accept.Proposal.Id.Ballot, Accepted = null })),
+                        RegisterCodec.Decode(register.Bytes) with { PromisedBallot = accept.Proposal.Id.Ballot, Accepted = null })),
                 }
                 : held,
             CancellationToken.None));

@@ -42,7 +42,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         {
             if (node.Engine!.Membership.Current.ChangingMembers is { Length: > 1 } changing)
             {
-                var all = string.Join(", ", changing.Select(record => $"{record.NodeId} {record.State}/{record.Phase}"));
+                var all = string.Join(", ", changing.Select(record => $"{record.NodeId} {record.State}/{record.RingChangePhase}"));
                 _violations.Add(string.Create(
                     CultureInfo.InvariantCulture,
                     $"{nameof(ConcurrentRingChangeMonitor)}: at {simulator.Now.TotalSeconds:F3} s {node.NodeId} "

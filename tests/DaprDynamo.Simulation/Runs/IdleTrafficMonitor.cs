@@ -57,7 +57,7 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
         var retries = seconds / Math.Max(1, options.Engine.TombstoneGraceMs / 10_000.0);
 
         // Allow more anti-entropy requests if the hash tree roots of all partitions do not fit into one request.
-        var rootPages = Math.Ceiling((double)options.Partitions / options.Engine.Capacity.ComparedPartitions);
+        var rootPages = Math.Ceiling((double)options.Partitions / options.Engine.Capacity.MaxPartitionsPerComparison);
         foreach (var ((from, to, what, key), count) in _sent)
         {
             var pages = what == nameof(CompareRoots) ? rootPages : 1;

@@ -43,11 +43,11 @@ internal static class LinearizableWorkloadGenerator
     private static PaxosLimits PickPaxosLimits(Random random)
     {
         var defaults = new PaxosLimits();
-        var maxBatch = random.Pick([1, 3, defaults.MaxBatch]);
+        var maxBatch = random.Pick([1, 3, defaults.MaxOperationsPerProposal]);
         return new()
         {
-            MaxBatch = maxBatch,
-            MaxQueued = random.Pick([3, defaults.MaxQueued, defaults.MaxQueued]),
+            MaxOperationsPerProposal = maxBatch,
+            MaxQueuedOperationsPerKey = random.Pick([3, defaults.MaxQueuedOperationsPerKey, defaults.MaxQueuedOperationsPerKey]),
             MaxIdleQueues = random.Pick([0, 2, defaults.MaxIdleQueues]),
             MaxConcurrentRecoveries = random.Pick([2, defaults.MaxConcurrentRecoveries]),
             DotsPerBallot = random.Pick([(ulong)maxBatch + 2, defaults.DotsPerBallot]),

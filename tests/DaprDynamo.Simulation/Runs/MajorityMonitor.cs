@@ -54,12 +54,12 @@ internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster clus
             var partition = view.Settings.Space.PartitionOf(key.Key);
             var completeCopies = cluster.Nodes
                 .Where(node => node.Engine is { NotServingReason: null } engine
-                    && engine.Membership.Current.Epoch == view.Epoch
+                    && engine.Membership.Current.RingEpoch == view.RingEpoch
                     && engine.Admin.HasCompleteCopy(partition))
                 .ToDictionary(
                     node => node.NodeId,
                     node => StoredPages.RecordOf(node.Disk.DurableStore, key.Key)?.Versions ?? DottedVersionVectorSet.Empty);
-            var serving = view.Placement.PreferenceListOf(partition).ReplicaIds;
+            var serving = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
             foreach (var write in key)
             {
                 if (WriteIndex.DotOf(write) is not { } dot)

@@ -61,7 +61,7 @@ internal static class MirrorWorkloadGenerator
         {
             LogSizeBytes = usual.LogSizeBytes,
             LogRetentionMs = usual.LogRetentionMs,
-            SavedLogSizeBytes = usual.SavedLogSizeBytes,
+            MaxSavedChangeLogSizeBytes = usual.MaxSavedChangeLogSizeBytes,
         };
         return run with
         {

@@ -73,7 +73,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
             simulator.Trace.Write(
                 simulator.NowTicks,
                 nodeId,
-                $"promised {register?.Promised}, committed {register?.Committed}, accepted {register?.Accepted?.Id} "
+                $"promised {register?.PromisedBallot}, committed {register?.LastCommittedProposalId}, accepted {register?.Accepted?.Id} "
                 + $"{register?.Accepted?.NewRecord} ({register?.Accepted?.Receipts.Length} receipts), "
                 + $"{register?.Receipts.Length} receipts, for {key}: {after.Record?.Versions}");
             if (register is { Accepted.NewRecord: var proposed })
@@ -153,7 +153,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     }
 
     private bool CanRecover(int partition) => Majority.IsReachedBy(
-        [cluster.View.Placement.PreferenceListOf(partition).ReplicaIds],
+        [cluster.View.ReadPlacement.PreferenceListOf(partition).ReplicaIds],
         nodeId => cluster.Nodes.Any(node => node.NodeId == nodeId && node.Engine!.Admin.HasCompleteCopy(partition)));
 
     private static Register? ReadRegister(StoredRegister? stored) =>

@@ -56,7 +56,7 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
 
     private void CheckRemoval(SimulatedNode node, Key key, DottedVersionVectorSet removed)
     {
-        if (node.Engine?.Membership.Current is { Placement.Members.IsEmpty: false } view
+        if (node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
             && !RecordsOnOtherOwners(node, view.PreferenceListOf(key).ReplicaIds, key).Exists(held => held.Merge(removed).Equals(held)))
         {
             Add(node, key, $"has dropped {removed}, which no owner of the key holds.");

@@ -85,7 +85,7 @@ internal static class RunOptionsGenerator
             {
                 DownAfterMs = changeRandom.Next(2_000, 6_000),
                 MembershipSyncTimeoutMs = changeRandom.Next(1_000, 4_000),
-                MaxChangeRetryMs = changeRandom.Pick([50, 500]),
+                MaxRingChangeBackoffMs = changeRandom.Pick([50, 500]),
                 MaxTransfers = changeRandom.Pick([1, 4]),
                 TransferPageSizeBytes = changeRandom.Pick([1, 200, 256 * 1024]),
             },

@@ -147,9 +147,10 @@ internal sealed partial class SimulationRun
     {
         var view = node.Engine!.Membership.Current;
         var members =
-            view.Members.Values.Select(member => $"{member.NodeId} {member.State}/{member.Phase} {member.Incarnation}.{member.Version}");
-        return $"[{node.NodeId} at epoch {view.Epoch}, not serving: {node.Engine.NotServingReason}, "
-            + $"waits for: {node.Engine.Admin.ChangeWaitReason}, sees {string.Join(", ", members)}]";
+            view.Members.Values.Select(
+                member => $"{member.NodeId} {member.State}/{member.RingChangePhase} {member.Incarnation}.{member.Version}");
+        return $"[{node.NodeId} at epoch {view.RingEpoch}, not serving: {node.Engine.NotServingReason}, "
+            + $"waits for: {node.Engine.Admin.RingChangeWaitReason}, sees {string.Join(", ", members)}]";
     }
 
     private List<string> Differences(string moment)

@@ -95,12 +95,12 @@ internal static class StressGenerator
     {
         var limits = new CapacityLimits
         {
-            PageRecords = random.Next(1, 9),
-            DifferingKeys = random.Next(1, 9),
-            DifferingPartitions = random.Next(1, 5),
-            Tombstones = random.Next(1, 5),
-            WaitingTombstones = random.Next(2, 20),
-            TombstoneFences = random.Next(2, 50),
+            MaxRecordsPerPage = random.Next(1, 9),
+            MaxDifferingKeysPerResponse = random.Next(1, 9),
+            MaxDifferingPartitionsPerResponse = random.Next(1, 5),
+            MaxTombstonesPerMessage = random.Next(1, 5),
+            MaxQueuedTombstones = random.Next(2, 20),
+            MaxTombstoneFences = random.Next(2, 50),
         };
         if (!random.Chance(SmallLimitsShare))
         {

@@ -38,16 +38,17 @@ internal sealed class TransferMonitor(Simulator simulator, SimulatedCluster clus
             return;
         }
 
-        if (request is PullRecords pull && request.Epoch == view.Epoch && !_toCopy.ContainsKey((view.Epoch, pull.Partition)))
+        if (request is PullRecords pull && request.RingEpoch == view.RingEpoch && !_toCopy.ContainsKey((view.RingEpoch, pull.Partition)))
         {
             var losing =
                 view.Ring.OldRing.PreferenceListOf(pull.Partition).ReplicaIds.Except(
                     view.Ring.NewRing.PreferenceListOf(pull.Partition).ReplicaIds);
-            _toCopy[(view.Epoch, pull.Partition)] = [.. cluster.Nodes.Where(node => losing.Contains(node.NodeId))
+            _toCopy[(view.RingEpoch, pull.Partition)] = [.. cluster.Nodes.Where(node => losing.Contains(node.NodeId))
                 .SelectMany(node => StoredPages.RecordsOf(node.Disk.DurableStore, pull.Partition))
                 .Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Versions))];
         }
-        else if (response is Pong { Status.CopiedEpoch: var copied } && copied == view.Epoch && !_checked.Contains((copied, nodeId)))
+        else if (response is Pong { Status.LastTransferredRingEpoch: var copied } && copied == view.RingEpoch
+            && !_checked.Contains((copied, nodeId)))
         {
             _checked.Add((copied, nodeId));
             Check(view, cluster.Nodes.Single(node => node.NodeId == nodeId));
@@ -56,7 +57,7 @@ internal sealed class TransferMonitor(Simulator simulator, SimulatedCluster clus
 
     private void Check(ClusterView view, SimulatedNode newOwner)
     {
-        foreach (var ((_, partition), records) in _toCopy.Where(pair => pair.Key.Epoch == view.Epoch))
+        foreach (var ((_, partition), records) in _toCopy.Where(pair => pair.Key.Epoch == view.RingEpoch))
         {
             if (!view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.Contains(newOwner.NodeId)
                 || view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds.Contains(newOwner.NodeId))

@@ -32,7 +32,7 @@ internal static class WorkloadBuilder
             MessageLifetimeMs = 8_000,
             DownAfterMs = 2_000,
             MembershipSyncTimeoutMs = 1_000,
-            MaxChangeRetryMs = 50,
+            MaxRingChangeBackoffMs = 50,
             MaxTransfers = 1,
             TransferPageSizeBytes = 1,
             TombstoneGraceMs = 1_000,

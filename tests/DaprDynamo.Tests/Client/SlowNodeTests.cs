@@ -42,7 +42,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
 
         var read = _client.GetAsync<int>("cart");
         Assert.Equal(["n2 GET"], _nodes.Sent.Skip(before));
-        _time.Advance(HedgeDelay.Min);
+        _time.Advance(HedgeDelay.MinDelay);
         await read.WithTimeoutAsync(() => "The read was not hedged.");
         await _client.CreateAsync("cart", 1);
 
@@ -54,7 +54,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     {
         _nodes.Frozen["n2"] = true;
         var read = _client.GetAsync<int>("cart");
-        _time.Advance(HedgeDelay.Min);
+        _time.Advance(HedgeDelay.MinDelay);
         await read.WithTimeoutAsync(() => "The read was not hedged.");
 
         _nodes.Frozen.Clear();
@@ -129,13 +129,13 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     public void Hedge_delay_follows_the_latency_of_a_distant_cluster()
     {
         var delay = new HedgeDelay();
-        Assert.Equal(HedgeDelay.Initial, delay.Current);
+        Assert.Equal(HedgeDelay.InitialDelay, delay.Current);
 
         Record(milliseconds: [700, 900]);
         Assert.InRange(delay.Current.TotalMilliseconds, 900, 1_500);
 
         Record(milliseconds: [1, 2]);
-        Assert.Equal(HedgeDelay.Min, delay.Current);
+        Assert.Equal(HedgeDelay.MinDelay, delay.Current);
 
         void Record(int[] milliseconds)
         {

@@ -26,10 +26,10 @@ public class BatchMemoryTests
     {
         Capacity = new()
         {
-            BulkOperationsSizeBytes = BudgetSizeBytes,
-            BulkReadsSizeBytes = ConcurrentReads * 1024 * 1024,
-            BundleSizeBytes = ValueSizeBytes,
-            BundleResponseSizeBytes = ResponseSizeBytes,
+            BulkOperationMemoryBudgetBytes = BudgetSizeBytes,
+            BulkReadMemoryBudgetBytes = ConcurrentReads * 1024 * 1024,
+            MaxRequestBundleSizeBytes = ValueSizeBytes,
+            MaxBundleResponseSizeBytes = ResponseSizeBytes,
         },
     };
 

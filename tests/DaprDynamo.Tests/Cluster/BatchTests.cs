@@ -61,7 +61,7 @@ public class BatchTests
                 OperationStatus.ConditionFailed,
             ],
             results.Select(result => result.Status));
-        Assert.Equal(first.Seen, results[0].Seen);
+        Assert.Equal(first.CausalContext, results[0].CausalContext);
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public class BatchTests
                     nodeId,
                     [.. Keys.Select((key, i) => WriteKey.Put(Of(key, client), null, Text(round), clocks[i] ?? VersionVector.Empty))]);
                 Assert.All(results, result => Assert.Equal(OperationStatus.Written, result.Status));
-                clocks = [.. results.Select(result => result.Seen)];
+                clocks = [.. results.Select(result => result.CausalContext)];
             }
         })));
 

@@ -9,23 +9,23 @@ public sealed class DiskActivityTests
     public void Write_waiting_for_a_flush_counts_as_stuck_only_if_the_flush_stalls()
     {
         var writes = new DiskActivity();
-        writes.Begin();
+        writes.RecordCallStarted();
 
         long[] flushedChunks = [1, 2, 3, 3, 3];
 
-        Assert.Equal([0, 0, 0, 1, 2], flushedChunks.Select(writes.Sample));
+        Assert.Equal([0, 0, 0, 1, 2], flushedChunks.Select(writes.SampleConsecutiveStalls));
     }
 
     [Fact]
     public void Store_call_that_never_reached_the_disk_does_not_count_as_disk_progress()
     {
         var reads = new DiskActivity();
-        reads.Begin();
-        reads.Sample();
+        reads.RecordCallStarted();
+        reads.SampleConsecutiveStalls();
 
-        reads.Begin();
-        reads.End(hasReachedDisk: false);
+        reads.RecordCallStarted();
+        reads.RecordCallEnded(hasReachedDisk: false);
 
-        Assert.Equal(2, reads.Sample());
+        Assert.Equal(2, reads.SampleConsecutiveStalls());
     }
 }

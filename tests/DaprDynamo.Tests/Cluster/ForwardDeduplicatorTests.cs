@@ -28,7 +28,7 @@ public class ForwardDeduplicatorTests
         var second = ResultOf(await ExecuteAsync(deduplicator, request));
 
         Assert.Equal(1, _executionCount);
-        Assert.Equal((first.Status, first.Coordinator, first.Seen), (second.Status, second.Coordinator, second.Seen));
+        Assert.Equal((first.Status, first.Coordinator, first.CausalContext), (second.Status, second.Coordinator, second.CausalContext));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public class ForwardDeduplicatorTests
     [Fact]
     public async Task Duplicate_operation_is_rejected_after_its_deduplication_entry_is_evicted()
     {
-        var deduplicator = new ForwardDeduplicator(_clock, new() { ForwardedSizeBytes = 2_000 });
+        var deduplicator = new ForwardDeduplicator(_clock, new() { MaxForwardedResultsSizeBytes = 2_000 });
         var first = Request(0);
         await ExecuteAsync(deduplicator, first);
         for (var number = 1; number <= 50; number++)
@@ -90,7 +90,7 @@ public class ForwardDeduplicatorTests
             return Task.FromResult<PeerResponse>(new OperationCoordinated(new OperationResult(OperationStatus.Created, "node-1")
             {
                 Versions = record,
-                Seen = seen,
+                CausalContext = seen,
                 Responders = ["node-1", "node-2"],
             }));
         });

@@ -45,7 +45,7 @@ public class KeyCoverageTests
                 Deadline.After(TimeSpan.FromSeconds(30), TimeProvider.System),
                 CancellationToken.None);
             Assert.Empty(page.MissingPartitions);
-            Assert.Empty(page.UncertainPartitions);
+            Assert.Empty(page.PartitionsBelowReadQuorum);
             all.AddRange(page.Keys.Select(listed => listed.Key.ToString()));
             after = page.ContinueAfter;
         }
@@ -85,7 +85,7 @@ public class KeyCoverageTests
                 Deadline.After(TimeSpan.FromSeconds(60), TimeProvider.System),
                 CancellationToken.None)));
 
-        Assert.All(pages, page => Assert.Empty(page.UncertainPartitions));
+        Assert.All(pages, page => Assert.Empty(page.PartitionsBelowReadQuorum));
         Assert.All(pages, page => Assert.Equal(keys.Where((_, i) => i % 2 == 0), page.Keys.Select(listed => listed.Key)));
     }
 }

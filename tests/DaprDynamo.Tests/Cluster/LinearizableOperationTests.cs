@@ -48,7 +48,8 @@ public class LinearizableOperationTests
     public void Retried_request_returns_the_result_of_the_first_attempt()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions());
-        var create = WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { Request = new(7, 1, 7) };
+        var create =
+            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1, 7) };
         var first = cluster.Execute(cluster.PreferenceList[0], create);
         WriteLinearizable(cluster, cluster.PreferenceList[1], "2", IfMatch(first));
 
@@ -61,7 +62,8 @@ public class LinearizableOperationTests
     public void Request_retried_several_times_on_a_new_proposer_is_not_executed_again()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions(), quorum: new QuorumSettings(5, 3, 3));
-        var create = WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { Request = new(7, 1, 7) };
+        var create =
+            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1, 7) };
         cluster.PreferenceList[2].Crash();
         Assert.Equal(OperationStatus.Created, cluster.Execute(cluster.PreferenceList[0], create).Status);
         Assert.Equal(OperationStatus.Deleted, WriteLinearizable(cluster, cluster.PreferenceList[0], null, Condition.AnyValue).Status);
@@ -82,7 +84,8 @@ public class LinearizableOperationTests
     public void Retried_write_succeeds_only_once_W_replicas_have_stored_it()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions(), quorum: new QuorumSettings(3, 1, 3));
-        var create = WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { Request = new(7, 1, 7) };
+        var create =
+            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1, 7) };
         cluster.PreferenceList[2].Crash();
         Assert.Equal(OperationStatus.QuorumNotReached, cluster.Execute(cluster.PreferenceList[0], create).Status);
 

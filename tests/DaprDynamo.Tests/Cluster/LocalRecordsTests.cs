@@ -38,7 +38,7 @@ public sealed class LocalRecordsTests : IAsyncDisposable
     {
         await PutAsync("k");
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => _records.ChangeAsync(Key("k"), _ => null).AsTask());
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _records.UpdateRecordAsync(Key("k"), _ => null).AsTask());
 
         Assert.Equal("v", Value(await _records.ReadAsync(Key("k"), None)));
     }

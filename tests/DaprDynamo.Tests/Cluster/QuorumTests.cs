@@ -58,7 +58,7 @@ public class QuorumTests
         {
             Assert.Equal(
                 (OperationStatus.QuorumNotReached, 1, 2, 3),
-                (failed.Status, failed.Responders.Length, failed.RequiredResponses, failed.Replicas));
+                (failed.Status, failed.Responders.Length, failed.RequiredResponses, failed.ReplicaCount));
         }
     }
 
@@ -89,7 +89,7 @@ public class QuorumTests
         cluster.Hanging.Add(cluster.Walk[0]);
 
         Assert.Equal(["1"], LinkedCluster.ValuesOf(await cluster.GetAsync(cluster.Walk[4])));
-        Assert.Equal(1, cluster[cluster.Walk[4]].Admin.Statistics.Hedges);
+        Assert.Equal(1, cluster[cluster.Walk[4]].Admin.Statistics.HedgedRequests);
     }
 
     [Fact]

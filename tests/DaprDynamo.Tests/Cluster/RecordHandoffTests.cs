@@ -40,7 +40,7 @@ public class RecordHandoffTests
         var pushed = await new RecordHandoff(node, records, peers.Client).PushAsync(
             node.Members.Current, node.Space.PartitionOf(key), ["node-2"], deleteAsync: null, new BackgroundThrottle(node.Time),
             CancellationToken.None);
-        return (pushed.IsComplete, node.Statistics.OrphansTransferred);
+        return (pushed.IsComplete, node.Statistics.OrphanedRecordsTransferred);
     }
 
     /// <summary>A fake owner that holds no record, and responds to every merge in the same way.</summary>

@@ -83,7 +83,7 @@ public sealed class RestoredFolderTests : IDisposable
             var written = await ExecuteAsync(
                 cluster, NodeId, WriteKey.Put(key, 3, System.Text.Encoding.UTF8.GetBytes(value), clockOf(key)));
             Assert.Equal(OperationStatus.Written, written.Status);
-            clocks[key] = written.Seen;
+            clocks[key] = written.CausalContext;
         }
 
         return clocks;

@@ -15,7 +15,7 @@ public class RoutingTests
         var written = await cluster.CreateAsync(cluster.Walk[4], "1");
 
         Assert.Contains(written.Coordinator, cluster.Walk.Take(3));
-        Assert.Equal(1, cluster[cluster.Walk[4]].Admin.Statistics.Forwards);
+        Assert.Equal(1, cluster[cluster.Walk[4]].Admin.Statistics.ForwardedWrites);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public class RoutingTests
 
         Assert.All(
             responses, response => Assert.Equal(OperationStatus.Written, Assert.IsType<OperationCoordinated>(response).Result.Status));
-        Assert.Single(responses.Select(response => ((OperationCoordinated)response).Result.Seen).Distinct());
+        Assert.Single(responses.Select(response => ((OperationCoordinated)response).Result.CausalContext).Distinct());
         Assert.Equal(["1"], LinkedCluster.ValuesOf(await cluster.StoredAtAsync(replica)));
     }
 

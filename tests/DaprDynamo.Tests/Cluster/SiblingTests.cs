@@ -31,10 +31,10 @@ public class SiblingTests
     {
         await using var cluster = await LinkedCluster.StartAsync();
         var first = await cluster.CreateAsync(cluster.Walk[0], "1", quorum: 3);
-        await cluster.PutAsync(cluster.Walk[coordinator], "others", first.Seen, quorum: 3);
-        var mine = await cluster.PutAsync(cluster.Walk[coordinator], "mine", first.Seen, quorum: 3);
+        await cluster.PutAsync(cluster.Walk[coordinator], "others", first.CausalContext, quorum: 3);
+        var mine = await cluster.PutAsync(cluster.Walk[coordinator], "mine", first.CausalContext, quorum: 3);
 
-        await cluster.PutAsync(cluster.Walk[1], "mine again", mine.Seen, quorum: 3);
+        await cluster.PutAsync(cluster.Walk[1], "mine again", mine.CausalContext, quorum: 3);
 
         Assert.Equal(["mine again", "others"], LinkedCluster.ValuesOf(await cluster.GetAsync(cluster.Walk[3], quorum: 3)));
     }
@@ -45,10 +45,10 @@ public class SiblingTests
         await using var cluster = await LinkedCluster.StartAsync();
         var first = await cluster.CreateAsync(cluster.Walk[0], "1", quorum: 3);
         cluster.Down.Add(cluster.Walk[0]);
-        await cluster.PutAsync(cluster.Walk[1], "2", first.Seen);
+        await cluster.PutAsync(cluster.Walk[1], "2", first.CausalContext);
         cluster.Down.Remove(cluster.Walk[0]);
 
-        await cluster.PutAsync(cluster.Walk[0], "2", first.Seen);
+        await cluster.PutAsync(cluster.Walk[0], "2", first.CausalContext);
 
         Assert.Single((await cluster.GetAsync(cluster.Walk[4], quorum: 3)).Versions.Values);
     }

@@ -75,13 +75,13 @@ public class SloppyQuorumTests
 
         Assert.Equal(OperationStatus.Created, (await cluster.CreateAsync(coordinator, "1", quorum: 3)).Status);
         await Poll.UntilAsync(() => cluster[coordinator].Admin.IsSuspect(hanging), () => "The hanging replica is not suspected.");
-        var hedges = cluster[coordinator].Admin.Statistics.Hedges;
+        var hedges = cluster[coordinator].Admin.Statistics.HedgedRequests;
         cluster.Sent.Clear();
         var current = await cluster.GetAsync(coordinator);
-        Assert.Equal(OperationStatus.Written, (await cluster.PutAsync(coordinator, "2", current.Seen, quorum: 3)).Status);
+        Assert.Equal(OperationStatus.Written, (await cluster.PutAsync(coordinator, "2", current.CausalContext, quorum: 3)).Status);
 
         Assert.DoesNotContain(cluster.Sent, sent => sent.Target == hanging && sent.Request is not Ping);
-        Assert.Equal(hedges, cluster[coordinator].Admin.Statistics.Hedges);
+        Assert.Equal(hedges, cluster[coordinator].Admin.Statistics.HedgedRequests);
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public class TimeToLiveTests
         cluster.Run(TimeSpan.FromSeconds(2));
         var created = Create(cluster, cluster.PreferenceList[0], "1", seconds: 10);
 
-        var unconditional = WriteKey.Put(Scenario.SomeKey, null, "2"u8.ToArray(), created.Seen) with
+        var unconditional = WriteKey.Put(Scenario.SomeKey, null, "2"u8.ToArray(), created.CausalContext) with
         {
             KeepsExpiry = true,
             Expected = Condition.AnyValue,
@@ -94,7 +94,8 @@ public class TimeToLiveTests
 
         cluster.Run(TimeSpan.FromSeconds(11));
         Assert.Equal(
-            OperationStatus.NotFound, cluster.Execute(cluster.PreferenceList[3], unconditional with { Seen = linearizable.Seen }).Status);
+            OperationStatus.NotFound,
+            cluster.Execute(cluster.PreferenceList[3], unconditional with { Seen = linearizable.CausalContext }).Status);
     }
 
     [Fact]
@@ -139,7 +140,7 @@ public class TimeToLiveTests
         var replaced = cluster.Execute(
             cluster.PreferenceList[0],
             WriteKey.Put(
-                Scenario.SomeKey, null, "new"u8.ToArray(), created.Seen) with
+                Scenario.SomeKey, null, "new"u8.ToArray(), created.CausalContext) with
             { ExpiresAtMs = ExpiryAfter(cluster.PreferenceList[0], 5) });
         Assert.Equal(OperationStatus.Written, replaced.Status);
         cluster.Run(TimeSpan.FromSeconds(60));
@@ -197,7 +198,7 @@ public class TimeToLiveTests
         var create = WriteKey.Create(LinkedCluster.SomeKey, 3, "1"u8.ToArray());
         var (created, laterMs) = await ExpireOnFirstReplicaOnlyAsync(cluster, create);
 
-        var put = WriteKey.Put(LinkedCluster.SomeKey, null, "2"u8.ToArray(), created.Seen) with
+        var put = WriteKey.Put(LinkedCluster.SomeKey, null, "2"u8.ToArray(), created.CausalContext) with
         {
             KeepsExpiry = true,
             Expected = Condition.AnyValue,
@@ -224,11 +225,11 @@ public class TimeToLiveTests
     private static async Task<(OperationResult Created, long LaterMs)> ExpireOnFirstReplicaOnlyAsync(LinkedCluster cluster, WriteKey create)
     {
         var at = cluster[cluster.Walk[0]];
-        await Poll.UntilAsync(() => at.TimeMs is not null, () => "The node has not learned the cluster time.");
-        var expiresAtMs = at.TimeMs!.Value + 500;
+        await Poll.UntilAsync(() => at.ClusterTimeMs is not null, () => "The node has not learned the cluster time.");
+        var expiresAtMs = at.ClusterTimeMs!.Value + 500;
         var created = await ExecuteAsync(cluster, create with { ExpiresAtMs = expiresAtMs });
         Assert.Equal(OperationStatus.Created, created.Status);
-        await Poll.UntilAsync(() => at.TimeMs > expiresAtMs, () => "The cluster time has not passed the expiry.");
+        await Poll.UntilAsync(() => at.ClusterTimeMs > expiresAtMs, () => "The cluster time has not passed the expiry.");
         foreach (var other in cluster.Walk.Skip(1).Take(2))
         {
             await cluster.Stores[other].ChangeAsync(
@@ -249,5 +250,5 @@ public class TimeToLiveTests
             ExpiresAtMs = seconds == 0 ? 0 : ExpiryAfter(at, seconds),
         });
 
-    private static long ExpiryAfter(SimulatedNode node, int seconds) => node.Engine!.TimeMs!.Value + (seconds * 1_000);
+    private static long ExpiryAfter(SimulatedNode node, int seconds) => node.Engine!.ClusterTimeMs!.Value + (seconds * 1_000);
 }

@@ -14,7 +14,7 @@ public class TombstoneQueueTests
     private readonly TombstoneQueue _queue;
 
     public TombstoneQueueTests() =>
-        _queue = new(new PartitionSpace(16), _time, new ClusterTime(_time), graceMs: 10_000, new() { WaitingTombstones = 100 });
+        _queue = new(new PartitionSpace(16), _time, new ClusterTime(_time), graceMs: 10_000, new() { MaxQueuedTombstones = 100 });
 
     [Fact]
     public void Tombstone_reaping_is_retried_only_once_for_a_key_deleted_several_times()
@@ -35,7 +35,7 @@ public class TombstoneQueueTests
     }
 
     private void Delete() =>
-        _queue.Add(SomeKey, new StoredRecord(DottedVersionVectorSet.Empty, Epoch: 0, _time.GetUtcNow().ToUnixTimeMilliseconds()));
+        _queue.Add(SomeKey, new StoredRecord(DottedVersionVectorSet.Empty, ActorEpoch: 0, _time.GetUtcNow().ToUnixTimeMilliseconds()));
 
     private void AdvanceSeconds(double seconds) => _time.Advance(TimeSpan.FromSeconds(seconds));
 }

@@ -19,7 +19,7 @@ public sealed class TransferLedgerTests : IAsyncDisposable
     {
         var ledger = await TransferLedger.OpenAsync(_store, default);
         await ledger.BeginRefillAsync();
-        await ledger.MarkCopiedAsync(ledger.Current, partition: 3, sizeBytesDone: 5, wasEmpty: false);
+        await ledger.MarkCopiedAsync(ledger.CurrentTransfer, partition: 3, sizeBytesDone: 5, wasEmpty: false);
         var before = (await _store.ReadMetadataAsync("transfer", default))!;
         Assert.Equal([6, .. Encoding.UTF8.GetBytes("refill"), 1, 3, 5, 0, 0, 0, 0, 0, 0, 0], before);
 

@@ -47,11 +47,11 @@ public class CopySourcesTests
             .ToList();
         foreach (var transferred in Enumerable.Range(0, 1 << count).Select(NamesIn).Where(transferred => !transferred.Contains(selfId)))
         {
-            Assert.True(!all.WithCompletedTransfersFrom(transferred).IsComplete
+            Assert.True(!all.WithCompletedTransfersFrom(transferred).HasEnoughCompletedTransfers
                 || majorities.TrueForAll(majority => majority.Overlaps(transferred)));
         }
 
-        Assert.True(all.WithCompletedTransfersFrom(owners).IsComplete);
+        Assert.True(all.WithCompletedTransfersFrom(owners).HasEnoughCompletedTransfers);
 
         HashSet<string> NamesIn(int set) => [.. owners.Where((_, index) => (set >> index & 1) == 1)];
     }

@@ -17,7 +17,7 @@ public class DnsSeedDiscoveryTests
         Assert.Equal(["dynamo:5081 (10.0.0.1)", "dynamo:5081 (10.0.0.2)"], found.Seeds.Select(seed => seed.Name));
         Assert.Equal(["http://dynamo@10.0.0.1:5081/", "http://dynamo@10.0.0.2:5081/"], found.Seeds.Select(seed => seed.Address.ToString()));
         Assert.All(found.Seeds, seed => Assert.True(seed.MustRespondBeforeBootstrap));
-        Assert.True(found.MayGrow);
+        Assert.True(found.MayResolveMoreSeeds);
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public class DnsSeedDiscoveryTests
 
         Assert.True(Seed.TryParse(seed, out var expected));
         Assert.Equal(expected, Assert.Single(found.Seeds));
-        Assert.False(found.MayGrow);
+        Assert.False(found.MayResolveMoreSeeds);
     }
 
     [Fact]

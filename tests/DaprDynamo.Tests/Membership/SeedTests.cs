@@ -30,7 +30,8 @@ public class SeedTests
     public async Task Node_detects_whether_it_is_the_first_seed(string nodeId, bool isFirst) =>
         Assert.Equal(
             isFirst,
-            (await FixedSeeds.Create(["node-1=http://a:1", "http://b:2"], nodeId, Own).DiscoverAsync(CancellationToken.None)).IsSelfFirst);
+            (await FixedSeeds.Create(["node-1=http://a:1", "http://b:2"], nodeId, Own)
+                .DiscoverAsync(CancellationToken.None)).IsSelfFirstSeed);
 
     [Fact]
     public void Node_without_seeds_is_standalone() => Assert.True(FixedSeeds.Create([], "node-1", Own).IsStandalone);

@@ -28,7 +28,7 @@ public class RebalanceStepsTests
             line => Assert.Contains("node-2 is silent.", line.Message, StringComparison.Ordinal),
             line => Assert.Contains("node-3 is silent.", line.Message, StringComparison.Ordinal));
         await ContinueAsync(steps, new RingChangeStarted("node-2"));
-        Assert.Equal((null, true), (steps.WaitReason, steps.IsActive));
+        Assert.Equal((null, true), (steps.WaitReason, steps.IsRebalanceInProgress));
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public class RebalanceStepsTests
         await ContinueAsync(steps, new RingChangeRejected("node-2 is silent."));
         await ContinueAsync(steps, new RingAlreadyBalanced());
 
-        Assert.Equal((null, false), (steps.WaitReason, steps.IsActive));
+        Assert.Equal((null, false), (steps.WaitReason, steps.IsRebalanceInProgress));
         Assert.Equal((LogLevel.Information, "Rebalancing has finished"), (_log.LatestRecord.Level, _log.LatestRecord.Message));
     }
 
@@ -48,11 +48,11 @@ public class RebalanceStepsTests
         var steps = StartRebalance();
         for (var attempt = 1; attempt <= RebalanceSteps.MaxAttempts; attempt++)
         {
-            Assert.True(steps.IsActive);
+            Assert.True(steps.IsRebalanceInProgress);
             await ContinueAsync(steps, new RingChangeRejected("node-2 is silent."));
         }
 
-        Assert.Equal((null, false), (steps.WaitReason, steps.IsActive));
+        Assert.Equal((null, false), (steps.WaitReason, steps.IsRebalanceInProgress));
         Assert.Equal(LogLevel.Warning, _log.LatestRecord.Level);
         Assert.Contains("aborted", _log.LatestRecord.Message, StringComparison.Ordinal);
         Assert.Contains("node-2 is silent.", _log.LatestRecord.Message, StringComparison.Ordinal);
@@ -65,7 +65,7 @@ public class RebalanceStepsTests
         var steps = StartRebalance();
         await steps.TryStartNextStepAsync(() => throw new StoreFullException("The disk is full."));
 
-        Assert.True(steps.IsActive);
+        Assert.True(steps.IsRebalanceInProgress);
         Assert.Contains("The disk is full.", steps.WaitReason, StringComparison.Ordinal);
     }
 
@@ -73,14 +73,14 @@ public class RebalanceStepsTests
     public void Rebalance_is_inactive_if_its_first_ring_change_is_rejected()
     {
         var steps = new RebalanceSteps(_log);
-        steps.Begin(new RingChangeRejected("node-2 is already changing the ring."));
-        Assert.False(steps.IsActive);
+        steps.ActivateIfFirstStepStarted(new RingChangeRejected("node-2 is already changing the ring."));
+        Assert.False(steps.IsRebalanceInProgress);
     }
 
     private RebalanceSteps StartRebalance()
     {
         var steps = new RebalanceSteps(_log);
-        steps.Begin(new RingChangeStarted("node-1"));
+        steps.ActivateIfFirstStepStarted(new RingChangeStarted("node-1"));
         return steps;
     }
 

@@ -33,7 +33,7 @@ public sealed class SlowBodyTests
             }
 
             await Poll.UntilAsync(
-                () => bodies.SizeBytes == Connections * BodyStart.Length, () => $"{bodies.SizeBytes} bytes have arrived.");
+                () => bodies.InFlightSizeBytes == Connections * BodyStart.Length, () => $"{bodies.InFlightSizeBytes} bytes have arrived.");
 
             // The requests declare 600 MB in total. The node must not allocate memory for bytes that have not arrived.
             Assert.InRange(GC.GetTotalMemory(forceFullCollection: true) - before, long.MinValue, Connections * DeclaredSizeBytes / 10);
@@ -45,7 +45,7 @@ public sealed class SlowBodyTests
             slow.ForEach(connection => connection.Dispose());
         }
 
-        await Poll.UntilAsync(() => bodies.SizeBytes == 0, () => $"{bodies.SizeBytes} bytes are still counted.");
+        await Poll.UntilAsync(() => bodies.InFlightSizeBytes == 0, () => $"{bodies.InFlightSizeBytes} bytes are still counted.");
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class SlowBodyTests
         var bodies = node.Host.Services.GetRequiredService<RequestBodyReader>();
         using (await SendPartialRequestAsync(node, BodyStart + new string(' ', 80)))
         {
-            await Poll.UntilAsync(() => bodies.SizeBytes > 80, () => $"{bodies.SizeBytes} bytes have arrived.");
+            await Poll.UntilAsync(() => bodies.InFlightSizeBytes > 80, () => $"{bodies.InFlightSizeBytes} bytes have arrived.");
             using var rejected =
                 await node.Http.PostAsJsonAsync(new Uri("/v1/cart", UriKind.Relative), new { value = "more than is left" });
             Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
@@ -65,7 +65,7 @@ public sealed class SlowBodyTests
             Assert.Equal(HttpStatusCode.NotFound, read.StatusCode);
         }
 
-        await Poll.UntilAsync(() => bodies.SizeBytes == 0, () => $"{bodies.SizeBytes} bytes are still counted.");
+        await Poll.UntilAsync(() => bodies.InFlightSizeBytes == 0, () => $"{bodies.InFlightSizeBytes} bytes are still counted.");
         using var accepted = await node.Http.PostAsJsonAsync(new Uri("/v1/cart", UriKind.Relative), new { value = "more than is left" });
         Assert.Equal(HttpStatusCode.Created, accepted.StatusCode);
     }

@@ -28,7 +28,7 @@ public class WriteBodyTests
         var body = Parse(Encoding.UTF8.GetBytes($$"""{"value":{{value}},"clock":"c"}"""));
 
         Assert.Equal(value, Encoding.UTF8.GetString(body.Value!.Value.Span));
-        Assert.Equal("c", body.Clock);
+        Assert.Equal("c", body.CausalContextToken);
     }
 
     [Fact]
@@ -37,7 +37,7 @@ public class WriteBodyTests
         var body = Parse("\r\n { \"value\" : { \"a b\" : [ 1 ,\t2 ] , \"c\" : \" d \" } } "u8);
 
         Assert.Equal("""{"a b":[1,2],"c":" d "}""", Encoding.UTF8.GetString(body.Value!.Value.Span));
-        Assert.Null(body.Clock);
+        Assert.Null(body.CausalContextToken);
     }
 
     [Fact]

@@ -40,7 +40,7 @@ public class IdempotencyTests
         var retriedOverwrite = scenario.Execute(lagging, Write(1, Condition.None));
 
         Assert.Equal((OperationStatus.Written, RecordTag.Of(first.Versions)), (retry.Status, RecordTag.Of(retry.Versions)));
-        Assert.Equal(RetryKind.Replay, retriedOverwrite.Retry);
+        Assert.Equal(RetryKind.Replay, retriedOverwrite.RetryKind);
         Assert.Equal(["5002"], ReadLinearizable(scenario, lagging, Scenario.SomeKey));
     }
 
@@ -83,13 +83,13 @@ public class IdempotencyTests
         foreach (var owner in owners)
         {
             scenario.Leave(owner);
-            scenario.RunUntil(() => owner.Engine is null or { Admin.HasLeft: true }, "the node has left");
+            scenario.RunUntil(() => owner.Engine is null or { Admin.HasLeftCluster: true }, "the node has left");
             scenario.Destroy(owner);
         }
 
         var retries = Enumerable.Range(1, 9).Select(id => scenario.Execute(scenario.PreferenceList[0], Write(id, Condition.None))).ToList();
 
-        Assert.All(retries, retry => Assert.Equal(RetryKind.Replay, retry.Retry));
+        Assert.All(retries, retry => Assert.Equal(RetryKind.Replay, retry.RetryKind));
         Assert.Equal(["10"], ReadLinearizable(scenario, scenario.PreferenceList[0], Scenario.SomeKey));
     }
 
@@ -98,7 +98,7 @@ public class IdempotencyTests
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var leader = scenario.PreferenceList[0];
-        scenario.Execute(leader, Write(1, Condition.None) with { Request = default });
+        scenario.Execute(leader, Write(1, Condition.None) with { IdempotencyIdentity = default });
         scenario.Run(TimeSpan.FromSeconds(1));
         foreach (var node in scenario.PreferenceList)
         {
@@ -108,9 +108,10 @@ public class IdempotencyTests
 
         scenario.Execute(leader, Write(2, Condition.None));
         scenario.Execute(leader, Write(3, Condition.None));
-        var retry = scenario.Execute(leader, Write(1, Condition.None) with { Request = new(Id: 1, Fingerprint: 1, LegacyId: 77) });
+        var retry =
+            scenario.Execute(leader, Write(1, Condition.None) with { IdempotencyIdentity = new(Id: 1, Fingerprint: 1, LegacyId: 77) });
 
-        Assert.Equal((OperationStatus.Written, RetryKind.Replay), (retry.Status, retry.Retry));
+        Assert.Equal((OperationStatus.Written, RetryKind.Replay), (retry.Status, retry.RetryKind));
         Assert.Equal([3UL], RegisterAt(leader, Scenario.SomeKey)!.Receipts.Select(receipt => receipt.RequestId));
     }
 
@@ -149,10 +150,11 @@ public class IdempotencyTests
         foreach (var leaver in (SimulatedNode[])[first, second])
         {
             scenario.Leave(leaver);
-            scenario.RunUntil(() => leaver.Engine!.Admin.HasLeft, "the node has left");
+            scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the node has left");
         }
 
-        Assert.All(Enumerable.Range(1, 6), id => Assert.Equal(RetryKind.Replay, scenario.Execute(last, Write(id, Condition.None)).Retry));
+        Assert.All(
+            Enumerable.Range(1, 6), id => Assert.Equal(RetryKind.Replay, scenario.Execute(last, Write(id, Condition.None)).RetryKind));
         Assert.Equal(["7"], ReadLinearizable(scenario, last, Scenario.SomeKey));
     }
 
@@ -173,13 +175,13 @@ public class IdempotencyTests
             Write(id, Condition.NoValue) with
             {
                 ExpiresAtMs = scenario.Invoke(
-                leader, node => Task.FromResult(node.Engine!.TimeMs!.Value)) + 3_000
+                leader, node => Task.FromResult(node.Engine!.ClusterTimeMs!.Value)) + 3_000
             };
     }
 
     private static WriteKey Write(int id, Condition expected) =>
         WriteKey.Linearizable(Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with
         {
-            Request = new((ulong)id, 1, (ulong)id),
+            IdempotencyIdentity = new((ulong)id, 1, (ulong)id),
         };
 }

@@ -34,7 +34,7 @@ public class LegacyReceiptTests
 
         var retry = scenario.Execute(leader, Write(1, Condition.None));
 
-        Assert.Equal((OperationStatus.Written, RetryKind.Replay), (retry.Status, retry.Retry));
+        Assert.Equal((OperationStatus.Written, RetryKind.Replay), (retry.Status, retry.RetryKind));
         Assert.Equal(["2"], ReadLinearizable(scenario, leader, Scenario.SomeKey));
     }
 
@@ -57,7 +57,7 @@ public class LegacyReceiptTests
         scenario.Execute(leader, Write(3, Condition.AnyValue) with { Value = null });
         var retry = scenario.Execute(leader, Write(1, Condition.NoValue));
 
-        Assert.Equal((OperationStatus.ConditionFailed, RetryKind.Replay), (retry.Status, retry.Retry));
+        Assert.Equal((OperationStatus.ConditionFailed, RetryKind.Replay), (retry.Status, retry.RetryKind));
     }
 
     /// <summary>
@@ -78,5 +78,6 @@ public class LegacyReceiptTests
     }
 
     private static WriteKey Write(ulong id, Condition expected) =>
-        WriteKey.Linearizable(Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with { Request = new(100 + id, 1, id) };
+        WriteKey.Linearizable(
+            Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with { IdempotencyIdentity = new(100 + id, 1, id) };
 }

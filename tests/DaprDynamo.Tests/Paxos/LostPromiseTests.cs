@@ -41,7 +41,7 @@ public class LostPromiseTests
 
         offline.Start();
         scenario.RunUntil(() => StoredRegister.Corrupt != StoredAt(corrupt, Scenario.SomeKey), "the register is restored");
-        Assert.True(RegisterAt(corrupt, Scenario.SomeKey)!.Promised > accepted.Id.Ballot);
+        Assert.True(RegisterAt(corrupt, Scenario.SomeKey)!.PromisedBallot > accepted.Id.Ballot);
         Assert.Equal(["decided"], ReadLinearizable(scenario, other, Scenario.SomeKey));
     }
 

@@ -60,13 +60,13 @@ public class ProposerFaultTests
     [Fact]
     public void Writes_get_unique_dots_even_after_a_ballot_exhausts_its_reserved_dots()
     {
-        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxBatch = 2, DotsPerBallot = 3 } }, nodes: 3);
+        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxOperationsPerProposal = 2, DotsPerBallot = 3 } }, nodes: 3);
 
         var results = Enumerable.Range(0, 10)
             .Select(i => WriteLinearizable(scenario, scenario.PreferenceList[0], TheKey, $"{i}", Condition.None)).ToList();
 
         Assert.Equal(10, results.Select(result => result.Versions.Siblings.Single().Dot).Distinct().Count());
-        Assert.Single(results[^1].Seen.Ranges);
+        Assert.Single(results[^1].CausalContext.Ranges);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public class ProposerFaultTests
         WriteLinearizable(scenario, leader, TheKey, "kept", Condition.None);
         scenario.Run(TimeSpan.FromSeconds(1));
         var stale = RegisterAt(scenario.PreferenceList[2], TheKey)!;
-        var superseded = ProposalOf(stale.Promised, "superseded") with { Id = stale.Committed.Next };
+        var superseded = ProposalOf(stale.PromisedBallot, "superseded") with { Id = stale.LastCommittedProposalId.Next };
         Put(scenario.PreferenceList[2], TheKey, stale with { Accepted = superseded });
         scenario.PreferenceList.Take(2).ToList().ForEach(node => Put(node, TheKey, StoredRegister.Corrupt));
 
@@ -186,7 +186,7 @@ public class ProposerFaultTests
         scenario.RunUntil(() => keys.TrueForAll(key => RegisterAt(other, key)?.Accepted is null), "all proposals are recovered");
 
         Assert.InRange((scenario.Now - startedAt).TotalSeconds, 0, 10);
-        Assert.InRange(keys.Count(key => RegisterAt(other, key)?.Committed.Step > 0), 1_000, 2_000);
+        Assert.InRange(keys.Count(key => RegisterAt(other, key)?.LastCommittedProposalId.Step > 0), 1_000, 2_000);
     }
 
     private static IEnumerable<Key> KeysWithFirstReplica(Scenario scenario, SimulatedNode node) => Enumerable.Range(0, int.MaxValue)

@@ -25,7 +25,7 @@ public class RegisterHandoverTests
         HeartbeatTimeoutMs = 300,
         DownAfterMs = 2_000,
         ExchangeIntervalMs = 5_000,
-        Capacity = new() { PageRecords = 4 },
+        Capacity = new() { MaxRecordsPerPage = 4 },
     };
 
     private static readonly Proposal Accepted = ProposalOf(new Ballot(3, 1), "decided");
@@ -76,7 +76,7 @@ public class RegisterHandoverTests
 
         Assert.All(
             keys.Where(key => scenario.Cluster.View.IsReplica(newcomer.NodeId, key)),
-            key => Assert.Equal(new Ballot(3, 1), RegisterAt(newcomer, key)!.Promised));
+            key => Assert.Equal(new Ballot(3, 1), RegisterAt(newcomer, key)!.PromisedBallot));
         scenario.RunUntil(
             () => scenario.Cluster.Nodes.All(node => keys.All(
                 key => RegisterAt(node, key) is not null == scenario.Cluster.View.IsReplica(node.NodeId, key))),
@@ -131,7 +131,7 @@ public class RegisterHandoverTests
 
     [Theory]
     [InlineData(Feature.ValueFields, true)]
-    [InlineData(MemberRecord.NewestFeature, false)]
+    [InlineData(MemberRecord.NewestFeatureOfThisRelease, false)]
     public void Node_of_a_release_without_Paxos_support_may_not_join(Feature supportedFeature, bool isOlder)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
@@ -140,7 +140,7 @@ public class RegisterHandoverTests
         { NewestSupportedFeature = supportedFeature };
 
         var response = scenario.Invoke(scenario.PreferenceList[0], target => target.Engine!.HandleAsync(
-            new PrepareChange(newcomer, "", IsForced: false) { Epoch = scenario.Cluster.View.Epoch },
+            new PrepareChange(newcomer, "", IsForced: false) { RingEpoch = scenario.Cluster.View.RingEpoch },
             Deadline.Never,
             CancellationToken.None));
 
@@ -153,7 +153,7 @@ public class RegisterHandoverTests
     private static void Leave(Scenario scenario, SimulatedNode leaver)
     {
         scenario.Leave(leaver);
-        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeft, "the node has left");
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the node has left");
         scenario.Destroy(leaver);
     }
 }

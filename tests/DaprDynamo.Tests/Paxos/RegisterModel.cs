@@ -75,14 +75,14 @@ internal sealed class RegisterModel(int seed)
             return;
         }
 
-        var ballot = new Ballot(Math.Max(proposer.HighestSeenBallotNumber, own.Register.Promised.Number) + 1, ++_lastId);
+        var ballot = new Ballot(Math.Max(proposer.HighestSeenBallotNumber, own.Register.PromisedBallot.Number) + 1, ++_lastId);
         proposer.LastProposalId = null;
         proposer.MergedRecord = own.Record;
         proposer.Round = new();
         var promises = new Dictionary<string, Register>();
         SendToAll(proposer, proposer.Round, replica =>
         {
-            proposer.HighestSeenBallotNumber = Math.Max(proposer.HighestSeenBallotNumber, replica.Register.Promised.Number);
+            proposer.HighestSeenBallotNumber = Math.Max(proposer.HighestSeenBallotNumber, replica.Register.PromisedBallot.Number);
             if (replica.Register.Promise(ballot) is not { } promised)
             {
                 return null;
@@ -124,7 +124,7 @@ internal sealed class RegisterModel(int seed)
             var accepted = isStale ? null : replica.Register.Accept(proposal);
             if (accepted is null)
             {
-                proposer.HighestSeenBallotNumber = Math.Max(proposer.HighestSeenBallotNumber, replica.Register.Promised.Number);
+                proposer.HighestSeenBallotNumber = Math.Max(proposer.HighestSeenBallotNumber, replica.Register.PromisedBallot.Number);
                 return null;
             }
 
@@ -194,7 +194,7 @@ internal sealed class RegisterModel(int seed)
                 }
 
                 replica.Register = replica.Register.InvalidateBallots();
-                invalidatedUpTo = Math.Max(invalidatedUpTo, replica.Register.Promised.Number);
+                invalidatedUpTo = Math.Max(invalidatedUpTo, replica.Register.PromisedBallot.Number);
                 var isFirstConfirmation = confirmed.Add(replica);
                 if (!isFirstConfirmation || confirmed.Count < Count)
                 {
@@ -247,7 +247,7 @@ internal sealed class RegisterModel(int seed)
                 Array.ForEach(_proposers, proposer => proposer.Round = activeRounds.Contains(proposer.Round) ? new() : proposer.Round);
             }
 
-            var last = isDiskLost ? Ballot.None : Ballot.HighestWithNumber(others.Max(other => other.Register.Promised.Number) + 1);
+            var last = isDiskLost ? Ballot.None : Ballot.HighestWithNumber(others.Max(other => other.Register.PromisedBallot.Number) + 1);
             _inFlight.AddRange(others.ToList().Select(other => Once(() => Copy(other, last))));
         }));
 
@@ -259,7 +259,7 @@ internal sealed class RegisterModel(int seed)
                 {
                     // The source replica rejected the ballot, because it has promised a higher one in the meantime. Retry copying its Paxos
                     // state with a ballot above that promise.
-                    _inFlight.Add(Once(() => Copy(other, Ballot.HighestWithNumber(other.Register.Promised.Number + 1))));
+                    _inFlight.Add(Once(() => Copy(other, Ballot.HighestWithNumber(other.Register.PromisedBallot.Number + 1))));
                     return;
                 }
 

@@ -22,10 +22,10 @@ internal static class RegisterSamples
         from epoch in Gen.Choose(0, 3)
         select new Register
         {
-            Promised = hasAccepted && accepted.Ballot > promised ? accepted.Ballot : promised,
-            Committed = committed,
+            PromisedBallot = hasAccepted && accepted.Ballot > promised ? accepted.Ballot : promised,
+            LastCommittedProposalId = committed,
             Accepted = hasAccepted && accepted > committed ? ProposalOf(accepted) : null,
-            ActorEpoch = (ulong)epoch,
+            LocalActorEpoch = (ulong)epoch,
             Receipts = [.. Enumerable.Range(0, (int)((3 * committed.Ballot.Number) + committed.Step)).Select(ReceiptOf)],
         }).ToArbitrary();
 

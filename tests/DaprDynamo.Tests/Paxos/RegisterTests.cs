@@ -24,15 +24,15 @@ public class RegisterTests
                 register.Promise(ballot), register.Accept(proposal), register.Commit(proposal.Id, proposal.Receipts), register.Merge(other),
                 register.InvalidateBallots(),
             ];
-            return after.All(next => next is null || next.Promised >= register.Promised)
-                && (register.Promise(ballot) is null) == (ballot < register.Promised);
+            return after.All(next => next is null || next.PromisedBallot >= register.PromisedBallot)
+                && (register.Promise(ballot) is null) == (ballot < register.PromisedBallot);
         }).QuickCheckThrowOnFailure();
 
     [Fact]
     public void Only_the_promised_ballot_is_accepted() =>
         Prop.ForAll(Registers(), Ballots().ToArbitrary(), (register, ballot) =>
             register.Accept(ProposalOf(new ProposalId(ballot, 9))) is null
-                == (ballot != register.Promised || ballot < register.Committed.Ballot)).QuickCheckThrowOnFailure();
+                == (ballot != register.PromisedBallot || ballot < register.LastCommittedProposalId.Ballot)).QuickCheckThrowOnFailure();
 
     [Fact]
     public void Older_proposal_of_the_same_ballot_is_rejected()
@@ -51,7 +51,7 @@ public class RegisterTests
         Assert.Equal(new(First, 2), register.Commit(new(First, 1), []).Accepted!.Id);
         Assert.Null(register.Commit(new(First, 2), []).Accepted);
         Assert.Null(register.Commit(new(Second, 1), []).Accepted);
-        Assert.Equal(new(Second, 1), register.Commit(new(Second, 1), []).Commit(new(First, 1), []).Committed);
+        Assert.Equal(new(Second, 1), register.Commit(new(Second, 1), []).Commit(new(First, 1), []).LastCommittedProposalId);
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public class RegisterTests
     [Fact]
     public void Merge_is_commutative_associative_and_idempotent() =>
         Prop.ForAll(Registers(), Registers(), Registers(), (a, b, c) =>
-            AreSame(a.Merge(b) with { ActorEpoch = 0 }, b.Merge(a) with { ActorEpoch = 0 })
+            AreSame(a.Merge(b) with { LocalActorEpoch = 0 }, b.Merge(a) with { LocalActorEpoch = 0 })
             && AreSame(a.Merge(b).Merge(c), a.Merge(b.Merge(c)))
             && AreSame(a.Merge(a), a)
             && AreSame(a.Merge(b).Merge(b), a.Merge(b))).QuickCheckThrowOnFailure();
@@ -87,9 +87,10 @@ public class RegisterTests
         Prop.ForAll(Registers(), Registers(), (a, b) =>
         {
             var both = a.Merge(b);
-            return both.ActorEpoch == a.ActorEpoch
-                && ((Register[])[a, b]).All(one => both.Promised >= one.Promised && both.Committed >= one.Committed
-                    && (one.Accepted is null || both.Accepted?.Id >= one.Accepted.Id || both.Committed >= one.Accepted.Id)
+            return both.LocalActorEpoch == a.LocalActorEpoch
+                && ((Register[])[a, b])
+                    .All(one => both.PromisedBallot >= one.PromisedBallot && both.LastCommittedProposalId >= one.LastCommittedProposalId
+                    && (one.Accepted is null || both.Accepted?.Id >= one.Accepted.Id || both.LastCommittedProposalId >= one.Accepted.Id)
                     && one.Receipts.All(both.Receipts.Contains));
         }).QuickCheckThrowOnFailure();
 
@@ -129,8 +130,8 @@ public class RegisterTests
         {
             var read = RegisterCodec.Decode(RegisterCodec.Encode(register));
             return AreSame(read, register)
-                && (read.Promised, read.Committed, read.ActorEpoch, read.Accepted?.Id)
-                    == (register.Promised, register.Committed, register.ActorEpoch, register.Accepted?.Id)
+                && (read.PromisedBallot, read.LastCommittedProposalId, read.LocalActorEpoch, read.Accepted?.Id)
+                    == (register.PromisedBallot, register.LastCommittedProposalId, register.LocalActorEpoch, register.Accepted?.Id)
                 && read.Receipts.SequenceEqual(register.Receipts)
                 && (read.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty)
                     .Equals(register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty);

@@ -34,7 +34,7 @@ public class RenewalRaceTests
         var replicas = scenario.Cluster.View.PreferenceListOf(key).ReplicaIds.Select(scenario.NodeOf).ToList();
         var leader = replicas[0];
         var slow = replicas[1];
-        var expiryMs = scenario.Invoke(leader, node => Task.FromResult(node.Engine!.TimeMs!.Value)) + TtlMs;
+        var expiryMs = scenario.Invoke(leader, node => Task.FromResult(node.Engine!.ClusterTimeMs!.Value)) + TtlMs;
         var create = WriteKey.Linearizable(key, null, "1"u8.ToArray(), Condition.NoValue);
         var held = IfMatch(scenario.Execute(leader, create with { ExpiresAtMs = expiryMs }));
         var restoreSpeed = scenario.Cluster.Network.Conditions.AddLatency(slow.NodeId, TimeSpan.FromMilliseconds(20));
@@ -69,7 +69,7 @@ public class RenewalRaceTests
         async Task ExecuteAsync()
         {
             // Wait in small steps, because heartbeats adjust the cluster time and a single long delay could end early.
-            while (node.Engine!.TimeMs < atMs)
+            while (node.Engine!.ClusterTimeMs < atMs)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(1), node.Clock!);
             }

@@ -49,7 +49,8 @@ internal static class StoredRegisters
     /// <summary>Sends a node a prepare request for <see cref="Scenario.SomeKey"/>, as a proposer would.</summary>
     internal static PeerResponse SendPrepare(Scenario scenario, SimulatedNode node, Ballot ballot) =>
         scenario.Invoke(node, target => target.Engine!.HandleAsync(
-            new PrepareRequest(Scenario.SomeKey, ballot) { Epoch = scenario.Cluster.View.Epoch }, Deadline.Never, CancellationToken.None));
+            new PrepareRequest(Scenario.SomeKey, ballot) { RingEpoch = scenario.Cluster.View.RingEpoch }, Deadline.Never,
+            CancellationToken.None));
 
     /// <summary>Runs a linearizable write.</summary>
     internal static OperationResult WriteLinearizable(Scenario scenario, SimulatedNode at, Key key, string value, Condition condition) =>

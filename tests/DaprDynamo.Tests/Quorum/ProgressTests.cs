@@ -96,7 +96,7 @@ public class ProgressTests
     [Fact]
     public void Empty_responses_of_fallbacks_alone_do_not_complete_a_read()
     {
-        var read = ReadProgress.Start(3, 2).WithFallback().WithFallback()
+        var read = ReadProgress.Start(3, 2).WithFallbackCandidateAdded().WithFallbackCandidateAdded()
             .WithFailure("a").WithFailure("b")
             .WithResponse(Fallback("d", DottedVersionVectorSet.Empty)).WithResponse(Fallback("e", DottedVersionVectorSet.Empty));
 
@@ -108,7 +108,7 @@ public class ProgressTests
     [Fact]
     public void Fallback_node_counts_towards_the_read_quorum_but_gets_no_read_repair()
     {
-        var read = ReadProgress.Start(3, 2).WithFallback().WithResponse(Fallback("d", Old)).WithResponse(Replica("c", New));
+        var read = ReadProgress.Start(3, 2).WithFallbackCandidateAdded().WithResponse(Fallback("d", Old)).WithResponse(Replica("c", New));
 
         Assert.Equal((QuorumVerdict.Reached, New), (read.Verdict, read.MergedRecord));
         Assert.Empty(read.StaleReplicaIds);

@@ -117,7 +117,7 @@ public class BatchTests
         away.Crash();
         RequireAll(
             OperationStatus.Written,
-            Execute(scenario, at, Keys.Zip(created, (key, result) => WriteKey.Put(key, null, "2"u8.ToArray(), result.Seen))));
+            Execute(scenario, at, Keys.Zip(created, (key, result) => WriteKey.Put(key, null, "2"u8.ToArray(), result.CausalContext))));
         away.Start();
         scenario.RunUntil(() => away.Engine is { NotServingReason: null }, "the node serves");
 
@@ -137,7 +137,8 @@ public class BatchTests
         {
             var at = scenario.Cluster.Nodes[round % 5];
             written = Execute(
-                scenario, at, Keys.Zip(written, (key, last) => WriteKey.Put(key, null, Encoding.UTF8.GetBytes($"{round}"), last.Seen)));
+                scenario, at,
+                Keys.Zip(written, (key, last) => WriteKey.Put(key, null, Encoding.UTF8.GetBytes($"{round}"), last.CausalContext)));
             RequireAll(OperationStatus.Written, written);
             Assert.All(
                 Execute(scenario, scenario.Cluster.Nodes[(round + 1) % 5], Keys.Select(Read)),

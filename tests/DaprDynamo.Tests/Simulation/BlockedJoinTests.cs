@@ -35,7 +35,7 @@ public class BlockedJoinTests
         var leaver = scenario.Cluster.Nodes[3];
         scenario.Leave(leaver);
 
-        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeft, "the member has left");
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the member has left");
     }
 
     private static SimulatedNode StartImpossibleReplacement(Scenario scenario)
@@ -47,5 +47,5 @@ public class BlockedJoinTests
     }
 
     private static bool IsReady(Scenario scenario, SimulatedNode node) =>
-        scenario.Cluster.View.Members.GetValueOrDefault(node.NodeId) is { State: MemberState.Ready, Phase: ChangePhase.None };
+        scenario.Cluster.View.Members.GetValueOrDefault(node.NodeId) is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
 }

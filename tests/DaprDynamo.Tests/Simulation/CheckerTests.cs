@@ -118,7 +118,7 @@ public class CheckerTests
         var put = run.Put(VersionVector.Empty, Second);
         put.Result = put.Result! with
         {
-            Seen = HandMadeRun.Context(First, Second),
+            CausalContext = HandMadeRun.Context(First, Second),
             Versions = HandMadeRun.Record(VersionVector.Empty, (First, 1), (Second, 2)),
         };
 

@@ -77,12 +77,12 @@ public class ClockJumpTests
     private static void WriteOnceClusterTimeIsKnown(Scenario scenario, SimulatedNode at)
     {
         var startedAt = scenario.Now;
-        var nowMs = at.Engine!.TimeMs;
+        var nowMs = at.Engine!.ClusterTimeMs;
         while (nowMs is null)
         {
             Assert.True(scenario.Now - startedAt < TwoHeartbeats, "The node has not recovered the time.");
             scenario.Run(TimeSpan.FromMilliseconds(1));
-            nowMs = at.Engine!.TimeMs;
+            nowMs = at.Engine!.ClusterTimeMs;
         }
 
         var create = WriteKey.Create(Scenario.SomeKey, null, "1"u8.ToArray()) with { ExpiresAtMs = nowMs.Value + 60_000 };

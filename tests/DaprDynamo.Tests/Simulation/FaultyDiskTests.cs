@@ -35,7 +35,7 @@ public class FaultyDiskTests
             Assert.Equal(OperationStatus.Written, Overwrite(scenario, node).Status);
             var read = scenario.Execute(node, new ReadKey(Scenario.SomeKey, null) { IsLinearizable = true });
             Assert.Equal(OperationStatus.Found, read.Status);
-            Assert.Equal(OperationStatus.Written, scenario.Put(node, "unconditional", read.Seen).Status);
+            Assert.Equal(OperationStatus.Written, scenario.Put(node, "unconditional", read.CausalContext).Status);
         }
 
         Inject(faulty, DiskState.Healthy);
@@ -84,7 +84,7 @@ public class FaultyDiskTests
 
         for (var i = 0; i < 40; i++)
         {
-            scenario.Put(scenario.PreferenceList[1], "value", scenario.Get(scenario.PreferenceList[1]).Seen);
+            scenario.Put(scenario.PreferenceList[1], "value", scenario.Get(scenario.PreferenceList[1]).CausalContext);
             scenario.Run(TimeSpan.FromMilliseconds(500));
             Assert.Null(slow.Engine!.NotReadyReason);
         }

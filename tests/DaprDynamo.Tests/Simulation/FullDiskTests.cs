@@ -21,7 +21,7 @@ public class FullDiskTests
 
         foreach (var (asked, value) in new[] { (full, "at the full one"), (outsider, "passed on") })
         {
-            var written = scenario.Put(asked, value, scenario.Get(asked).Seen);
+            var written = scenario.Put(asked, value, scenario.Get(asked).CausalContext);
             Assert.Equal(OperationStatus.Written, written.Status);
             Assert.DoesNotContain(full.NodeId, written.Responders);
         }
@@ -49,14 +49,14 @@ public class FullDiskTests
             each.Disk.IsFull = true;
         }
 
-        Assert.Equal(OperationStatus.StoreFull, scenario.Put(node, "after", read.Seen).Status);
+        Assert.Equal(OperationStatus.StoreFull, scenario.Put(node, "after", read.CausalContext).Status);
 
         foreach (var each in scenario.PreferenceList)
         {
             each.Disk.IsFull = false;
         }
 
-        Assert.Equal(OperationStatus.Written, scenario.Put(node, "after", read.Seen).Status);
+        Assert.Equal(OperationStatus.Written, scenario.Put(node, "after", read.CausalContext).Status);
         Assert.Equal(["after"], Scenario.ValuesOf(scenario.Get(node).Versions));
     }
 }

@@ -53,7 +53,7 @@ internal sealed class HandMadeRun
         {
             End(entry, new OperationResult(OperationStatus.Written, "node-1")
             {
-                Seen = context.With(given),
+                CausalContext = context.With(given),
                 Versions = Record(context, (given, entry.Number)),
             });
         }
@@ -64,14 +64,15 @@ internal sealed class HandMadeRun
     internal HistoryEntry Delete(VersionVector context)
     {
         var entry = Begin("client-1", WriteKey.Delete(SomeKey, null, context));
-        return End(entry, new OperationResult(OperationStatus.Deleted, "node-1") { Seen = context, Versions = Record(context) });
+        return End(entry, new OperationResult(OperationStatus.Deleted, "node-1") { CausalContext = context, Versions = Record(context) });
     }
 
     internal HistoryEntry Read(DottedVersionVectorSet found, string client = "client-2")
     {
         var status = found.IsLive ? OperationStatus.Found : OperationStatus.NotFound;
         return End(
-            Begin(client, new ReadKey(SomeKey, null)), new OperationResult(status, "node-2") { Versions = found, Seen = found.Context });
+            Begin(client, new ReadKey(SomeKey, null)),
+            new OperationResult(status, "node-2") { Versions = found, CausalContext = found.Context });
     }
 
     /// <summary>Adds a linearizable write.</summary>
@@ -85,7 +86,7 @@ internal sealed class HandMadeRun
         var record = Record(before, (dot, entry.Number));
         Registers.RecordProposal(SomeKey, record);
         return isAcknowledged
-            ? End(entry, new OperationResult(OperationStatus.Written, "node-1") { Seen = record.Context, Versions = record })
+            ? End(entry, new OperationResult(OperationStatus.Written, "node-1") { CausalContext = record.Context, Versions = record })
             : entry;
     }
 
@@ -93,12 +94,12 @@ internal sealed class HandMadeRun
         Begin("client-2", new ReadKey(SomeKey, null) { IsLinearizable = true }),
         new OperationResult(
             found.IsLive ? OperationStatus.Found : OperationStatus.NotFound, "node-2")
-        { Versions = found, Seen = found.Context });
+        { Versions = found, CausalContext = found.Context });
 
     /// <summary>Adds a conditional write that failed, and whose response reported the given record.</summary>
     internal HistoryEntry AddFailedConditionalWrite(Condition expected, DottedVersionVectorSet found) => End(
         Begin("client-2", WriteKey.Linearizable(SomeKey, null, HistoryEntry.ValueOf(_history.Count + 1), expected)),
-        new OperationResult(OperationStatus.ConditionFailed, "node-2") { Versions = found, Seen = found.Context });
+        new OperationResult(OperationStatus.ConditionFailed, "node-2") { Versions = found, CausalContext = found.Context });
 
     /// <summary>
     /// The Paxos proposals that the checkers treat as having been stored on the nodes' disks during this hand-written run.
@@ -172,7 +173,7 @@ internal sealed class HandMadeRun
     private HistoryEntry End(HistoryEntry entry, OperationResult result)
     {
         entry.IsServedByPrimaries = IsServedByPrimaries;
-        entry.Result = result with { RequiredResponses = 2, Replicas = 3 };
+        entry.Result = result with { RequiredResponses = 2, ReplicaCount = 3 };
         entry.CompletedAt = entry.InvokedAt + TimeSpan.FromMilliseconds(500);
         return entry;
     }

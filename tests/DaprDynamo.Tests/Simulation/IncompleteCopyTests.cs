@@ -30,7 +30,7 @@ public class IncompleteCopyTests
         var newOwner = RemoveOwnerWhileAnotherIsDown(scenario, away, dead, at: left);
         Assert.Equal((true, false), (HasCompleteCopy(left), HasCompleteCopy(newOwner)));
         scenario.Run(TimeSpan.FromSeconds(1));
-        Assert.Equal(away.NodeId, Assert.Single(left.Engine!.Admin.GetStatus(newOwner.NodeId)!.AwaitedOwners));
+        Assert.Equal(away.NodeId, Assert.Single(left.Engine!.Admin.GetStatus(newOwner.NodeId)!.PreviousOwnersToCopyFrom));
 
         newOwner.Crash();
         newOwner.Start();
@@ -69,7 +69,7 @@ public class IncompleteCopyTests
         scenario.Run(TimeSpan.FromSeconds(5));
         lost.Start();
         scenario.RunUntil(
-            () => lost.Engine is { NotServingReason: null } engine && engine.Admin.GetStatus(lost.NodeId)!.IncompletePartitions > 0,
+            () => lost.Engine is { NotServingReason: null } engine && engine.Admin.GetStatus(lost.NodeId)!.IncompletePartitionCount > 0,
             "the node has copied from the live owner");
         Assert.False(HasCompleteCopy(lost));
 

@@ -49,12 +49,12 @@ public class JoiningNodeTests
         member.Disk.IsFull = true;
         var newcomer = scenario.Join();
         scenario.Run(TimeSpan.FromSeconds(30));
-        Assert.Equal(ChangePhase.Copying, newcomer.Engine!.Membership.Current.Members[newcomer.NodeId].Phase);
-        Assert.Contains("failed to save the ring change", newcomer.Engine!.Admin.ChangeWaitReason, StringComparison.Ordinal);
+        Assert.Equal(ChangePhase.Copying, newcomer.Engine!.Membership.Current.Members[newcomer.NodeId].RingChangePhase);
+        Assert.Contains("failed to save the ring change", newcomer.Engine!.Admin.RingChangeWaitReason, StringComparison.Ordinal);
 
         member.Disk.IsFull = false;
         scenario.RunUntil(
-            () => newcomer.Engine!.Membership.Current.Members[newcomer.NodeId] is { State: MemberState.Ready, Phase: ChangePhase.None },
+            () => newcomer.Engine!.Membership.Current.Members[newcomer.NodeId] is { State: MemberState.Ready, RingChangePhase: ChangePhase.None },
             "the newcomer is ready");
     }
 }

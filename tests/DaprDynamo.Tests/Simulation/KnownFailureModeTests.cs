@@ -30,18 +30,18 @@ public class KnownFailureModeTests
         using var scenario = Scenario.Start(Engine, nodes: 6);
         var primaries = scenario.PreferenceList.Take(3).ToList();
         var fallback = scenario.PreferenceList[4];
-        var clock = scenario.Put(primaries[0], "0", VersionVector.Empty).Seen;
+        var clock = scenario.Put(primaries[0], "0", VersionVector.Empty).CausalContext;
         for (var round = 1; round <= 15; round++)
         {
             primaries.ForEach(node => node.Crash());
-            clock = Written(scenario.Put(fallback, $"{round} by a fallback", clock)).Seen;
-            clock = Written(scenario.Put(scenario.PreferenceList[3], $"{round} by another", clock)).Seen;
+            clock = Written(scenario.Put(fallback, $"{round} by a fallback", clock)).CausalContext;
+            clock = Written(scenario.Put(scenario.PreferenceList[3], $"{round} by another", clock)).CausalContext;
             primaries.ForEach(node => node.Start());
             scenario.RunUntil(() => scenario.Cluster.AllUp && scenario.IsConverged(Scenario.SomeKey), "the hints are delivered");
 
             var read = scenario.Get(primaries[round % 3]);
             Assert.Equal([$"{round} by another"], Scenario.ValuesOf(read.Versions));
-            clock = read.Seen;
+            clock = read.CausalContext;
         }
     }
 
@@ -62,7 +62,7 @@ public class KnownFailureModeTests
         absent.Start();
         scenario.RunUntil(() => !Scenario.StoredAt(absent).IsEmpty, "anti-entropy brings the absent replica up to date");
 
-        Assert.Equal(OperationStatus.Deleted, scenario.Delete(coordinator, written.Seen).Status);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(coordinator, written.CausalContext).Status);
         scenario.Run(LongAfterReaping);
         Assert.All(scenario.PreferenceList.Take(3), node => Assert.True(Scenario.StoredAt(node).IsTombstone));
         Assert.True(
@@ -88,7 +88,7 @@ public class KnownFailureModeTests
         var absent = scenario.PreferenceList[2];
         var written = Written(scenario.Put(coordinator, "first life", VersionVector.Empty, quorum: 3));
         absent.Crash();
-        Assert.Equal(OperationStatus.Deleted, scenario.Delete(coordinator, written.Seen).Status);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(coordinator, written.CausalContext).Status);
         absent.Start();
         scenario.RunUntil(
             () => Everywhere(scenario, node => Scenario.StoredAt(node).IsEmpty && Scenario.CountHintsAt(node) == 0),
@@ -148,7 +148,7 @@ public class KnownFailureModeTests
         var clock = VersionVector.Empty;
         for (var number = 0; number < 5; number++)
         {
-            clock = Written(scenario.Put(node, $"before {number}", clock)).Seen;
+            clock = Written(scenario.Put(node, $"before {number}", clock)).CausalContext;
         }
 
         node.LoseDisk();
@@ -176,7 +176,7 @@ public class KnownFailureModeTests
             var written = Written(scenario.Put(coordinator, $"life {life}", VersionVector.Empty));
             var dot = Assert.Single(written.Versions.Siblings).Dot;
             Assert.True(actors.Add(dot.Actor), $"{dot} reuses an actor.");
-            Assert.Equal(OperationStatus.Deleted, scenario.Delete(coordinator, written.Seen).Status);
+            Assert.Equal(OperationStatus.Deleted, scenario.Delete(coordinator, written.CausalContext).Status);
             scenario.RunUntil(() => Everywhere(scenario, node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
         }
     }
@@ -190,10 +190,10 @@ public class KnownFailureModeTests
     {
         using var scenario = Scenario.Start(Engine);
         var coordinator = scenario.PreferenceList[0];
-        var clock = Written(scenario.Put(coordinator, "at noon", VersionVector.Empty)).Seen;
+        var clock = Written(scenario.Put(coordinator, "at noon", VersionVector.Empty)).CausalContext;
 
         coordinator.WallClock.Skew = -TimeSpan.FromHours(5);
-        clock = Written(scenario.Put(coordinator, "in the morning", clock)).Seen;
+        clock = Written(scenario.Put(coordinator, "in the morning", clock)).CausalContext;
         Assert.All(scenario.PreferenceList, node => Assert.Equal(["in the morning"], Scenario.ValuesOf(scenario.Get(node).Versions)));
 
         coordinator.WallClock.Skew = -TimeSpan.FromHours(9);

@@ -97,7 +97,7 @@ public class LastCopyTests
     private static void Leave(Scenario scenario, SimulatedNode node)
     {
         scenario.Leave(node);
-        scenario.RunUntil(() => node.Engine!.Admin.HasLeft, $"{node.NodeId} has left");
+        scenario.RunUntil(() => node.Engine!.Admin.HasLeftCluster, $"{node.NodeId} has left");
         scenario.Destroy(node);
     }
 }

@@ -31,7 +31,7 @@ public class LeavingFallbackTests
         Assert.Equal(1, Scenario.CountHintsAt(fallback));
 
         scenario.Leave(fallback);
-        scenario.RunUntil(() => fallback.Engine!.Admin.HasLeft, "it has left");
+        scenario.RunUntil(() => fallback.Engine!.Admin.HasLeftCluster, "it has left");
         scenario.Destroy(fallback);
 
         Assert.Equal(

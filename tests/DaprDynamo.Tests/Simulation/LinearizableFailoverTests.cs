@@ -110,7 +110,7 @@ public class LinearizableFailoverTests
         var first = Write(scenario, leader, "first", Condition.NoValue);
         scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
         scenario.Run(TimeSpan.FromSeconds(2));
-        Assert.Equal(OperationStatus.Written, scenario.Put(other, "plain", first.Seen).Status);
+        Assert.Equal(OperationStatus.Written, scenario.Put(other, "plain", first.CausalContext).Status);
         Assert.Equal(["plain"], Scenario.ValuesOf(Read(scenario, other).Versions));
 
         Assert.Equal(OperationStatus.QuorumNotReached, Write(scenario, leader, "overwrites", Condition.None).Status);

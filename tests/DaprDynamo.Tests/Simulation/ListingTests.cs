@@ -75,7 +75,7 @@ public class ListingTests
         var partition = scenario.Cluster.Settings.Space.PartitionOf(Scenario.SomeKey);
 
         var page = List(scenario, scenario.PreferenceList[2], null, 60, ScanEffort.Thorough);
-        Assert.Contains(partition, page.UncertainPartitions);
+        Assert.Contains(partition, page.PartitionsBelowReadQuorum);
         Assert.DoesNotContain(partition, page.MissingPartitions);
 
         // A listing with the lowest effort (quick), which is meant for browsing, must also return all keys.
@@ -94,7 +94,7 @@ public class ListingTests
         var listsOfJoin = ListWhileChanging(scenario, () => newcomer.IsUp && scenario.Cluster.IsRingStable, watched, newcomer);
         scenario.Leave(scenario.Cluster.Nodes[0]);
         var leaver = scenario.Cluster.Nodes[0];
-        var listsOfLeave = ListWhileChanging(scenario, () => leaver.Engine!.Admin.HasLeft, watched, newcomer);
+        var listsOfLeave = ListWhileChanging(scenario, () => leaver.Engine!.Admin.HasLeftCluster, watched, newcomer);
 
         Assert.True(listsOfJoin > 3 && listsOfLeave > 3, $"{listsOfJoin} lists while one joined, {listsOfLeave} while one left");
     }
@@ -128,7 +128,7 @@ public class ListingTests
         do
         {
             var page = List(scenario, at, after, limit, ScanEffort.Thorough);
-            Assert.Empty(page.UncertainPartitions);
+            Assert.Empty(page.PartitionsBelowReadQuorum);
             Assert.InRange(page.Keys.Length, 0, limit);
             all.AddRange(page.Keys.Select(listed => listed.Key));
             after = page.ContinueAfter;

@@ -43,13 +43,14 @@ public class MembershipTests
                     && newcomer.Engine!.Membership.Current.Members.GetValueOrDefault(newcomer.NodeId) is
                     {
                         State: MemberState.Ready,
-                        Phase: ChangePhase.None,
+                        RingChangePhase: ChangePhase.None,
                     };
             },
             "the newcomer is ready");
 
         Assert.Contains(seen, progress => progress.PartitionsDone > 0 && progress.PartitionsDone < progress.PartitionsTotal);
-        Assert.Contains(seen, progress => progress is { SizeBytesDone: > 0, BytesPerSecond: > 0, SizeBytesTotal: > 0, SecondsLeft: >= 0 });
+        Assert.Contains(
+            seen, progress => progress is { SizeBytesDone: > 0, BytesPerSecond: > 0, EstimatedTotalSizeBytes: > 0, SecondsLeft: >= 0 });
         Assert.Equal(seen.Select(progress => progress.PartitionsDone).Order(), seen.Select(progress => progress.PartitionsDone));
         Assert.Equal(seen.Select(progress => progress.SizeBytesDone).Order(), seen.Select(progress => progress.SizeBytesDone));
         Assert.Single(seen.Select(progress => progress.PartitionsTotal).Distinct());

@@ -50,7 +50,7 @@ public class MissedRingChangeTests
 
         scenario.Leave(away);
         heal();
-        scenario.RunUntil(() => away.Engine!.Admin.HasLeft, "it has left");
+        scenario.RunUntil(() => away.Engine!.Admin.HasLeftCluster, "it has left");
         scenario.Destroy(away);
 
         Assert.All(

@@ -45,7 +45,7 @@ public class NodeReadinessTests
             scenario.RunUntil(() => joiners.Exists(IsReady), "another node is ready");
             var ready = joiners.Find(IsReady)!;
             var own = ready.Engine!.Membership.Current.Members[ready.NodeId];
-            Assert.Equal((MemberState.Ready, ChangePhase.None), (own.State, own.Phase));
+            Assert.Equal((MemberState.Ready, ChangePhase.None), (own.State, own.RingChangePhase));
             joiners.Remove(ready);
         }
     }

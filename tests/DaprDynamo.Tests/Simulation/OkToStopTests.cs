@@ -147,7 +147,7 @@ public class OkToStopTests
 
         Assert.All([leaver, other], node => Assert.Equal(Safety.Unsafe, Check(scenario, node).Stop.Safety));
 
-        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeft, "the node has left");
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the node has left");
         Assert.Equal(new StopReport(StopVerdict.Safe, StopVerdict.Safe), Check(scenario, leaver));
     }
 
@@ -156,7 +156,7 @@ public class OkToStopTests
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var view = scenario.Cluster.View;
-        var withoutHealth = new Pong(default, new MemberStatus(view.Digest, 0, 0, 0, TransferProgress.None));
+        var withoutHealth = new Pong(default, new MemberStatus(view.MembershipDigest, 0, 0, 0, TransferProgress.None));
         var rules = new StopRules(view, "node-1", new Dictionary<string, PeerSafety>(StringComparer.Ordinal)
         {
             ["node-2"] = new(Safety.Safe),

@@ -64,7 +64,7 @@ public class PartialFailureTests
         // Write and delete a second value on the fallback nodes. The resulting tombstone does not cover the first value, which only the
         // unreachable replicas hold. The fallbacks must therefore not report the key as absent.
         var own = Written(scenario.Put(at, "written meanwhile", VersionVector.Empty));
-        Assert.Equal(OperationStatus.Deleted, scenario.Delete(at, own.Seen).Status);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(at, own.CausalContext).Status);
         var deleted = scenario.Delete(at);
 
         Assert.Equal((OperationStatus.QuorumNotReached, true), (deleted.Status, deleted.HadNoEffect));

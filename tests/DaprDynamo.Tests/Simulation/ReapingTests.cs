@@ -66,7 +66,7 @@ public class ReapingTests
     [Fact]
     public void Tombstones_that_overflow_the_reaping_queue_are_still_reaped()
     {
-        var few = new CapacityLimits { Tombstones = 8, WaitingTombstones = 20, PageRecords = 4 };
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 8, MaxQueuedTombstones = 20, MaxRecordsPerPage = 4 };
         using var scenario = Scenario.Start(Engine with { Capacity = few }, nodes: 3);
         DeleteAll(scenario, ManyKeys.Of(400));
 
@@ -82,7 +82,7 @@ public class ReapingTests
         DeleteAll(scenario, ManyKeys.Of(100));
         var leaver = scenario.Cluster.Nodes[0];
         scenario.Leave(leaver);
-        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeft, "it has left");
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "it has left");
         scenario.Destroy(leaver);
 
         scenario.Run(2 * Grace + TimeSpan.FromSeconds(10));
@@ -110,7 +110,7 @@ public class ReapingTests
         {
             var at = scenario.Cluster.Nodes[i % scenario.Cluster.Nodes.Count];
             var put = scenario.Execute(at, WriteKey.Put(key, 3, "x"u8.ToArray(), VersionVector.Empty));
-            Assert.Equal(OperationStatus.Deleted, scenario.Execute(at, WriteKey.Delete(key, 3, put.Seen)).Status);
+            Assert.Equal(OperationStatus.Deleted, scenario.Execute(at, WriteKey.Delete(key, 3, put.CausalContext)).Status);
         }
     }
 

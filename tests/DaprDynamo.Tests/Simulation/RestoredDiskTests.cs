@@ -31,13 +31,13 @@ public class RestoredDiskTests
     {
         using var scenario = Scenario.Start(Engine);
         var node = scenario.PreferenceList[0];
-        var clock = Written(scenario.Put(node, "before", VersionVector.Empty)).Seen;
+        var clock = Written(scenario.Put(node, "before", VersionVector.Empty)).CausalContext;
         var copy = BackUpDiskWhileStopped(scenario, node);
-        var generation = copy.Generation;
+        var generation = copy.StorageGeneration;
         Written(scenario.Put(node, "after the copy", clock));
 
         Restore(scenario, node, copy);
-        Assert.NotEqual(generation, node.Disk.DurableStore.Generation);
+        Assert.NotEqual(generation, node.Disk.DurableStore.StorageGeneration);
         Written(scenario.Put(node, "by the earlier clock", clock));
         scenario.RunUntil(() => scenario.IsConverged(Scenario.SomeKey), "the replicas converge");
 
@@ -51,7 +51,7 @@ public class RestoredDiskTests
     {
         using var scenario = Scenario.Start(Engine);
         var node = scenario.PreferenceList[0];
-        var clock = Written(scenario.Put(node, "deleted later", VersionVector.Empty, quorum: 3)).Seen;
+        var clock = Written(scenario.Put(node, "deleted later", VersionVector.Empty, quorum: 3)).CausalContext;
         var copy = BackUpDiskWhileStopped(scenario, node);
         Assert.Equal(OperationStatus.Deleted, scenario.Delete(scenario.PreferenceList[1], clock).Status);
         scenario.RunUntil(() => scenario.Cluster.Nodes.All(other => Scenario.StoredAt(other).IsEmpty), "the tombstone is reaped");
@@ -82,13 +82,13 @@ public class RestoredDiskTests
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var node = scenario.PreferenceList[0];
-        var generation = node.Disk.DurableStore.Generation;
+        var generation = node.Disk.DurableStore.StorageGeneration;
         scenario.Cluster.Nodes.ToList().ForEach(other => other.Crash());
         node.Start();
         scenario.RunUntil(() => AreServing([node]), "the node serves alone");
 
         Written(scenario.Put(node, "alone", VersionVector.Empty, quorum: 1));
-        Assert.NotEqual(generation, node.Disk.DurableStore.Generation);
+        Assert.NotEqual(generation, node.Disk.DurableStore.StorageGeneration);
     }
 
     [Theory]
@@ -99,7 +99,7 @@ public class RestoredDiskTests
         using var scenario = Scenario.Start(Engine);
         var node = scenario.PreferenceList[0];
         var peer = scenario.PreferenceList[1];
-        var clock = Written(scenario.Put(node, "before", VersionVector.Empty, quorum: 3)).Seen;
+        var clock = Written(scenario.Put(node, "before", VersionVector.Empty, quorum: 3)).CausalContext;
         var snapshot = node.Disk.TakeSnapshot();
         Written(scenario.Put(node, "after the snapshot", clock));
         scenario.Run(TimeSpan.FromSeconds(2));
@@ -117,7 +117,7 @@ public class RestoredDiskTests
             scenario.Run(TimeSpan.FromMilliseconds(5));
             if (node.IsUp)
             {
-                var read = new ReadReplica(Scenario.SomeKey) { SenderId = peer.NodeId, Epoch = scenario.Cluster.View.Epoch };
+                var read = new ReadReplica(Scenario.SomeKey) { SenderId = peer.NodeId, RingEpoch = scenario.Cluster.View.RingEpoch };
                 var answer = scenario.Invoke(
                     node,
                     asked =>
@@ -137,7 +137,7 @@ public class RestoredDiskTests
         var node = scenario.PreferenceList[0];
         var keys = ManyKeys.Of(60);
         var clocks = keys.Select(key =>
-            Written(scenario.Execute(node, WriteKey.Put(key, null, "before"u8.ToArray(), VersionVector.Empty))).Seen)
+            Written(scenario.Execute(node, WriteKey.Put(key, null, "before"u8.ToArray(), VersionVector.Empty))).CausalContext)
             .ToList();
         var snapshot = node.Disk.TakeSnapshot();
         Write("acknowledged", keys);
@@ -169,7 +169,7 @@ public class RestoredDiskTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var node = scenario.PreferenceList[0];
         Written(scenario.Put(node, "before", VersionVector.Empty));
-        var generation = node.Disk.DurableStore.Generation;
+        var generation = node.Disk.DurableStore.StorageGeneration;
 
         scenario.Invoke(node, async stopping =>
         {
@@ -179,12 +179,12 @@ public class RestoredDiskTests
         node.Crash();
         node.Start();
         scenario.RunUntil(() => AreServing([node]), "it is back");
-        Assert.Equal(generation, node.Disk.DurableStore.Generation);
+        Assert.Equal(generation, node.Disk.DurableStore.StorageGeneration);
 
         node.Crash();
         node.Start();
         scenario.RunUntil(() => AreServing([node]), "it is back once more");
-        Assert.NotEqual(generation, node.Disk.DurableStore.Generation);
+        Assert.NotEqual(generation, node.Disk.DurableStore.StorageGeneration);
     }
 
     [Fact]
@@ -216,7 +216,7 @@ public class RestoredDiskTests
         var elsewhere = new FixedSeeds([new Seed("node-2", new Uri("http://node-2"))], isSelfFirst: false);
         using var scenario = Scenario.CreateWithoutBootstrap(Engine, elsewhere, elsewhere);
         var node = scenario.Cluster.Nodes[0];
-        var generation = node.Disk.DurableStore.Generation;
+        var generation = node.Disk.DurableStore.StorageGeneration;
         for (var lives = 0; lives < 3; lives++)
         {
             node.Start();
@@ -224,7 +224,7 @@ public class RestoredDiskTests
             node.Crash();
         }
 
-        Assert.Equal(generation, node.Disk.DurableStore.Generation);
+        Assert.Equal(generation, node.Disk.DurableStore.StorageGeneration);
     }
 
     /// <summary>Stops a node, copies its disk, and starts it again.</summary>

@@ -155,7 +155,7 @@ public sealed class SimulatorTests : IDisposable
 
     private static StoredRecord SomeRecord => new(
         DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 1, 1), "1"u8.ToArray(), out _),
-        Epoch: 1,
+        ActorEpoch: 1,
         ChangedAtMs: 0);
 
     private void Within(Func<Task> code)

@@ -68,7 +68,7 @@ public class SplitMembershipTests
         var replaced = split.Lost;
         var replacement = scenario.Join(replaces: replaced.NodeId);
         scenario.RunUntil(
-            () => replacement.IsUp && RecordAt(replacement, replacement) is { State: MemberState.Ready, Phase: ChangePhase.None },
+            () => replacement.IsUp && RecordAt(replacement, replacement) is { State: MemberState.Ready, RingChangePhase: ChangePhase.None },
             "it is replaced");
 
         replaced.Start();
@@ -158,8 +158,8 @@ public class SplitMembershipTests
                         var (incarnation, epoch) = _known.GetValueOrDefault((view.SelfId, record.NodeId));
                         Assert.True(
                             record.Incarnation >= incarnation, $"{view.SelfId} goes back to an earlier incarnation of {record.NodeId}.");
-                        Assert.True(view.Current.Epoch >= epoch, $"{view.SelfId} goes back to an earlier epoch.");
-                        _known[(view.SelfId, record.NodeId)] = (record.Incarnation, view.Current.Epoch);
+                        Assert.True(view.Current.RingEpoch >= epoch, $"{view.SelfId} goes back to an earlier epoch.");
+                        _known[(view.SelfId, record.NodeId)] = (record.Incarnation, view.Current.RingEpoch);
                     }
                 }
             }
@@ -168,9 +168,9 @@ public class SplitMembershipTests
         internal void AssertAllKnowTheSame()
         {
             Scenario.RunUntil(
-                () => Scenario.Cluster.Nodes.Select(node => node.Engine!.Membership.Current.Digest).Distinct().Count() == 1,
+                () => Scenario.Cluster.Nodes.Select(node => node.Engine!.Membership.Current.MembershipDigest).Distinct().Count() == 1,
                 "all nodes have the same membership view");
-            Assert.Single(Scenario.Cluster.Nodes.Select(node => node.Engine!.Membership.Current.Placement.Digest).Distinct());
+            Assert.Single(Scenario.Cluster.Nodes.Select(node => node.Engine!.Membership.Current.ReadPlacement.Digest).Distinct());
         }
 
         internal void AssertAllFind(IReadOnlyList<Key> written)

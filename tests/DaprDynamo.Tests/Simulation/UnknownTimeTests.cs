@@ -72,7 +72,7 @@ public class UnknownTimeTests
 
         var write = isOverwrite
             ? WriteKey.Linearizable(SomeKey, null, Value, Condition.None)
-            : WriteKey.Put(SomeKey, null, Value, created.Seen);
+            : WriteKey.Put(SomeKey, null, Value, created.CausalContext);
 
         Assert.Equal(OperationStatus.Written, scenario.Execute(node, write).Status);
         Assert.Equal(OperationStatus.Found, scenario.Get(node).Status);
@@ -87,7 +87,7 @@ public class UnknownTimeTests
 
         var page = List(scenario, scenario.PreferenceList[0]);
 
-        Assert.Equal(scenario.Cluster.View.Settings.Space.PartitionOf(SomeKey), Assert.Single(page.UncertainPartitions));
+        Assert.Equal(scenario.Cluster.View.Settings.Space.PartitionOf(SomeKey), Assert.Single(page.PartitionsBelowReadQuorum));
     }
 
     [Fact]
@@ -168,7 +168,7 @@ public class UnknownTimeTests
             new ReadKey(SomeKey, null) { ExtendExpiryToMs = laterMs },
             new ReadKey(SomeKey, null) { ExtendExpiryToMs = laterMs, IsLinearizable = true, RenewalCondition = IfMatch(created) },
             WriteKey.Create(SomeKey, null, Value),
-            WriteKey.Put(SomeKey, null, Value, created.Seen) with { KeepsExpiry = true, Expected = Condition.AnyValue },
+            WriteKey.Put(SomeKey, null, Value, created.CausalContext) with { KeepsExpiry = true, Expected = Condition.AnyValue },
             WriteKey.Delete(SomeKey, null, seen: null),
             WriteKey.Linearizable(SomeKey, null, Value, Condition.NoValue),
             WriteKey.Linearizable(SomeKey, null, Value, IfMatch(created)),
@@ -180,12 +180,12 @@ public class UnknownTimeTests
     private static Condition IfMatch(OperationResult seen) =>
         Condition.AnyValue with { IfMatchTags = [RecordTag.Of(seen.Versions)!.Value] };
 
-    private static bool KnowsTime(SimulatedNode node) => node.Engine is { NotServingReason: null, TimeMs: not null };
+    private static bool KnowsTime(SimulatedNode node) => node.Engine is { NotServingReason: null, ClusterTimeMs: not null };
 
     /// <summary>Creates the key on all of its replicas, with the given TTL in seconds; 0 means no TTL.</summary>
     private static OperationResult Create(Scenario scenario, int ttlSeconds)
     {
-        var expiresAtMs = ttlSeconds == 0 ? 0 : scenario.PreferenceList[0].Engine!.TimeMs!.Value + (ttlSeconds * 1_000);
+        var expiresAtMs = ttlSeconds == 0 ? 0 : scenario.PreferenceList[0].Engine!.ClusterTimeMs!.Value + (ttlSeconds * 1_000);
         var created =
             scenario.Execute(scenario.PreferenceList[0], WriteKey.Create(SomeKey, quorum: 5, Value) with { ExpiresAtMs = expiresAtMs });
         Assert.Equal(OperationStatus.Created, created.Status);
@@ -203,7 +203,7 @@ public class UnknownTimeTests
         scenario.Cluster.Nodes.Where(node => node != survivor).ToList().ForEach(static node => node.Crash());
         Array.ForEach(restarted, static node => node.Start());
         scenario.Run(TimeSpan.FromSeconds(30));
-        Assert.All(restarted, static node => Assert.True(node.Engine is { NotServingReason: null, TimeMs: null }));
+        Assert.All(restarted, static node => Assert.True(node.Engine is { NotServingReason: null, ClusterTimeMs: null }));
     }
 
     private static KeyPage List(Scenario scenario, SimulatedNode at) => scenario.Invoke(at, static node => node.Engine!.Keys.ListKeysAsync(

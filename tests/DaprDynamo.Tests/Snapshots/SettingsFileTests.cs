@@ -31,7 +31,7 @@ public class SettingsFileTests
         setting => Assert.NotEmpty(setting.Summary));
 
     private static IEnumerable<SettingDescription> Shared =>
-        [.. SettingDescription.OfNames(typeof(HostSettings)), .. SettingDescription.OfNames(typeof(SidecarVariables))];
+        [.. SettingDescription.FromKeyConstants(typeof(HostSettings)), .. SettingDescription.FromKeyConstants(typeof(SidecarVariables))];
 
     private static string TextOf<TOptions>(string host, string section, string example, string value)
         where TOptions : new()

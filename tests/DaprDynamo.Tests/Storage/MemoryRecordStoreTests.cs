@@ -22,7 +22,7 @@ public sealed class MemoryRecordStoreTests : HintContract
     public async Task Full_store_rejects_writes_that_grow_it_but_accepts_writes_that_shrink_it()
     {
         await using var store = new MemoryRecordStore(OnePartition, generation: 5, maxSizeBytes: 4096);
-        Assert.Equal(5ul, store.Generation);
+        Assert.Equal(5ul, store.StorageGeneration);
         await store.ChangeAsync(Key("a"), Write(new string('a', 3000)), None);
         await Assert.ThrowsAsync<StoreFullException>(() => store.ChangeAsync(Key("b"), Write(new string('b', 3000)), None).AsTask());
         Assert.Null(await store.ReadAsync(Key("b"), None));

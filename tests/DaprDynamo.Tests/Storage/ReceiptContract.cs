@@ -20,7 +20,7 @@ public abstract class ReceiptContract : RegisterContract
         await Store.ChangeRegisterAsync(Key("k"), _ => default, None);
 
         Assert.Equal(stored.Receipt, Assert.Single((await Store.Receipts.FindAsync(Key("k"), [7, 8], None)).Matches));
-        Assert.True((await Store.Receipts.FindAsync(Key("k"), [8], None)).HasAny);
-        Assert.False((await Store.Receipts.FindAsync(Key("other"), [7], None)).HasAny);
+        Assert.True((await Store.Receipts.FindAsync(Key("k"), [8], None)).KeyHasAnyReceipt);
+        Assert.False((await Store.Receipts.FindAsync(Key("other"), [7], None)).KeyHasAnyReceipt);
     }
 }

@@ -36,7 +36,7 @@ public sealed class RecordCacheTests
     [Fact]
     public void Stale_read_does_not_overwrite_a_concurrent_write()
     {
-        Assert.False(_cache.Find(Key("k"), out var writes).IsRecordKnown);
+        Assert.False(_cache.Find(Key("k"), out var writes).IsRecordCached);
         var written = Record("new");
 
         _cache.SetCommittedState(Key("k"), CachedKeyState.Of(written));
@@ -91,8 +91,8 @@ public sealed class RecordCacheTests
 
         none.SetCommittedState(Key("k"), CachedKeyState.Of(Record("v")));
 
-        Assert.False(none.Find(Key("k"), out _).IsRecordKnown);
+        Assert.False(none.Find(Key("k"), out _).IsRecordCached);
     }
 
-    private bool IsCached(Key key) => _cache.Find(key, out _).IsRecordKnown;
+    private bool IsCached(Key key) => _cache.Find(key, out _).IsRecordCached;
 }

@@ -33,7 +33,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
 
     [Fact]
     public void Store_generation_is_positive_and_fits_a_signed_64_bit_integer() =>
-        Assert.InRange(Store.Generation, 1ul, (ulong)long.MaxValue);
+        Assert.InRange(Store.StorageGeneration, 1ul, (ulong)long.MaxValue);
 
     [Fact]
     public async Task Unknown_key_reads_as_null() => Assert.Null(await Store.ReadAsync(Key("unknown"), None));
@@ -213,8 +213,8 @@ public abstract class RecordStoreContract : IAsyncLifetime
 
         Assert.Equal(
             [(Key("b"), 1, 4L, 77L), (Key("d"), 2, 5L, 78L)],
-            scan.Keys.Select(key => (key.Key, key.Siblings, key.SizeBytes, key.ChangedAtMs)));
-        Assert.Equal((1, null), (scan.Deleted, scan.ScannedUpTo));
+            scan.Keys.Select(key => (key.Key, key.SiblingCount, key.SizeBytes, key.ChangedAtMs)));
+        Assert.Equal((1, null), (scan.TombstoneCount, scan.ScannedUpTo));
         Assert.Empty((await store.ScanKeysAsync(0, Key("d"), 10, None)).Keys);
 
         await store.ChangeAsync(Key("b"), _ => Record("1", changedAtMs: 79), None);
@@ -246,10 +246,10 @@ public abstract class RecordStoreContract : IAsyncLifetime
         await store.ChangeAsync(Key("e"), Write("v"), None);
 
         var first = await store.ScanKeysAsync(0, null, 3, None);
-        Assert.Equal((0, 3, Key("c")), (first.Keys.Count, first.Deleted, first.ScannedUpTo));
+        Assert.Equal((0, 3, Key("c")), (first.Keys.Count, first.TombstoneCount, first.ScannedUpTo));
         var second = await store.ScanKeysAsync(0, first.ScannedUpTo, 3, None);
         Assert.Equal(Key("e"), Assert.Single(second.Keys).Key);
-        Assert.Equal((1, null), (second.Deleted, second.ScannedUpTo));
+        Assert.Equal((1, null), (second.TombstoneCount, second.ScannedUpTo));
     }
 
     [Fact]

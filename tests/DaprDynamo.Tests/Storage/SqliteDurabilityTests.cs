@@ -25,7 +25,7 @@ public sealed class SqliteDurabilityTests : IDisposable
         StoreStatistics before;
         await using (var store = await OpenAsync())
         {
-            generation = store.Generation;
+            generation = store.StorageGeneration;
             for (var i = 0; i < 20; i++)
             {
                 await store.ChangeAsync(Key($"k{i}"), Write($"v{i}"), None);
@@ -42,7 +42,7 @@ public sealed class SqliteDurabilityTests : IDisposable
         }
 
         await using var again = await OpenAsync();
-        Assert.Equal(generation, again.Generation);
+        Assert.Equal(generation, again.StorageGeneration);
         Assert.Null(await again.ReadAsync(Key("k1"), None));
         Assert.True((await again.ReadAsync(Key("k0"), None))!.Versions.IsTombstone);
         for (var i = 2; i < 20; i++)
@@ -91,7 +91,7 @@ public sealed class SqliteDurabilityTests : IDisposable
         using var other = new StoreFolder();
         await using var store = await OpenAsync();
         await using var second = await OpenAsync(new SqliteStoreOptions { Folder = other.FullPath });
-        Assert.NotEqual(store.Generation, second.Generation);
+        Assert.NotEqual(store.StorageGeneration, second.StorageGeneration);
     }
 
     [Fact]
@@ -100,20 +100,20 @@ public sealed class SqliteDurabilityTests : IDisposable
         ulong generation;
         await using (var store = await OpenAsync())
         {
-            generation = store.Generation;
+            generation = store.StorageGeneration;
             await store.ChangeAsync(Key("k"), Write("v"), None);
         }
 
         ulong renewed;
         await using (var store = await OpenAsync(new SqliteStoreOptions { Folder = _folder.FullPath, RenewGeneration = true }))
         {
-            renewed = store.Generation;
+            renewed = store.StorageGeneration;
             Assert.NotEqual(generation, renewed);
             Assert.Equal("v", Value(await store.ReadAsync(Key("k"), None)));
         }
 
         await using var again = await OpenAsync();
-        Assert.Equal(renewed, again.Generation);
+        Assert.Equal(renewed, again.StorageGeneration);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class SqliteDurabilityTests : IDisposable
         var folder = Path.Combine(_folder.FullPath, "never");
         var options = new SqliteStoreOptions { Folder = folder };
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => OpenAsync(options with { ReadConnections = 0 }));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => OpenAsync(options with { MaxWaitingChanges = 0 }));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => OpenAsync(options with { WriteQueueCapacity = 0 }));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => OpenAsync(options with { MaxCommitSizeBytes = 0 }));
         await Assert.ThrowsAsync<ArgumentException>(() => OpenAsync(options with { Folder = " " }));
         Assert.False(Directory.Exists(folder));

@@ -139,7 +139,7 @@ public sealed class SqliteFaultTests : IDisposable
     {
         await FillAsync();
         Overwrite(_folder.DatabasePath);
-        await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxCheckSizeBytes = 0 });
+        await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxSizeBytesForIntegrityCheck = 0 });
         var errors = 0;
         for (var i = 0; i < 100; i++)
         {

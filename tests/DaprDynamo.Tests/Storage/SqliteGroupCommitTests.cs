@@ -57,7 +57,7 @@ public sealed class SqliteGroupCommitTests : IDisposable
     [Fact]
     public async Task Full_write_queue_rejects_changes()
     {
-        await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxWaitingChanges = 8 });
+        await using var store = await OpenAsync(new() { Folder = _folder.FullPath, WriteQueueCapacity = 8 });
         using var writer = await HeldWriter.HoldAsync(store);
         var waiting = Enumerable.Range(0, 8).Select(i => store.ChangeAsync(Key($"k{i}"), Write("v"), None).AsTask()).ToList();
         var rejected = store.ChangeAsync(Key("late"), Write("v"), None).AsTask();

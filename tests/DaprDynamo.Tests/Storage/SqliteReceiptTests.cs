@@ -52,7 +52,7 @@ public sealed class SqliteReceiptTests : IDisposable
         var found = await store.Receipts.FindAsync(Key("k"), [9, 1, 2, 4, 5, 10, 7], None);
 
         Assert.Equal<ulong>([1, 2, 4, 5, 7, 9], found.Matches.Select(receipt => receipt.RequestId).Order());
-        Assert.True((await store.Receipts.FindAsync(Key("k"), [10], None)).HasAny);
+        Assert.True((await store.Receipts.FindAsync(Key("k"), [10], None)).KeyHasAnyReceipt);
     }
 
     [Fact]

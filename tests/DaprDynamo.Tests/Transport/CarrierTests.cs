@@ -145,14 +145,15 @@ public class CarrierTests
     [InlineData("tcp", 503, false)]
     [InlineData("grpc", 404, true)]
     [InlineData("grpc", 503, false)]
-    public async Task Unrelated_web_server_at_a_peer_address_is_reported_as_an_unreachable_peer(string kind, int status, bool isFromOtherService)
+    public async Task Unrelated_web_server_at_a_peer_address_is_reported_as_an_unreachable_peer(
+        string kind, int status, bool isFromOtherService)
     {
         await using var foreignServer = await Host.StartAsync(kind, ReplicaMerged.Instance, status);
         using var client = foreignServer.Client();
 
         var failure = Assert.IsType<PeerFailure>(await Send(client, foreignServer, Ping.Instance));
 
-        Assert.Equal((PeerFailureKind.Unreachable, isFromOtherService), (failure.Kind, failure.IsFromOtherService));
+        Assert.Equal((PeerFailureKind.Unreachable, isFromOtherService), (failure.Kind, failure.IsFromNonNodeService));
     }
 
     private static Task<PeerResponse> Send(PeerLinks client, Host host, PeerRequest request) =>

@@ -48,7 +48,8 @@ internal sealed class MessageGenerator(ulong seed)
         ];
         return
         [
-            .. all.Select(request => request with { Epoch = Number(), TraceParent = request is CoordinateOperation ? TraceParent : "" }),
+            .. all.Select(
+                request => request with { RingEpoch = Number(), TraceParent = request is CoordinateOperation ? TraceParent : "" }),
         ];
     }
 
@@ -60,10 +61,10 @@ internal sealed class MessageGenerator(ulong seed)
         new OperationCoordinated(new OperationResult(PickOne(UpTo(OperationStatus.NotServing)), NodeId())
         {
             Versions = Maybe(Record()) ?? DottedVersionVectorSet.Empty,
-            Seen = Maybe(Record().Context) ?? VersionVector.Empty,
+            CausalContext = Maybe(Record().Context) ?? VersionVector.Empty,
             Responders = ListOf(NodeId),
             RequiredResponses = Small(),
-            Replicas = Small(),
+            ReplicaCount = Small(),
             HadNoEffect = Flag(),
         }),
         new PeerFailure(PickOne(Enum.GetValues<PeerFailureKind>()), Word()) { IsCorrupt = Flag() },
@@ -79,7 +80,7 @@ internal sealed class MessageGenerator(ulong seed)
         TombstonesReaped.Instance,
         new MembersSynced(Word(), ListOf(Member), ListOf(NodeId)),
         new ChangePrepared(Maybe(Word())),
-        new RecordsPulled(ListOf(Entry), Flag()) { IsIncomplete = Flag() },
+        new RecordsPulled(ListOf(Entry), Flag()) { MayLackRecords = Flag() },
         new KeysListed(ListOf(() => new ListedKey(Key(), Small(), Small(), Small() - 5L)), Maybe(Key())),
         new ClusterNotFound(NextUnjoinedNode(), ListOf(NextUnjoinedNode), Maybe(Word())),
     ];
@@ -91,7 +92,7 @@ internal sealed class MessageGenerator(ulong seed)
         new CoordinateOperation(
             WriteKey.Linearizable(
                 Key(), Quorum(), Value(), (Flag() ? Condition.AnyValue : Condition.NoValue) with { IfMatchTags = ListOf(Tag) })
-                with { Request = Request() },
+                with { IdempotencyIdentity = Request() },
             Id(),
             Echo()),
         new CoordinateOperation(
@@ -99,24 +100,26 @@ internal sealed class MessageGenerator(ulong seed)
         new PrepareRequest(Key(), Ballot()),
         new AcceptRequest(Key(), Proposal(), ProposalBasis.Of(Maybe(Record().Context), values: null), Echo()),
         new CommitRequest(Key(), Proposal(), Echo()),
-        new AcceptorResponse(Flag(), Ballot()) { Versions = Record(), Register = Register(), IsComplete = Flag() },
+        new AcceptorResponse(Flag(), Ballot()) { Versions = Record(), Register = Register(), HasCompletePartitionCopy = Flag() },
         new RecordsPulled(
-            ListOf(Entry), Flag()) { Registers = ListOf(() => KeyValuePair.Create(Key(), Register())), DroppedUpTo = Number() },
+            ListOf(Entry),
+            Flag()) { Registers = ListOf(() => KeyValuePair.Create(Key(), Register())), HighestDroppedBallotNumber = Number() },
         new CoordinateOperation(
             new ReadKey(
                 Key(), Quorum()) { IsLinearizable = true, RenewalCondition = Condition.AnyValue with { IfMatchTags = ListOf(Tag) } },
             Id(),
             Echo()),
-        new PrepareRequest(Key(), Ballot()) { RequestIds = ListOf(Number), Basis = new(Record().Context, Record().Context) },
+        new PrepareRequest(
+            Key(), Ballot()) { RequestIds = ListOf(Number), ProposerRecordSummary = new(Record().Context, Record().Context) },
         new AcceptRequest(Key(), Proposal() with { Receipts = ListOf(Receipt) }, new(Record().Context, Record().Context), Echo()),
         new AcceptorResponse(Flag(), Ballot()) { Receipts = ListOf(Receipt), HasReceipts = Flag() },
         new PullReceipts(Small(), Number(), Number()),
         new PushReceipts(ListOf(() => KeyValuePair.Create(Number(), Receipt()))),
         new ReceiptsPulled(ListOf(() => KeyValuePair.Create(Number(), Receipt())), Flag()),
-        new RequestBundle([new ReadReplica(Key()) { Epoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
+        new RequestBundle([new ReadReplica(Key()) { RingEpoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
         new ResponseBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], ListOf(Small)),
         new ReadChanges(Number(), Small() - 1L, Maybe(Key()), Small()),
-        new ChangesRead(Number(), Small(), Value()) { IsTruncated = Flag(), HasMore = Flag(), UptimeMs = Small() },
+        new ChangesRead(Number(), Small(), Value()) { WasLogTruncated = Flag(), HasMore = Flag(), UptimeMs = Small() },
         new Pong(Echo(), new MemberStatus(Number(), Number(), Number(), Number(), TransferProgress.None))
         {
             Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()),
@@ -124,7 +127,7 @@ internal sealed class MessageGenerator(ulong seed)
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
-    internal RecordsPulled LargePage() => new([.. Enumerable.Range(0, 40).Select(_ => Entry())], IsLast: true);
+    internal RecordsPulled LargePage() => new([.. Enumerable.Range(0, 40).Select(_ => Entry())], IsLastPage: true);
 
     private int NextInt(int limit)
     {
@@ -175,7 +178,7 @@ internal sealed class MessageGenerator(ulong seed)
         ListOf(() => new Receipt(Number(), Flag() ? new Dot(new Actor(NodeId(), Number(), 1), (ulong)NextInt(9) + 1) : null)));
 
     private RequestIdentity Request() =>
-        new(Number() | 1, (uint)NextInt(9), Number()) { DuplicateGroupId = Number(), AlternateRequestId = Number() };
+        new(Number() | 1, (uint)NextInt(9), Number()) { IdenticalOperationsGroupId = Number(), AlternateRequestId = Number() };
 
     private Receipt Receipt() => Flag()
         ? new(Number(), new Dot(new Actor(NodeId(), Number(), 1), (ulong)NextInt(9) + 1)) { RequestFingerprint = 7, ExpiresAtMs = Small() }
@@ -183,9 +186,9 @@ internal sealed class MessageGenerator(ulong seed)
 
     private Register Register() => new()
     {
-        Promised = Ballot(),
-        Committed = Proposal().Id,
-        ActorEpoch = Number(),
+        PromisedBallot = Ballot(),
+        LastCommittedProposalId = Proposal().Id,
+        LocalActorEpoch = Number(),
         Accepted = Maybe(Proposal()),
         Receipts = Proposal().Receipts
     };

@@ -17,8 +17,8 @@ public class PeerMessageTests
     private static readonly ClockEcho Echo = new(ulong.MaxValue, -7);
     private static readonly MemberRecord Member = new("node-9", new Uri("http://localhost:9"), "c", MemberState.Leaving, 2, 3, [new(1, 2)])
     {
-        Phase = ChangePhase.Copying,
-        Successors = [new("node-1", new(1, 3))],
+        RingChangePhase = ChangePhase.Copying,
+        TokenSuccessors = [new("node-1", new(1, 3))],
         RingChangeStepCount = 7,
     };
 
@@ -55,11 +55,11 @@ public class PeerMessageTests
     [Fact]
     public void Response_that_reports_unknown_cluster_time_survives_encoding_and_decoding()
     {
-        var sent = new OperationCoordinated(OperationResult.TimeUnknown("node-1"));
+        var sent = new OperationCoordinated(OperationResult.ClusterTimeUnknown("node-1"));
 
         var read = Assert.IsType<OperationCoordinated>(PeerResponse.Decode(sent.Encode().ToArray())).Result;
 
-        Assert.Equal((OperationStatus.NotServing, true, true), (read.Status, read.IsTimeUnknown, read.HadNoEffect));
+        Assert.Equal((OperationStatus.NotServing, true, true), (read.Status, read.IsClusterTimeUnknown, read.HadNoEffect));
     }
 
     public static TheoryData<string> Requests =>
@@ -106,7 +106,7 @@ public class PeerMessageTests
         });
         using var client = server.Client();
 
-        sent = sent with { SenderId = PeerServer.ClientId, Epoch = 12 };
+        sent = sent with { SenderId = PeerServer.ClientId, RingEpoch = 12 };
         await client.SendAsync(PeerServer.Member, sent, PeerServer.InSeconds(10), CancellationToken.None);
 
         Assert.Equal(Comparable(sent), Comparable(received!));
@@ -132,7 +132,7 @@ public class PeerMessageTests
                 Versions = Record,
                 Responders = ["a", "b"],
                 RequiredResponses = 2,
-                Replicas = 3,
+                ReplicaCount = 3,
             }),
             "pong" => new Pong(Echo, new MemberStatus(ulong.MaxValue, 3, 2, 1, new TransferProgress(1, 2, 3, 4.5))),
             "roots" =>
@@ -148,11 +148,11 @@ public class PeerMessageTests
             "prepared" => new ChangePrepared(null),
             "objection" => new ChangePrepared("Not now."),
             "listed" => new KeysListed([new ListedKey(SomeKey, 2, 1 << 20, 1_795_000_000_000)], SomeKey),
-            "page" => new RecordsPulled([KeyValuePair.Create(SomeKey, Record)], IsLast: true),
+            "page" => new RecordsPulled([KeyValuePair.Create(SomeKey, Record)], IsLastPage: true),
             "large page" =>
                 new RecordsPulled(
                     [.. Enumerable.Range(0, 500).Select(number => KeyValuePair.Create(Key.FromText($"key-{number}"), Record))],
-                    IsLast: false),
+                    IsLastPage: false),
             _ => new PeerFailure(PeerFailureKind.StoreFull, "The disk is full."),
         };
         using var server = new PeerServer((_, _) => Task.FromResult(given));
@@ -184,9 +184,9 @@ public class PeerMessageTests
     {
         CoordinateOperation { Operation: WriteKey write } coordinate =>
             $"{write with { Value = null }} {Convert.ToHexString(write.Value.GetValueOrDefault().Span)} "
-            + $"{coordinate.Id} {coordinate.Echo}",
+            + $"{coordinate.Id} {coordinate.ReceiverClockReading}",
         MergeReplica merge =>
-            $"merge {merge.Key} {merge.Versions} {Convert.ToHexString(merge.Versions.Siblings[0].Value.Span)} {merge.Cause} {merge.Echo}",
+            $"merge {merge.Key} {merge.Versions} {Convert.ToHexString(merge.Versions.Siblings[0].Value.Span)} {merge.Cause} {merge.ReceiverClockReading}",
         CompareRoots compare => string.Join(' ', compare.Roots),
         CompareKeys compare => $"{compare with { Digests = [] }} {string.Join(' ', compare.Digests)}",
         ConfirmTombstones confirm => $"confirm {string.Join(' ', confirm.Tombstones)}",
@@ -196,7 +196,7 @@ public class PeerMessageTests
         ListKeys list => $"list {string.Join(' ', list.Partitions)} {list.Prefix} {list.After} {list.Limit}",
         PrepareChange prepare => $"prepare {Comparable([prepare.Proposed])} {prepare.PredictedDigest} {prepare.IsForced}",
         _ => request.ToString(),
-    } + $" of {request.SenderId} at {request.Epoch}";
+    } + $" of {request.SenderId} at {request.RingEpoch}";
 
     private static string Comparable(IEnumerable<MemberRecord> records) =>
         string.Join(' ', records.Select(record => Convert.ToHexString(MemberRecordCodec.Encode(record))));
@@ -210,7 +210,7 @@ public class PeerMessageTests
         MembersSynced synced => $"{synced.ClusterId} {Comparable(synced.Records)} {string.Join(' ', synced.Wanted)}",
         ClusterNotFound notFound => $"{notFound.Self} {string.Join(' ', notFound.Others)} {notFound.Reason}",
         KeysListed listed => $"{string.Join(' ', listed.Keys)} {listed.ScannedUpTo}",
-        RecordsPulled pulled => $"{string.Join(' ', pulled.Records)} {pulled.IsLast}",
+        RecordsPulled pulled => $"{string.Join(' ', pulled.Records)} {pulled.IsLastPage}",
         _ => response.ToString(),
     };
 }

@@ -28,8 +28,8 @@ public sealed class RecordBytesTests : IDisposable
 
         // Check that each message to a replica reuses the record's cached bytes instead of encoding the record again.
         var merge = new MergeReplica(Key("a"), written, MergeCause.Write, default);
-        AssertSame(written.CachedEncoding.Value, merge.Encode().Large);
-        AssertSame(written.CachedEncoding.Value, merge.Encode().Large);
+        AssertSame(written.CachedEncoding.Value, merge.Encode().LargeValue);
+        AssertSame(written.CachedEncoding.Value, merge.Encode().LargeValue);
 
         // The replica stores the received bytes without encoding the record again.
         var message = merge.Encode().ToArray();

@@ -64,7 +64,7 @@ public class RecordedMessageTests
         var read = PeerRequest.Decode(
             (byte[])[0x1A, (byte)(5 + unknown.Length), 0x0A, 3, .. "key"u8, .. unknown, 0x60, 7, .. unknown], "node-1");
 
-        Assert.Equal(new ReadReplica(Core.Ring.Key.FromText("key")) { SenderId = "node-1", Epoch = 7 }, read);
+        Assert.Equal(new ReadReplica(Core.Ring.Key.FromText("key")) { SenderId = "node-1", RingEpoch = 7 }, read);
     }
 
     [Fact]

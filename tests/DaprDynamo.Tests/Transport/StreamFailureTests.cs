@@ -33,7 +33,7 @@ public class StreamFailureTests
 
         Assert.Equal(
             (PeerFailureKind.Unreachable, isFromOtherService, isUnexpectedPeer),
-            (rejection.Failure.Kind, rejection.Failure.IsFromOtherService, rejection.IsUnexpectedPeer));
+            (rejection.Failure.Kind, rejection.Failure.IsFromNonNodeService, rejection.IsUnexpectedPeer));
         Assert.Contains(detail, rejection.Failure.Detail, StringComparison.Ordinal);
     }
 }

@@ -82,7 +82,7 @@ public sealed class WireSizeTests
                 Key.FromText($"key/{number}"),
                 DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 7, 1), value(number), out _))),
         ],
-        IsLast: true);
+        IsLastPage: true);
 
     private static int UncompressedSizeOf(RecordsPulled page) =>
         page.Records.Sum(pair => pair.Key.Utf8.Length + (int)pair.Value.ValuesSizeBytes);
@@ -103,7 +103,7 @@ public sealed class WireSizeTests
         await client.RequestAsync(request);
         var sentBefore = server.Carrier.SentBytes;
         var receivedBefore = server.Carrier.ReceivedBytes;
-        var received = await client.RequestAsync(request with { SenderId = PeerServer.ClientId, Epoch = 1 });
+        var received = await client.RequestAsync(request with { SenderId = PeerServer.ClientId, RingEpoch = 1 });
         _sentBytes = server.Carrier.SentBytes - sentBefore;
         _receivedBytes = server.Carrier.ReceivedBytes - receivedBefore;
         return received;

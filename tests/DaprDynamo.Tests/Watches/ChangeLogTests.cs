@@ -20,7 +20,7 @@ public class ChangeLogTests
         var (names, page) = Read(log, after: 10_000);
 
         Assert.Equal(Enumerable.Range(10_001, 10_000).Select(number => $"key-{number}"), names);
-        Assert.Equal((20_000, false, false), (page.UpTo, page.IsMissing, page.HasMore));
+        Assert.Equal((20_000, false, false), (page.LastScannedEntry, page.WasLogTruncated, page.HasMore));
         Assert.Empty(Read(log, after: 20_000).Names);
     }
 
@@ -32,7 +32,7 @@ public class ChangeLogTests
         LoggedChanges page = default;
         do
         {
-            (var names, page) = Read(log, page.UpTo, maxSizeBytes: 500);
+            (var names, page) = Read(log, page.LastScannedEntry, maxSizeBytes: 500);
             all.AddRange(names);
         }
         while (page.HasMore);
@@ -46,7 +46,7 @@ public class ChangeLogTests
         var (names, page) = Read(LogOf(200), after: 0, prefix: "key-19");
 
         Assert.Equal(11, names.Count);
-        Assert.Equal(200, page.UpTo);
+        Assert.Equal(200, page.LastScannedEntry);
     }
 
     [Fact]
@@ -57,10 +57,10 @@ public class ChangeLogTests
 
         var (names, page) = Read(log, after: 0);
 
-        Assert.True(page.IsMissing);
+        Assert.True(page.WasLogTruncated);
         Assert.Equal("key-50000", names[^1]);
         Assert.InRange(names.Count, 1000, 20_000);
-        Assert.False(Read(log, after: 49_990).Page.IsMissing);
+        Assert.False(Read(log, after: 49_990).Page.WasLogTruncated);
     }
 
     [Fact]
@@ -69,12 +69,12 @@ public class ChangeLogTests
         var log = LogOf(10_000);
         _time.Advance(TimeSpan.FromMinutes(10));
         Fill(log, 10_000);
-        Assert.False(Read(log, after: 0).Page.IsMissing);
+        Assert.False(Read(log, after: 0).Page.WasLogTruncated);
 
         _time.Advance(TimeSpan.FromMinutes(20));
         Fill(log, 10_000);
 
-        Assert.True(Read(log, after: 0).Page.IsMissing);
+        Assert.True(Read(log, after: 0).Page.WasLogTruncated);
     }
 
     private static (IReadOnlyList<string> Names, LoggedChanges Page) Read(

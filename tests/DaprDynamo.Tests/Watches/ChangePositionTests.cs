@@ -14,7 +14,7 @@ public class ChangePositionTests
         var position = ChangePosition.Of([new("node-1", new(ulong.MaxValue, 5)), new("node-2", new(7, long.MaxValue))]);
 
         Assert.True(ChangePosition.TryParse(position.ToString(), out var read));
-        Assert.Equal(position.Feeds, read.Feeds);
+        Assert.Equal(position.FeedPositionsByNode, read.FeedPositionsByNode);
         Assert.True(ChangePosition.TryParse(ChangePosition.Of([]).ToString(), out _));
     }
 

@@ -56,7 +56,7 @@ internal sealed class ChangeReader : IAsyncDisposable
                     _events.Enqueue(change);
                 }
 
-                Position = batch.UpTo ?? Position;
+                Position = batch.ResumePosition ?? Position;
                 HasGap |= batch.IsGap;
                 _opened.TrySetResult();
             }

@@ -21,9 +21,9 @@ public class ChangeStreamTests
 
         var created = await cluster.CreateAsync(cluster.Walk[0], "1");
         await WaitForEventsAsync(reader, 1);
-        var updated = await cluster.PutAsync(cluster.Walk[1], "2", created.Seen);
+        var updated = await cluster.PutAsync(cluster.Walk[1], "2", created.CausalContext);
         await WaitForEventsAsync(reader, 2);
-        await cluster.DeleteAsync(cluster.Walk[2], updated.Seen);
+        await cluster.DeleteAsync(cluster.Walk[2], updated.CausalContext);
         await WaitForEventsAsync(reader, 3);
 
         Assert.Equal([ChangeKind.Created, ChangeKind.Updated, ChangeKind.Deleted], reader.Events.Select(change => change.Kind));
@@ -98,7 +98,7 @@ public class ChangeStreamTests
     [Fact]
     public async Task Slow_reader_catches_up_from_the_change_logs()
     {
-        var options = LinkedCluster.Strict with { Watches = new() { PendingKeys = 5 } };
+        var options = LinkedCluster.Strict with { Watches = new() { MaxPendingKeysPerStream = 5 } };
         await using var cluster = await LinkedCluster.StartAsync(options: options);
         using var cancellation = new CancellationTokenSource();
         await using var stream =
@@ -125,7 +125,7 @@ public class ChangeStreamTests
 
         var position = await cluster["node-1"].Watches.ReadChangePositionAsync(CancellationToken.None);
 
-        Assert.Equal(["node-2"], position.Feeds.Where(feed => feed.Value == default).Select(feed => feed.Key));
+        Assert.Equal(["node-2"], position.FeedPositionsByNode.Where(feed => feed.Value == default).Select(feed => feed.Key));
         Assert.DoesNotContain(cluster.Sent, sent => sent is { Target: "node-2", Request: ReadChanges });
     }
 
@@ -134,7 +134,7 @@ public class ChangeStreamTests
     {
         await using var cluster = await LinkedCluster.StartAsync();
         using var watch = cluster[cluster.Walk[4]].Watches.Watch(new ReadKey(LinkedCluster.SomeKey, null));
-        await watch.BeginAsync(CancellationToken.None);
+        await watch.WaitUntilActiveAsync(CancellationToken.None);
         var woken = watch.WaitAsync(Deadline.After(TestTimeout.Max, TimeProvider.System), CancellationToken.None);
 
         await cluster.CreateAsync(cluster.Walk[0], "1");

@@ -179,7 +179,8 @@ public class EventKindTests
     [InlineData(1, 2)]
     public void Read_repair_emits_a_duplicate_event_only_if_the_watch_no_longer_tracks_the_key(int retainedKeys, int events)
     {
-        using var scenario = Scenario.Start(Engine with { SloppyQuorum = false, Watches = new() { RetainedKeys = retainedKeys } });
+        using var scenario =
+            Scenario.Start(Engine with { SloppyQuorum = false, Watches = new() { MaxKeysForEventDeduplication = retainedKeys } });
         var walk = scenario.PreferenceList;
         ChangeReader[] readers = [scenario.Watch(walk[4]), scenario.Watch(walk[4])];
         walk[2].Disk.IsFull = true;

@@ -28,7 +28,7 @@ public class ExpiryQueueTests
             queue.OnRecordChanged(TheKey, Value.ExtendExpiry(expiry), Value.ExtendExpiry(expiry + 1));
         }
 
-        queue.AdvanceTo(200_000, limit: 10);
+        queue.PublishExpiriesDueBy(200_000, limit: 10);
         Assert.Equal([101_000UL], LoggedExpiries());
         Assert.False(queue.HasOverflowed);
     }
@@ -41,7 +41,7 @@ public class ExpiryQueueTests
         queue.OnRecordChanged(TheKey, Value.ExtendExpiry(2_000), Value.ExtendExpiry(3_000));
         queue.OnRecordChanged(TheKey, Value, Value.ExtendExpiry(2_000));
         queue.OnRecordChanged(TheKey, None, Value);
-        queue.AdvanceTo(10_000, limit: 10);
+        queue.PublishExpiriesDueBy(10_000, limit: 10);
 
         Assert.Equal([3_000UL], LoggedExpiries());
     }
@@ -52,19 +52,19 @@ public class ExpiryQueueTests
         var queue = LoadedQueue(maxSizeBytes: 0);
         queue.OnRecordChanged(TheKey, None, Value);
         Assert.False(queue.NeedsScan(0));
-        queue.AdvanceTo(5_000, limit: 10);
+        queue.PublishExpiriesDueBy(5_000, limit: 10);
         queue.BeginScan(0).Dispose();
-        Assert.Equal((true, 999), (queue.NeedsScan(0), queue.LoggedUpToMs));
+        Assert.Equal((true, 999), (queue.NeedsScan(0), queue.ExpiriesLoggedUpToMs));
         Assert.True(queue.HasOverflowed);
 
         using (var scan = queue.BeginScan(0))
         {
-            scan.Load(TheKey, Value);
+            scan.EnqueueExpiriesOf(TheKey, Value);
             scan.Complete();
         }
 
         Assert.Equal([1_000UL], LoggedExpiries());
-        Assert.Equal((false, 5_000), (queue.NeedsScan(0), queue.LoggedUpToMs));
+        Assert.Equal((false, 5_000), (queue.NeedsScan(0), queue.ExpiriesLoggedUpToMs));
         Assert.False(queue.HasOverflowed);
     }
 
@@ -73,13 +73,13 @@ public class ExpiryQueueTests
     {
         var queue = LoadedQueue(maxSizeBytes: 1_000);
         queue.OnRecordChanged(TheKey, None, Value);
-        queue.AdvanceTo(5_000, limit: 10);
+        queue.PublishExpiriesDueBy(5_000, limit: 10);
 
         queue.RewindTo(2_000);
-        Assert.False(_log.Read(after: 1, [], int.MaxValue).IsMissing);
+        Assert.False(_log.Read(after: 1, [], int.MaxValue).WasLogTruncated);
 
         queue.RewindTo(500);
-        Assert.True(_log.Read(after: 1, [], int.MaxValue).IsMissing);
+        Assert.True(_log.Read(after: 1, [], int.MaxValue).WasLogTruncated);
     }
 
     private ExpiryQueue LoadedQueue(long maxSizeBytes)
@@ -96,7 +96,7 @@ public class ExpiryQueueTests
         var entries = _log.Read(after: 0, [], int.MaxValue).Changes.Span;
         while (PackedChange.TryRead(ref entries, out var entry))
         {
-            expiries.Add(entry.Digest);
+            expiries.Add(entry.RecordDigestOrExpiryMs);
         }
 
         return expiries;

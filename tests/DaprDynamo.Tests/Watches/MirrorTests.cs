@@ -57,7 +57,7 @@ public class MirrorTests
         var put = WriteKey.Put(Scenario.SomeKey, null, "1"u8.ToArray(), VersionVector.Empty);
 
         node.Disk.IsFull = true;
-        var result = scenario.Execute(node, put with { ExpiresAtMs = node.Engine!.TimeMs!.Value + 2_000 });
+        var result = scenario.Execute(node, put with { ExpiresAtMs = node.Engine!.ClusterTimeMs!.Value + 2_000 });
         node.Disk.IsFull = false;
         scenario.RunSeconds(10);
 

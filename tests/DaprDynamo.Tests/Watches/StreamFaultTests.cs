@@ -20,7 +20,7 @@ public class StreamFaultTests
         using var scenario = Scenario.Start(Engine);
         var nodes = scenario.Cluster.Nodes;
         scenario.WriteAll(nodes[0], Keys);
-        var clocks = Keys.ToDictionary(static key => key, key => scenario.Execute(nodes[0], new ReadKey(key, null)).Seen);
+        var clocks = Keys.ToDictionary(static key => key, key => scenario.Execute(nodes[0], new ReadKey(key, null)).CausalContext);
         scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { nodes[0].NodeId, nodes[1].NodeId });
         scenario.RunSeconds(10);
         var written =
@@ -136,7 +136,7 @@ public class StreamFaultTests
         scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { node.NodeId });
         scenario.RunSeconds(10);
 
-        Assert.Equal((true, false, true), (reader.HasEnded, reader.HasGap, poll.IsInterrupted));
+        Assert.Equal((true, false, true), (reader.HasEnded, reader.HasGap, poll.IsDisconnectedFromCluster));
         Assert.Null(scenario.Watch(node).Position);
 
         scenario.Cluster.Network.Conditions.Isolate(null);
@@ -152,7 +152,7 @@ public class StreamFaultTests
         var reader = scenario.Watch(leaver);
 
         scenario.Leave(leaver);
-        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeft, "the node has left");
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the node has left");
         scenario.RunSeconds(2);
 
         Assert.Equal((true, false), (reader.HasEnded, reader.HasGap));

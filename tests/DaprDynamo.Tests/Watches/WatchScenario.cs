@@ -23,7 +23,7 @@ internal static class WatchScenario
     /// <summary>Reads a key and overwrites the versions found. With a TTL of 0 the value never expires.</summary>
     internal static void Write(this Scenario scenario, SimulatedNode at, Key key, string value = "1", int ttlSeconds = 0)
     {
-        var seen = scenario.Execute(at, new ReadKey(key, null)).Seen;
+        var seen = scenario.Execute(at, new ReadKey(key, null)).CausalContext;
         var put = WriteKey.Put(key, null, Encoding.UTF8.GetBytes(value), seen) with { ExpiresAtMs = ExpiryAt(at, ttlSeconds) };
         Assert.Equal(OperationStatus.Written, scenario.Execute(at, put).Status);
     }
@@ -76,5 +76,6 @@ internal static class WatchScenario
         Assert.False(reader.HasEnded);
     }
 
-    private static long ExpiryAt(SimulatedNode at, int ttlSeconds) => ttlSeconds == 0 ? 0 : at.Engine!.TimeMs!.Value + (ttlSeconds * 1000L);
+    private static long ExpiryAt(SimulatedNode at, int ttlSeconds) =>
+        ttlSeconds == 0 ? 0 : at.Engine!.ClusterTimeMs!.Value + (ttlSeconds * 1000L);
 }

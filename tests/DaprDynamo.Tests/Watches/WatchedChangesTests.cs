@@ -48,7 +48,7 @@ public class WatchedChangesTests
         var before = reader.Events.Count;
         scenario.Leave(nodes[4]);
         scenario.WriteAll(newcomer, keys, "3");
-        scenario.RunUntil(() => nodes[4].Engine!.Admin.HasLeft, "the node has left");
+        scenario.RunUntil(() => nodes[4].Engine!.Admin.HasLeftCluster, "the node has left");
         scenario.Destroy(nodes[4]);
         scenario.WriteAll(newcomer, keys, "4");
 
@@ -88,7 +88,7 @@ public class WatchedChangesTests
         {
             var put = scenario.Put(nodes[1 + (i % 4)], $"{i}", seen);
             Assert.Equal(OperationStatus.Written, put.Status);
-            seen = put.Seen;
+            seen = put.CausalContext;
             tags.Add(RecordTag.Of(put.Versions));
             if (i % 10 == 9)
             {

@@ -41,11 +41,11 @@ internal static class CoreTypeCodecs
 
     internal static VersionVector Context(ref FieldCodec f, VersionVector? m)
     {
-        var ranges = f.List(3, m?.Ranges, Range);
+        var ranges = f.List(3, m?.Ranges, DotRangeFields);
         return m ?? VersionVector.FromRanges(ranges);
     }
 
-    internal static RecordTag Tag(ref FieldCodec f, RecordTag m) => new(f.Fixed(1, m.High), f.Fixed(2, m.Low));
+    internal static RecordTag Tag(ref FieldCodec f, RecordTag m) => new(f.Fixed64(1, m.High), f.Fixed64(2, m.Low));
 
     /// <summary>Encodes or decodes a key's Paxos register, in the format of <see cref="RegisterCodec"/>.</summary>
     internal static Register Register(ref FieldCodec f, Register? m) => f.RawContent(
@@ -55,10 +55,10 @@ internal static class CoreTypeCodecs
     internal static Receipt Receipt(ref FieldCodec f, Receipt m) =>
         f.RawContent(m, ReceiptCodec.Encode, bytes => ReceiptCodec.Decode(bytes.Span));
 
-    internal static Ballot Ballot(ref FieldCodec f, int number, Ballot? ballot) => f.Item(
+    internal static Ballot Ballot(ref FieldCodec f, int number, Ballot? ballot) => f.LengthDelimitedField(
         number,
         ballot.GetValueOrDefault(),
-        (ref f, m) => new(f.Number(1, m.Number), f.Fixed(2, m.ProposerId)),
+        (ref f, m) => new(f.Number(1, m.Number), f.Fixed64(2, m.ProposerId)),
         isPresent: ballot != Core.Paxos.Ballot.None);
 
     /// <summary>
@@ -66,10 +66,10 @@ internal static class CoreTypeCodecs
     /// (register) that contains nothing else.
     /// </summary>
     internal static Proposal Proposal(ref FieldCodec f, int number, Proposal? proposal) =>
-        f.Item(number, proposal is null ? null : new Register { Accepted = proposal }, Register)?.Accepted
+        f.LengthDelimitedField(number, proposal is null ? null : new Register { Accepted = proposal }, Register)?.Accepted
             ?? throw FieldCodec.CreateMissingFieldException("proposal");
 
-    private static DotRange Range(ref FieldCodec f, DotRange m)
+    private static DotRange DotRangeFields(ref FieldCodec f, DotRange m)
     {
         var actor = new Actor(f.Text(1, m.Actor.NodeId), f.Number(2, m.Actor.Generation), f.Number(3, m.Actor.Epoch));
         var range = new DotRange(actor, f.Number(4, m.First), f.Number(5, m.Last));

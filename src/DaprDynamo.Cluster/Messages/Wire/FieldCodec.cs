@@ -44,7 +44,7 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
     internal static EncodedMessage Write<T>(T m, FieldLayout<T> content, int? contiguousSizeBytes = null)
     {
         var buffer = contiguousSizeBytes is { } size ? new byte[size] : _scratchBuffer ??= new byte[FieldWriter.ScratchSizeBytes];
-        var codec = new FieldCodec(new(buffer, copiesAll: contiguousSizeBytes is not null), default, isReading: false);
+        var codec = new FieldCodec(new(buffer, copiesLargeValues: contiguousSizeBytes is not null), default, isReading: false);
         content(ref codec, m);
         return codec._writer.ToMessage();
     }
@@ -70,7 +70,7 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
     internal int Number(int number, int? value) => ToInt32(Number(number, (ulong?)value));
 
     /// <summary>Encodes or decodes a signed number, with ZigZag encoding.</summary>
-    internal long Signed(int number, long? value)
+    internal long SignedNumber(int number, long? value)
     {
         var bits = Number(number, (ulong?)((value << 1) ^ (value >> 63)));
         return (long)(bits >> 1) ^ -(long)(bits & 1);
@@ -82,35 +82,37 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
         where T : struct, Enum => Unsafe.BitCast<int, T>(Number(number, Unsafe.BitCast<T, int>(value.GetValueOrDefault())));
 
     /// <summary>Encodes or decodes a number as 8 fixed bytes, which suits usually large numbers such as hashes.</summary>
-    internal ulong Fixed(int number, ulong? value) => Number(number, WireType.Fixed64, value.GetValueOrDefault());
+    internal ulong Fixed64(int number, ulong? value) => Number(number, WireType.Fixed64, value.GetValueOrDefault());
 
-    internal double Fixed(int number, double? value) =>
-        BitConverter.UInt64BitsToDouble(Fixed(number, BitConverter.DoubleToUInt64Bits(value.GetValueOrDefault())));
+    internal double Fixed64(int number, double? value) =>
+        BitConverter.UInt64BitsToDouble(Fixed64(number, BitConverter.DoubleToUInt64Bits(value.GetValueOrDefault())));
 
-    internal string Text(int number, string? text) => Item(number, text, CoreTypeCodecs.Text, absent: "", isPresent: text is not "");
+    internal string Text(int number, string? text) =>
+        LengthDelimitedField(number, text, CoreTypeCodecs.Text, absent: "", isPresent: text is not "");
 
-    internal string? OptionalText(int number, string? text) => Item(number, text, CoreTypeCodecs.Text);
+    internal string? OptionalText(int number, string? text) => LengthDelimitedField(number, text, CoreTypeCodecs.Text);
 
     internal string NodeId(int number, string? nodeId) =>
         Text(number, nodeId) is var id && Core.Ring.NodeId.IsValid(id) ? id : throw CreateMissingFieldException("node ID");
 
     internal ReadOnlyMemory<byte> Bytes(int number, ReadOnlyMemory<byte>? bytes) =>
-        Item(number, bytes.GetValueOrDefault(), CoreTypeCodecs.Bytes, isPresent: bytes is { IsEmpty: false });
+        LengthDelimitedField(number, bytes.GetValueOrDefault(), CoreTypeCodecs.Bytes, isPresent: bytes is { IsEmpty: false });
 
     internal Key Key(int number, Key? key) => OptionalKey(number, key) ?? throw CreateMissingFieldException("key");
 
-    internal Key? OptionalKey(int number, Key? key) => Item(number, key, CoreTypeCodecs.Key);
+    internal Key? OptionalKey(int number, Key? key) => LengthDelimitedField(number, key, CoreTypeCodecs.Key);
 
     /// <summary>Encodes or decodes a key's record in an optional field. An absent field decodes as the empty record.</summary>
     internal DottedVersionVectorSet Record(int number, DottedVersionVectorSet? record) =>
-        Item(number, record, CoreTypeCodecs.Record, absent: DottedVersionVectorSet.Empty, isPresent: record is { IsEmpty: false });
+        LengthDelimitedField(
+            number, record, CoreTypeCodecs.Record, absent: DottedVersionVectorSet.Empty, isPresent: record is { IsEmpty: false });
 
     /// <summary>Encodes or decodes a key's record in a field that must be present.</summary>
     internal DottedVersionVectorSet RequiredRecord(int number, DottedVersionVectorSet? record) =>
-        Item(number, record, CoreTypeCodecs.Record) ?? throw CreateMissingFieldException("record");
+        LengthDelimitedField(number, record, CoreTypeCodecs.Record) ?? throw CreateMissingFieldException("record");
 
     /// <summary>Encodes or decodes a key's Paxos register. An absent field decodes as the empty register.</summary>
-    internal Register Register(int number, Register? register) => Item(
+    internal Register Register(int number, Register? register) => LengthDelimitedField(
         number,
         register,
         CoreTypeCodecs.Register,
@@ -118,25 +120,28 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
         isPresent: register is not null && register != Core.Paxos.Register.Empty);
 
     /// <summary>Encodes or decodes a causal context. An absent field decodes as null.</summary>
-    internal VersionVector? OptionalContext(int number, VersionVector? context) => Item(number, context, CoreTypeCodecs.Context);
+    internal VersionVector? OptionalContext(int number, VersionVector? context) =>
+        LengthDelimitedField(number, context, CoreTypeCodecs.Context);
 
     /// <summary>
     /// Encodes or decodes a <see cref="ClockEcho"/>, from which the receiver determines a message's age. If the field is absent, the result
     /// is a value that makes the receiver reject the message as too old.
     /// </summary>
-    internal ClockEcho Echo(int number, ClockEcho? echo) =>
-        Item(number, echo.GetValueOrDefault(), (ref f, m) => new(f.Fixed(1, m.Session), f.Signed(2, m.ClockMs)), absent: new(0, -1));
+    internal ClockEcho PeerClockReading(int number, ClockEcho? echo) =>
+        LengthDelimitedField(
+            number, echo.GetValueOrDefault(), (ref f, m) => new(f.Fixed64(1, m.Session), f.SignedNumber(2, m.ClockMs)), absent: new(0, -1));
 
     internal MemberRecord Member(int number, MemberRecord? member) =>
-        Item(number, member, CoreTypeCodecs.Member) ?? throw CreateMissingFieldException("member");
+        LengthDelimitedField(number, member, CoreTypeCodecs.Member) ?? throw CreateMissingFieldException("member");
 
     /// <summary>Encodes or decodes a packed repeated protobuf field of 32-bit integers or enum values.</summary>
-    internal ImmutableArray<T> Numbers<T>(int number, ImmutableArray<T>? values)
+    internal ImmutableArray<T> PackedIntegers<T>(int number, ImmutableArray<T>? values)
         where T : unmanaged =>
-        Item(number, values.GetValueOrDefault(), Numbers, absent: [], isPresent: values is { IsDefaultOrEmpty: false });
+        LengthDelimitedField(
+            number, values.GetValueOrDefault(), PackedIntegers, absent: [], isPresent: values is { IsDefaultOrEmpty: false });
 
     internal ImmutableArray<ulong> Hashes(int number, ImmutableArray<ulong> hashes) =>
-        Item(number, hashes, CoreTypeCodecs.Hashes, absent: []);
+        LengthDelimitedField(number, hashes, CoreTypeCodecs.Hashes, absent: []);
 
     /// <summary>Encodes or decodes a length-delimited field, such as a nested message.</summary>
     /// <param name="number">The field number.</param>
@@ -145,7 +150,7 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
     /// <param name="absent">The result of decoding if the field is absent.</param>
     /// <param name="isPresent">False to omit the field when encoding.</param>
     [return: NotNullIfNotNull(nameof(absent))]
-    internal T? Item<T>(int number, T? m, FieldLayout<T> content, T? absent = default, bool isPresent = true)
+    internal T? LengthDelimitedField<T>(int number, T? m, FieldLayout<T> content, T? absent = default, bool isPresent = true)
     {
         if (_isReading)
         {
@@ -208,7 +213,7 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
     {
         if (_isReading)
         {
-            return _reader.TryReadField(number) ? _reader.Number : 0;
+            return _reader.TryReadField(number) ? _reader.NumericValue : 0;
         }
 
         if (value > 0)
@@ -227,7 +232,7 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
         _writer.InsertLengthPrefix(start);
     }
 
-    private static ImmutableArray<T> Numbers<T>(ref FieldCodec f, ImmutableArray<T> values)
+    private static ImmutableArray<T> PackedIntegers<T>(ref FieldCodec f, ImmutableArray<T> values)
         where T : unmanaged
     {
         if (!f._isReading)

@@ -13,7 +13,7 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> message)
 
     internal readonly bool IsAtEnd => _position == _bytes.Length;
 
-    internal ulong Number { get; private set; }
+    internal ulong NumericValue { get; private set; }
 
     internal ReadOnlyMemory<byte> Bytes { get; private set; }
 
@@ -64,15 +64,15 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> message)
     private ulong ReadField()
     {
         var tag = ReadVarint();
-        Number = 0;
+        NumericValue = 0;
         Bytes = default;
         switch ((WireType)(tag & 7))
         {
             case WireType.Varint:
-                Number = ReadVarint();
+                NumericValue = ReadVarint();
                 break;
             case WireType.Fixed64:
-                Number = BinaryPrimitives.ReadUInt64LittleEndian(ReadBytes(sizeof(ulong)).Span);
+                NumericValue = BinaryPrimitives.ReadUInt64LittleEndian(ReadBytes(sizeof(ulong)).Span);
                 break;
             case WireType.Delimited:
                 Bytes = ReadBytes(ReadVarint());

@@ -18,8 +18,9 @@ internal enum WireType
 
 /// <summary>Writes a message in the protobuf wire format.</summary>
 /// <param name="buffer">The initial buffer. It is replaced with a larger one when it is full.</param>
-/// <param name="copiesAll">Whether large records and values are copied into the buffer too; see <see cref="EncodedMessage"/>.</param>
-internal struct FieldWriter(byte[] buffer, bool copiesAll)
+/// <param name="copiesLargeValues">Whether large records and values are copied into the buffer too; see
+/// <see cref="EncodedMessage"/>.</param>
+internal struct FieldWriter(byte[] buffer, bool copiesLargeValues)
 {
     internal const int ScratchSizeBytes = 1024;
 
@@ -68,7 +69,7 @@ internal struct FieldWriter(byte[] buffer, bool copiesAll)
 
     internal void WriteRaw(ReadOnlyMemory<byte> bytes, bool mayBeLarge)
     {
-        if (mayBeLarge && !copiesAll && _largeValue.IsEmpty)
+        if (mayBeLarge && !copiesLargeValues && _largeValue.IsEmpty)
         {
             _largeValue = bytes;
             _largeValueOffset = Length;

@@ -12,7 +12,7 @@ internal sealed class AdaptiveLimit(int max, TimeSpan target)
     /// <summary>
     /// The lowest concurrency limit. The limit stops shrinking here, because high latency may have causes other than load.
     /// </summary>
-    internal const int Min = 32;
+    internal const int MinConcurrencyLimit = 32;
 
     private const int InitialLimit = 128;
 
@@ -51,7 +51,7 @@ internal sealed class AdaptiveLimit(int max, TimeSpan target)
         var isSaturated = _maxInFlight * 4L >= Current * 3L;
         if (isSaturated && _sampleCount >= Math.Min(MinSamplesBeforeDecrease, Current) && _totalLatency > target * _sampleCount)
         {
-            Current = Math.Min(Current, Math.Max(Min, (int)(Current * (target * _sampleCount / _totalLatency))));
+            Current = Math.Min(Current, Math.Max(MinConcurrencyLimit, (int)(Current * (target * _sampleCount / _totalLatency))));
             DecreaseCount++;
             ResetSamples();
         }

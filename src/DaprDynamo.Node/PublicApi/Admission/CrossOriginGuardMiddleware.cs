@@ -23,7 +23,7 @@ internal sealed class CrossOriginGuardMiddleware(RequestDelegate next, NodeOptio
             return new Problem(StatusCodes.Status403Forbidden, ProblemTypes.Forbidden, rejection).WriteAsync(context);
         }
 
-        pages.SkipCrossOriginRenewal(context.Request);
+        pages.RemoveTtlFromCrossOriginRead(context.Request);
         return next(context);
     }
 

@@ -17,10 +17,10 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     private readonly AdaptiveLimit _limit =
         new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs) * TargetLatencyFractionOfTimeout);
     private readonly Lock _lock = new();
-    private int _inFlight;
+    private int _inFlightPermitCount;
 
     /// <summary>How many permits are in use.</summary>
-    internal int InFlight => Volatile.Read(ref _inFlight);
+    internal int InFlight => Volatile.Read(ref _inFlightPermitCount);
 
     /// <summary>Whether the limit on concurrent requests is reached, so that a new request would be rejected.</summary>
     internal bool IsFull
@@ -29,7 +29,7 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
         {
             lock (_lock)
             {
-                return _inFlight >= _limit.Current;
+                return _inFlightPermitCount >= _limit.Current;
             }
         }
     }
@@ -43,12 +43,12 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     {
         lock (_lock)
         {
-            if (_inFlight >= _limit.Current)
+            if (_inFlightPermitCount >= _limit.Current)
             {
                 return null;
             }
 
-            _inFlight += permits;
+            _inFlightPermitCount += permits;
             return new Permit(this, permits, time.GetTimestamp(), _limit.DecreaseCount);
         }
     }
@@ -57,8 +57,8 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     {
         lock (_lock)
         {
-            _limit.RecordLatencyAndAdjustLimit(time.GetElapsedTime(enteredAt), decreasesAtStart, _inFlight);
-            _inFlight -= permits;
+            _limit.RecordLatencyAndAdjustLimit(time.GetElapsedTime(enteredAt), decreasesAtStart, _inFlightPermitCount);
+            _inFlightPermitCount -= permits;
         }
     }
 

@@ -49,7 +49,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken)
             : null;
         var (keys, next, problem) = await pages.ReadAsync(
-            request, request.Limit, request.HasValues ? ScanEffort.Candidates : ScanEffort.Thorough, deadline, cancellationToken);
+            request, request.Limit, request.IncludesValues ? ScanEffort.Candidates : ScanEffort.Thorough, deadline, cancellationToken);
         return problem is null ? (new ScannedPage(keys, next, changesFrom?.ToString(), deadline), null) : (null, problem);
     }
 
@@ -63,7 +63,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         using var writer = new Utf8JsonWriter(body, WriterOptions);
         writer.WriteStartObject();
         writer.WriteStartArray("keys");
-        if (request.HasValues)
+        if (request.IncludesValues)
         {
             (next, var problem) = await WriteValuesAsync(writer, keys, request.After, next, deadline, cancellationToken);
             if (problem is not null)
@@ -153,7 +153,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             entryWriter.Reset();
             entryWriter.WriteStartObject();
             entryWriter.WriteString("key", key.Utf8.Span);
-            states.WriteMembers(entryWriter, key, found.Versions, found.Seen);
+            states.WriteMembers(entryWriter, key, found.Versions, found.CausalContext);
             entryWriter.WriteString("etag", $"\"{RecordTag.Of(found.Versions)}\"");
             entryWriter.WriteEndObject();
             entryWriter.Flush();
@@ -162,7 +162,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
 
     private static Problem ProblemOf(OperationResult failure) => failure switch
     {
-        { IsTimeUnknown: true } => Problem.TimeUnknown,
+        { IsClusterTimeUnknown: true } => Problem.ClusterTimeUnknown,
         { Status: OperationStatus.Overloaded } => Problem.Overloaded,
         _ => UnreadableKeyProblem,
     };

@@ -45,10 +45,10 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
         {
             var page = await running.Node.Keys.ListKeysAsync(
                 range.Prefix, next, Math.Min(limit - keys.Count, KeyService.MaxKeysPerPage), effort, deadline, cancellationToken);
-            if (!page.UncertainPartitions.IsEmpty)
+            if (!page.PartitionsBelowReadQuorum.IsEmpty)
             {
                 // Return the keys so far as a short page. If the failure persists, the request for the next page reports it.
-                var problem = page.IsTimeUnknown ? Problem.TimeUnknown : IncompletePageProblem(page);
+                var problem = page.IsClusterTimeUnknown ? Problem.ClusterTimeUnknown : IncompletePageProblem(page);
                 return keys.Count > 0 ? (keys.ToImmutable(), next, null) : ([], null, problem);
             }
 
@@ -64,7 +64,7 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
         var partitions = running.Membership.Current.Settings.Space.Count;
         return new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,
-            $"Too few replicas responded for {page.UncertainPartitions.Length} of the {partitions} partitions, so the list could be "
+            $"Too few replicas responded for {page.PartitionsBelowReadQuorum.Length} of the {partitions} partitions, so the list could be "
             + $"incomplete. Try again shortly."));
     }
 }

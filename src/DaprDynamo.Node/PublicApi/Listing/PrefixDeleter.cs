@@ -122,7 +122,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
                     return;
                 }
 
-                var result = await running.Node.Keys.DeleteListedAsync(keys[i].Key, deadline, cancellationToken);
+                var result = await running.Node.Keys.DeleteListedKeyAsync(keys[i].Key, deadline, cancellationToken);
                 results[i] = result;
                 if (result.Status == OperationStatus.Deleted)
                 {
@@ -151,13 +151,14 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
     private Problem ProblemOf(OperationResult result) => result.Status switch
     {
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
-        OperationStatus.NotServing when result.IsTimeUnknown => Problem.TimeUnknown with { Detail = Problem.TimeUnknownReason },
+        OperationStatus.NotServing when result.IsClusterTimeUnknown =>
+            Problem.ClusterTimeUnknown with { Detail = Problem.ClusterTimeUnknownReason },
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.StoreFull => new(507, ProblemTypes.StoreFull, "A node's disk is full."),
         OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
         _ => new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,
-            $"For one of the keys, {result.Responders.Length} of {result.Replicas} replicas responded, "
+            $"For one of the keys, {result.Responders.Length} of {result.ReplicaCount} replicas responded, "
                 + $"but {result.RequiredResponses} were needed.")),
     };
 }

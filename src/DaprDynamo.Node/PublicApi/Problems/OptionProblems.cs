@@ -54,7 +54,7 @@ internal static class OptionProblems
             return $"Send it as {Describe(option, here[0])}.";
         }
 
-        if (endpoint == KeyEndpoint.Batch && (option.InProperty & KeyEndpoint.BatchOperation) != 0)
+        if (endpoint == KeyEndpoint.Batch && (option.EndpointsAcceptingInJson & KeyEndpoint.BatchOperation) != 0)
         {
             return $"Set {Describe(option, OptionLocation.Property)} on each operation.";
         }

@@ -68,14 +68,14 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         "'ttl=keep' is not valid when creating a key (POST, or 'If-None-Match: *'), because a new key has no expiry to keep. "
         + "Set 'ttl' to a number of seconds, or omit it.");
 
-    internal const string TimeUnknownReason =
+    internal const string ClusterTimeUnknownReason =
         "The request involves a TTL, but the node does not know the cluster time yet. After a start or a clock jump, the node needs "
         + "responses from a majority of the members, and their system clocks must agree.";
 
-    internal static Problem TimeUnknown { get; } = new(
+    internal static Problem ClusterTimeUnknown { get; } = new(
         503,
         ProblemTypes.NotServing,
-        $"{TimeUnknownReason} Nothing was changed; try again shortly, or use another node.")
+        $"{ClusterTimeUnknownReason} Nothing was changed; try again shortly, or use another node.")
     {
         RetryAfterSeconds = 1,
     };
@@ -93,13 +93,13 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem UnexpectedBody { get; } = BadRequest(
         "GET and DELETE take no body. Send options as query parameters or headers. Nothing was changed.");
 
-    internal static Problem BrokenBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
+    internal static Problem IncompleteRequestBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);
 
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
-    internal static Problem ResponseFull { get; } = new(
+    internal static Problem ResponseSizeLimitReached { get; } = new(
         413,
         ProblemTypes.AnswerFull,
         "This key's values do not fit in the response. A batch response can contain at most 4,194,304 bytes of values. "

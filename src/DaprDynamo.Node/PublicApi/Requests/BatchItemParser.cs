@@ -35,7 +35,7 @@ internal sealed class BatchItemParser
     private BatchVerb? _verb;
     private Key? _key;
     private ReadOnlyMemory<byte>? _value;
-    private string? _clock;
+    private string? _causalContextToken;
     private StringValues _ifMatch;
     private StringValues _ifNoneMatch;
     private OperationOptions _options;
@@ -66,13 +66,13 @@ internal sealed class BatchItemParser
         return problem is null ? parser.BuildItem() : Invalid(problem);
     }
 
-    private static BatchItem Invalid(Problem problem) => new("", Key: null, default, new(Value: null, Clock: null), problem);
+    private static BatchItem Invalid(Problem problem) => new("", Key: null, default, new(Value: null, CausalContextToken: null), problem);
 
     /// <summary>
     /// Returns a sentence to append to an error message if the JSON token is null, and otherwise an empty string. It advises omitting the
     /// property, because many serializers write null for every property that was not set.
     /// </summary>
-    private static string AdviceIfTokenIsNull(JsonTokenType token) =>
+    private static string ErrorHintForJsonNull(JsonTokenType token) =>
         token == JsonTokenType.Null ? " Omit the properties that the operation does not use, instead of sending null." : "";
 
     /// <summary>
@@ -96,7 +96,7 @@ internal sealed class BatchItemParser
         }
 
         return Preconditions.TryRead(_ifMatch, _ifNoneMatch, out var conditions)
-            ? new(verb.Method, _key, _options with { Conditions = conditions }, new WriteBody(_value, _clock), Problem: null)
+            ? new(verb.Method, _key, _options with { Conditions = conditions }, new WriteBody(_value, _causalContextToken), Problem: null)
             : Invalid(Problem.BadCondition);
     }
 
@@ -146,9 +146,9 @@ internal sealed class BatchItemParser
         switch (name)
         {
             case KeyApi.ClockParameter or KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch when text is null:
-                return Problem.BadRequest($"'{name}' must be a string.{AdviceIfTokenIsNull(reader.TokenType)}");
+                return Problem.BadRequest($"'{name}' must be a string.{ErrorHintForJsonNull(reader.TokenType)}");
             case KeyApi.ClockParameter:
-                _clock = text;
+                _causalContextToken = text;
                 return null;
             case KeyApiOptions.IfMatch:
                 _ifMatch = text;
@@ -162,8 +162,8 @@ internal sealed class BatchItemParser
                     ? null
                     : Problem.BadRequest($"'{name}' must be a string of 1 to 255 visible ASCII characters, without spaces.");
             case KeyApi.OverwriteParameter:
-                _options = _options with { Overwrites = reader.TokenType == JsonTokenType.True };
-                return _options.Overwrites ? null : Problem.BadOverwrite;
+                _options = _options with { OverwritesAllSiblings = reader.TokenType == JsonTokenType.True };
+                return _options.OverwritesAllSiblings ? null : Problem.BadOverwrite;
             case KeyApi.ConsistencyParameter:
                 _options = _options with { IsStrong = text == KeyApi.StrongConsistency };
                 return _options.IsStrong ? null : Problem.BadConsistency;
@@ -184,7 +184,7 @@ internal sealed class BatchItemParser
     {
         if (reader.TokenType != JsonTokenType.String)
         {
-            return Problem.BadKey($"A key must be a string.{AdviceIfTokenIsNull(reader.TokenType)}");
+            return Problem.BadKey($"A key must be a string.{ErrorHintForJsonNull(reader.TokenType)}");
         }
 
         if (_verb is not null)

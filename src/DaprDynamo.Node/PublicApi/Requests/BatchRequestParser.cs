@@ -57,14 +57,15 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             {
                 var parsed = parts[i].Parsed!;
                 var write = (WriteKey)parsed.Operation;
-                var copy = write with { Request = IdempotencyKey.ComputeIdentityOfDuplicateWrite(write.Request, index, copies.Count) };
+                var copy = write with { IdempotencyIdentity =
+                    IdempotencyKey.ComputeIdentityOfDuplicateWrite(write.IdempotencyIdentity, index, copies.Count) };
                 parts[i] = new(parsed with { Operation = copy }, Problem: null);
             }
         }
 
         return parts;
 
-        static ulong IdOf(BatchPart part) => (part.Parsed?.Operation as WriteKey)?.Request.Id ?? 0;
+        static ulong IdOf(BatchPart part) => (part.Parsed?.Operation as WriteKey)?.IdempotencyIdentity.Id ?? 0;
     }
 
     /// <summary>
@@ -73,7 +74,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
     private BatchPart ValidateOperation(BatchItem item, StringValues idempotencyKey)
     {
         var hasOwnKey = item.Options.IdempotencyKey.Count > 0;
-        var options = hasOwnKey ? item.Options : item.Options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyShared = true };
+        var options = hasOwnKey ? item.Options : item.Options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyBatchWide = true };
         if (item.Problem is { } problem
             || !OperationRules.TryCreateOperation(item.Method, item.Key!, options, out var operation, out problem))
         {

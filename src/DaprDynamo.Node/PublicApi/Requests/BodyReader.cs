@@ -33,7 +33,7 @@ internal static class BodyReader
         {
             // Report this as the client's error. Kestrel throws a plain IOException for some invalid framing, such as a chunk size that
             // overflows.
-            return (null, Problem.BrokenBody);
+            return (null, Problem.IncompleteRequestBody);
         }
     }
 

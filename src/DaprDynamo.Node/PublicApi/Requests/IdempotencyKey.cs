@@ -32,7 +32,7 @@ internal static class IdempotencyKey
     {
         // Join the hashed fields with spaces. The result is unambiguous, because no field contains a space.
         var expected = write.Expected;
-        var requirement = HashedTextOf(expected.Requirement);
+        var requirement = HashInputFor(expected.Requirement);
         var options =
             $"{method} {write.Key.HashText} {requirement} {string.Join(',', expected.IfMatchTags)} {string.Join(',', expected.IfNoneMatchTags)} ";
         var ttl = timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
@@ -53,16 +53,16 @@ internal static class IdempotencyKey
         var fingerprint = FingerprintOf(Hash(FormattableString.Invariant($"{count}"), seed: shared.Id));
 
         // Give this write its own request ID, to distinguish it from identical writes in the same batch. Also keep the ID that they all
-        // share, as DuplicateGroupId: a node of release 0.2.0 executes identical writes only once, and stores their outcome under the
-        // shared ID.
-        return shared with { Id = id, Fingerprint = fingerprint, DuplicateGroupId = shared.Id };
+        // share, as IdenticalOperationsGroupId: a node of release 0.2.0 executes identical writes only once, and stores their outcome under
+        // the shared ID.
+        return shared with { Id = id, Fingerprint = fingerprint, IdenticalOperationsGroupId = shared.Id };
     }
 
     /// <summary>
     /// Returns the text that is hashed into a write's request ID for its requirement that the key exist or not exist. The text must be the
     /// same in every release, so it does not use the enum's names.
     /// </summary>
-    private static string HashedTextOf(ValueRequirement requirement) => requirement switch
+    private static string HashInputFor(ValueRequirement requirement) => requirement switch
     {
         ValueRequirement.Present => "True",
         ValueRequirement.Absent => "False",

@@ -14,7 +14,7 @@ internal sealed record KeyPathFeature(string EncodedKey);
 internal static class KeyPathMiddleware
 {
     /// <summary>The fixed path that routing receives for every key.</summary>
-    private const string RoutedPath = KeyApi.PathPrefix + "key";
+    private const string PlaceholderKeyPath = KeyApi.PathPrefix + "key";
 
     internal static void UseKeyPaths(this IApplicationBuilder app) => app.Use(static (context, next) =>
     {
@@ -22,7 +22,7 @@ internal static class KeyPathMiddleware
         if (target is not null && KeyPath.TryFind(target, out var encodedKey))
         {
             context.Features.Set(new KeyPathFeature(encodedKey));
-            context.Request.Path = RoutedPath;
+            context.Request.Path = PlaceholderKeyPath;
         }
 
         return next(context);

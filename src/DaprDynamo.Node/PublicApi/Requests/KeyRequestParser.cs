@@ -54,7 +54,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         try
         {
             var body = WriteBody.Parse(bytes, endpoint);
-            return body.MisplacedOption is { } misplaced
+            return body.MisplacedOptionProblem is { } misplaced
                 ? (null, misplaced)
                 : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
         }
@@ -128,7 +128,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             {
                 Quorum = quorum,
                 IsStrong = isStrong,
-                Overwrites = overwrites,
+                OverwritesAllSiblings = overwrites,
                 Conditions = conditions,
                 IdempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader],
                 TimeToLive = request.Query[KeyApi.TimeToLiveParameter] is { Count: > 0 } ttl ? WholeNumber.Normalize(ttl.ToString()) : null,

@@ -21,7 +21,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     internal int Limit { get; private init; } = KeyApi.PageLimitDefault;
 
     /// <summary>Whether the list includes the values.</summary>
-    internal bool HasValues { get; private init; }
+    internal bool IncludesValues { get; private init; }
 
     /// <summary>Whether a delete only counts the keys.</summary>
     internal bool IsDryRun { get; private init; }
@@ -72,7 +72,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
         }
 
         return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
-            ? (new(prefix, after) { Limit = limit, HasValues = hasValues, IsDryRun = isDryRun }, null)
+            ? (new(prefix, after) { Limit = limit, IncludesValues = hasValues, IsDryRun = isDryRun }, null)
             : (null, BadFlag(KeyApi.DryRunParameter));
     }
 
@@ -87,7 +87,8 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return null;
         }
 
-        var valid = KeyApiOptions.All.Where(option => option.InQuery.HasFlag(endpoint)).Select(static option => option.Name);
+        var valid =
+            KeyApiOptions.All.Where(option => option.EndpointsAcceptingInQuery.HasFlag(endpoint)).Select(static option => option.Name);
         return parameters.Keys.Except(valid, StringComparer.OrdinalIgnoreCase).FirstOrDefault() switch
         {
             null => null,

@@ -44,7 +44,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         {
             operation = new WriteKey(key, options.Quorum, Value: null, Seen: null, expected)
             {
-                IsLinearizable = options.Overwrites || options.Conditions.HasAnyCondition,
+                IsLinearizable = options.OverwritesAllSiblings || options.Conditions.HasAnyCondition,
             };
         }
         else
@@ -65,7 +65,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         string method, WriteKey write, OperationOptions options, WriteBody body)
     {
         var value = body.Value;
-        var clock = body.Clock;
+        var clock = body.CausalContextToken;
         if (!HttpMethods.IsDelete(method))
         {
             // Require a clock (causal context) only for an unconditional put. A create replaces nothing, and a linearizable write replaces
@@ -74,7 +74,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             var problem = value switch
             {
                 null => Problem.MissingValue,
-                { } json when !ValueSize.IsAllowed(json.Span) => Problem.ValueTooLarge,
+                { } json when !ValueSize.IsWithinLimit(json.Span) => Problem.ValueTooLarge,
                 _ when clock is null && !isCreate && !write.IsLinearizable => Problem.MissingClock,
                 _ => null,
             };
@@ -108,8 +108,8 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             write =
                 write with
                 {
-                    Request =
-                    IdempotencyKey.ComputeRequestIdentity(key, options.IsIdempotencyKeyShared, method, write, options.TimeToLive)
+                    IdempotencyIdentity =
+                    IdempotencyKey.ComputeRequestIdentity(key, options.IsIdempotencyKeyBatchWide, method, write, options.TimeToLive)
                 };
         }
 
@@ -124,7 +124,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         if (operation is ReadKey && options.TimeToLive is ['/', ..] text)
         {
             return JsonPointer.TryParse(text, out var pointer)
-                ? (new(operation, options.Conditions) { TtlPointer = pointer }, null)
+                ? (new(operation, options.Conditions) { TtlJsonPointer = pointer }, null)
                 : (null, Problem.BadTimeToLive);
         }
 

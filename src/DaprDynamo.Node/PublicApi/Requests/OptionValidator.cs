@@ -83,7 +83,7 @@ internal static class OptionValidator
             return null;
         }
 
-        var (body, problem) = await BodyReader.AwaitBodyOrProblemAsync(bodies.ReadTransientAsync(request));
+        var (body, problem) = await BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAndReleaseReservationAsync(request));
         if (body is null)
         {
             return problem;
@@ -92,7 +92,7 @@ internal static class OptionValidator
         try
         {
             var json = JsonInput.ToUtf8(body).Span.Trim(" \t\r\n"u8);
-            return json.IsEmpty ? null : CheckProperties(json, endpoint);
+            return json.IsEmpty ? null : CheckJsonBodyProperties(json, endpoint);
         }
         catch (JsonException)
         {
@@ -116,11 +116,11 @@ internal static class OptionValidator
             return option.IsAccepted(endpoint, OptionLocation.Header);
         }
 
-        var isUnrelated = option.IsNameOfUnrelatedHeader && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase);
-        return isUnrelated || (option.IgnoredInHeader & endpoint) != 0;
+        var isUnrelated = option.SharesNameWithUnrelatedHeader && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase);
+        return isUnrelated || (option.EndpointsIgnoringInHeader & endpoint) != 0;
     }
 
-    private static Problem? CheckProperties(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
+    private static Problem? CheckJsonBodyProperties(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
     {
         var reader = new Utf8JsonReader(json, ReaderOptions);
         while (reader.Read())

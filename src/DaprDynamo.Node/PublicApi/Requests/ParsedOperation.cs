@@ -14,7 +14,7 @@ internal sealed record ParsedOperation(KeyOperation Operation, Preconditions Con
     /// The location of the TTL, in seconds, inside the stored values (see <see cref="TimeToLive.PlanRenewal"/>); null unless <c>ttl</c> is
     /// a JSON Pointer.
     /// </summary>
-    internal JsonPointer? TtlPointer { get; init; }
+    internal JsonPointer? TtlJsonPointer { get; init; }
 }
 
 /// <summary>
@@ -29,7 +29,7 @@ internal readonly record struct OperationOptions
     internal bool IsStrong { get; init; }
 
     /// <summary>Whether a put replaces all existing values without needing a clock.</summary>
-    internal bool Overwrites { get; init; }
+    internal bool OverwritesAllSiblings { get; init; }
 
     /// <summary>The <c>If-Match</c> and <c>If-None-Match</c> conditions.</summary>
     internal Preconditions Conditions { get; init; }
@@ -41,5 +41,5 @@ internal readonly record struct OperationOptions
     internal StringValues IdempotencyKey { get; init; }
 
     /// <summary>Whether <see cref="IdempotencyKey"/> belongs to the whole batch rather than to this operation.</summary>
-    internal bool IsIdempotencyKeyShared { get; init; }
+    internal bool IsIdempotencyKeyBatchWide { get; init; }
 }

@@ -52,9 +52,9 @@ internal sealed class TimeToLive(RunningNode running)
             return false;
         }
 
-        if (running.Node.TimeMs is not { } nowMs)
+        if (running.Node.ClusterTimeMs is not { } nowMs)
         {
-            problem = Problem.TimeUnknown;
+            problem = Problem.ClusterTimeUnknown;
             return false;
         }
 
@@ -74,7 +74,7 @@ internal sealed class TimeToLive(RunningNode running)
     /// read, or null if the expiry is to remain unchanged.</returns>
     internal (OperationResult Result, ReadKey? Renewal) PlanRenewal(ParsedOperation parsed, OperationResult found)
     {
-        if (parsed.TtlPointer is not { } pointer || found.Status != OperationStatus.Found || found.Versions.EarliestExpiresAtMs == 0)
+        if (parsed.TtlJsonPointer is not { } pointer || found.Status != OperationStatus.Found || found.Versions.EarliestExpiresAtMs == 0)
         {
             return (found, null);
         }
@@ -87,9 +87,9 @@ internal sealed class TimeToLive(RunningNode running)
 
         // Reject the read if this node does not know the cluster time, because it then cannot compute the extended expiry that the client
         // asked for. The read itself has succeeded, but a 200 would wrongly tell the client that the expiry was extended.
-        if (running.Node.TimeMs is not { } nowMs)
+        if (running.Node.ClusterTimeMs is not { } nowMs)
         {
-            return (OperationResult.TimeUnknown(found.Coordinator), null);
+            return (OperationResult.ClusterTimeUnknown(found.Coordinator), null);
         }
 
         var seconds = found.Versions.Values.Max(value =>

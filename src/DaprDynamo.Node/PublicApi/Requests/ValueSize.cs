@@ -23,7 +23,7 @@ internal static class ValueSize
 
     /// <summary>Returns whether a value is within the size limit.</summary>
     /// <param name="json">The value, without insignificant white space.</param>
-    internal static bool IsAllowed(ReadOnlySpan<byte> json) =>
+    internal static bool IsWithinLimit(ReadOnlySpan<byte> json) =>
         json.Length <= KeyApi.MaxValueSizeBytes || (json.Length <= MaxEncodedSizeBytes && IsBinary(json));
 
     private static bool IsBinary(ReadOnlySpan<byte> json)

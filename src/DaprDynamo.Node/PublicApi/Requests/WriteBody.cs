@@ -10,8 +10,8 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// compact the value in the same pass and to reject duplicate properties. Unknown properties are ignored.
 /// </summary>
 /// <param name="Value">The value without insignificant white space; null if the property is missing.</param>
-/// <param name="Clock">The clock; null if the property is missing.</param>
-internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? Clock)
+/// <param name="CausalContextToken">The clock; null if the property is missing.</param>
+internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalContextToken)
 {
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 1 };
 
@@ -19,7 +19,7 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? Clock)
     /// The error to report if the body contains a request option that is not valid as a body property of this endpoint; null if it contains
     /// none. Only the first such property is reported.
     /// </summary>
-    internal Problem? MisplacedOption { get; private init; }
+    internal Problem? MisplacedOptionProblem { get; private init; }
 
     /// <summary>Parses the body of a create or put request.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
@@ -66,7 +66,7 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? Clock)
 
         // Read past the closing brace, so that the reader throws if anything follows the object.
         reader.Read();
-        return new(value, clock) { MisplacedOption = misplaced };
+        return new(value, clock) { MisplacedOptionProblem = misplaced };
     }
 
     /// <summary>

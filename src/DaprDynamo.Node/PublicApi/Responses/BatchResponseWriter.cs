@@ -20,7 +20,7 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     /// Returns whether the response is large enough to need a memory reservation. Such a response is streamed, because buffering it would
     /// triple its memory use.
     /// </summary>
-    internal static bool IsLarge(IReadOnlyList<OperationResult> results) =>
+    internal static bool NeedsMemoryReservation(IReadOnlyList<OperationResult> results) =>
         results.Sum(ReturnedValuesSizeBytes) > ResponseMemory.MaxSizeBytesWithoutReservation;
 
     /// <summary>Writes the response to a batch, with one result for each operation.</summary>
@@ -31,7 +31,7 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     {
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         var entries = EntriesOf(parts, results);
-        if (IsLarge(results))
+        if (NeedsMemoryReservation(results))
         {
             return StreamAsync(context, entries);
         }
@@ -117,7 +117,7 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     /// write keeps its status, and is reported without the key's current values.
     /// </summary>
     private static KeyOutcome WithoutValues(KeyOperation operation, KeyOutcome outcome) =>
-        operation is ReadKey ? new(Problem.ResponseFull.Status) { Problem = Problem.ResponseFull } : outcome;
+        operation is ReadKey ? new(Problem.ResponseSizeLimitReached.Status) { Problem = Problem.ResponseSizeLimitReached } : outcome;
 
     private static void WriteStart(Utf8JsonWriter writer)
     {
@@ -143,7 +143,7 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
 
         if (withValues)
         {
-            (outcome.WriteMembers ?? outcome.Problem?.WriteMembers)?.Invoke(writer);
+            (outcome.WriteJsonProperties ?? outcome.Problem?.WriteExtraJsonProperties)?.Invoke(writer);
         }
 
         if (outcome.ETag is { } tag)

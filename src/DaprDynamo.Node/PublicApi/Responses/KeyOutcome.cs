@@ -17,7 +17,7 @@ internal sealed record KeyOutcome(int Status)
     internal long? ExpiresInSeconds { get; init; }
 
     /// <summary>Writes the JSON properties of a successful response; null if the response has no body.</summary>
-    internal Action<Utf8JsonWriter>? WriteMembers { get; init; }
+    internal Action<Utf8JsonWriter>? WriteJsonProperties { get; init; }
 
     /// <summary>The error; null for a success.</summary>
     internal Problem? Problem { get; init; }

@@ -16,7 +16,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
 
     private static readonly KeyOutcome Deleted = new(StatusCodes.Status200OK)
     {
-        WriteMembers = static writer => writer.WriteString("message", "Deleted."),
+        WriteJsonProperties = static writer => writer.WriteString("message", "Deleted."),
     };
 
     internal KeyOutcome Of(ParsedOperation parsed, OperationResult result)
@@ -24,8 +24,8 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         var key = parsed.Operation.Key;
         var outcome = result.Status switch
         {
-            _ when result.Retry == RetryKind.KeyReused => Failed(Problem.IdempotencyKeyReused),
-            _ when result.Retry == RetryKind.Ambiguous => Failed(Problem.AmbiguousRetry),
+            _ when result.RetryKind == RetryKind.KeyReused => Failed(Problem.IdempotencyKeyReused),
+            _ when result.RetryKind == RetryKind.Ambiguous => Failed(Problem.AmbiguousRetry),
             OperationStatus.Found => MapSuccessfulRead(parsed, result),
             OperationStatus.Created => WriteSucceeded(StatusCodes.Status201Created, "Created.", key, result),
             OperationStatus.Written => WriteSucceeded(StatusCodes.Status200OK, "Written.", key, result),
@@ -43,16 +43,16 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
     }
 
     private long? SecondsUntil(long expiryMs) =>
-        expiryMs != 0 && running.Node.TimeMs is { } nowMs ? Math.Max(0, (expiryMs - nowMs + 999) / 1000) : null;
+        expiryMs != 0 && running.Node.ClusterTimeMs is { } nowMs ? Math.Max(0, (expiryMs - nowMs + 999) / 1000) : null;
 
     private static KeyOutcome Failed(Problem problem) => new(problem.Status) { Problem = problem };
 
     private KeyOutcome WriteSucceeded(int status, string message, Key key, OperationResult result) => new(status)
     {
-        WriteMembers = writer =>
+        WriteJsonProperties = writer =>
         {
             writer.WriteString("message", message);
-            states.WriteMetadata(writer, key, result.Versions, result.Seen);
+            states.WriteMetadata(writer, key, result.Versions, result.CausalContext);
         },
     };
 
@@ -70,13 +70,13 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
 
         return new(StatusCodes.Status200OK)
         {
-            WriteMembers = writer => states.WriteMembers(writer, parsed.Operation.Key, result.Versions, result.Seen),
+            WriteJsonProperties = writer => states.WriteMembers(writer, parsed.Operation.Key, result.Versions, result.CausalContext),
         };
     }
 
     private KeyOutcome PartiallyDeleted(Key key, OperationResult result) => new(StatusCodes.Status200OK)
     {
-        WriteMembers = writer =>
+        WriteJsonProperties = writer =>
         {
             writer.WriteString(
                 "message",
@@ -93,7 +93,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
     /// </summary>
     private static RecordTag? TagOf(OperationResult result) => result.Status switch
     {
-        _ when result.Retry is RetryKind.KeyReused or RetryKind.Ambiguous => null,
+        _ when result.RetryKind is RetryKind.KeyReused or RetryKind.Ambiguous => null,
         OperationStatus.Found or OperationStatus.AlreadyExists or OperationStatus.ConditionFailed or OperationStatus.Deleted =>
             RecordTag.Of(result.Versions),
         OperationStatus.Created or OperationStatus.Written when WriterHasSeenAllValues(result) => RecordTag.Of(result.Versions),
@@ -105,7 +105,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
     {
         foreach (var sibling in write.Versions.Siblings)
         {
-            if (!write.Seen.Contains(sibling.Dot))
+            if (!write.CausalContext.Contains(sibling.Dot))
             {
                 return false;
             }
@@ -120,10 +120,10 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         OperationStatus.AlreadyExists => AlreadyExists(operation, result),
         OperationStatus.QuorumNotReached => QuorumNotReached(operation, result),
         OperationStatus.Overloaded => Problem.Overloaded,
-        OperationStatus.NotServing when result.IsTimeUnknown => Problem.TimeUnknown,
+        OperationStatus.NotServing when result.IsClusterTimeUnknown => Problem.ClusterTimeUnknown,
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,
-        OperationStatus.LeftOut => Problem.ResponseFull,
+        OperationStatus.LeftOut => Problem.ResponseSizeLimitReached,
         OperationStatus.StoreFull => new(
             507,
             ProblemTypes.StoreFull,
@@ -140,7 +140,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         new(409, ProblemTypes.AlreadyExists,
             "The key already has a value. This response contains the value and its clock. To replace the value, send PUT with that clock.")
         {
-            WriteMembers = writer => states.WriteMembers(writer, operation.Key, result.Versions, result.Seen),
+            WriteExtraJsonProperties = writer => states.WriteMembers(writer, operation.Key, result.Versions, result.CausalContext),
         };
 
     private Problem ConditionFailed(ParsedOperation parsed, OperationResult result)
@@ -174,7 +174,8 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
             _ => (ProblemTypes.ConditionFailed,
                 "The condition was not met. This response contains the key's current values, ETag and clock."),
         };
-        return new(412, type, detail) { WriteMembers = writer => states.WriteMembers(writer, operation.Key, result.Versions, result.Seen) };
+        return new(412, type, detail) { WriteExtraJsonProperties = writer =>
+            states.WriteMembers(writer, operation.Key, result.Versions, result.CausalContext) };
     }
 
     private Problem QuorumNotReached(KeyOperation operation, OperationResult result)
@@ -183,15 +184,15 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         var replicas = result.Responders.Count(nodeId => view.IsReplica(nodeId, operation.Key));
         var hasNoMajority = operation.IsLinearizable && result.HadNoEffect;
         var type = hasNoMajority ? ProblemTypes.NoMajority : ProblemTypes.QuorumNotReached;
-        return new(hasNoMajority ? 503 : 504, type, QuorumDetail.Of(operation, result, replicas))
+        return new(hasNoMajority ? 503 : 504, type, QuorumFailureMessage.Of(operation, result, replicas))
         {
             RetryAfterSeconds = hasNoMajority ? 1 : null,
-            WriteMembers = writer =>
+            WriteExtraJsonProperties = writer =>
             {
                 writer.WriteNumber("needed", result.RequiredResponses);
                 writer.WriteNumber("answered", replicas);
                 writer.WriteNumber("standIns", result.Responders.Length - replicas);
-                writer.WriteNumber("replicas", result.Replicas);
+                writer.WriteNumber("replicas", result.ReplicaCount);
             },
         };
     }

@@ -21,7 +21,7 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemor
     /// <summary>
     /// Returns whether the response's values are so large that the request must reserve memory from <see cref="ResponseMemory"/>.
     /// </summary>
-    internal static bool IsLarge(ParsedOperation parsed, OperationResult result)
+    internal static bool NeedsMemoryReservation(ParsedOperation parsed, OperationResult result)
     {
         if (result.Versions.ValuesSizeBytes <= ResponseMemory.MaxSizeBytesWithoutReservation)
         {
@@ -57,22 +57,25 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemor
 
         if (outcome.Problem is { } problem)
         {
-            var tagged = problem with { WriteMembers = writer => WriteMembers(writer, problem.WriteMembers, etag) };
-            await (IsLarge(parsed, result)
+            var tagged =
+                problem with { WriteExtraJsonProperties = writer => WriteJsonProperties(writer, problem.WriteExtraJsonProperties, etag) };
+            await (NeedsMemoryReservation(parsed, result)
                 ? SendLargeAsync(context, tagged.Status, HttpProblem.ContentType, tagged.BodyFor(context))
                 : tagged.WriteAsync(context));
             return;
         }
 
         response.StatusCode = outcome.Status;
-        if (outcome.WriteMembers is { } writeMembers)
+        if (outcome.WriteJsonProperties is { } writeMembers)
         {
-            await (IsLarge(parsed, result) ? WriteLargeJsonAsync(context, outcome, WriteBody) : WriteJsonAsync(context, WriteBody));
+            await (NeedsMemoryReservation(parsed, result)
+                ? WriteLargeJsonAsync(context, outcome, WriteBody)
+                : WriteJsonAsync(context, WriteBody));
 
             void WriteBody(Utf8JsonWriter writer)
             {
                 writer.WriteStartObject();
-                WriteMembers(writer, writeMembers, etag);
+                WriteJsonProperties(writer, writeMembers, etag);
                 writer.WriteEndObject();
             }
         }
@@ -117,7 +120,7 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemor
     /// Writes the properties of a response body, including the ETag. The body repeats the ETag because a compressing proxy turns the
     /// <c>ETag</c> header into a weak ETag, which never satisfies <c>If-Match</c>.
     /// </summary>
-    private static void WriteMembers(Utf8JsonWriter writer, Action<Utf8JsonWriter>? writeOthers, string? etag)
+    private static void WriteJsonProperties(Utf8JsonWriter writer, Action<Utf8JsonWriter>? writeOthers, string? etag)
     {
         writeOthers?.Invoke(writer);
         if (etag is not null)

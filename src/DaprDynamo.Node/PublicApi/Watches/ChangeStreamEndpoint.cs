@@ -41,8 +41,8 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
         // portal of release 0.2.0 passes on a browser's headers unchanged, so it is recognized by the correlation ID header, which it adds
         // and which a browser's EventSource cannot send.
         var isFromPortal = context.Request.Headers.ContainsKey(CorrelationId.HeaderName);
-        return EventStream.IsTemporary(problem.Status) && EventStream.IsFromEventSource(context.Request) && !isFromPortal
-            ? EventStream.RejectTemporarilyAsync(context, problem)
+        return EventStream.IsTransientErrorStatus(problem.Status) && EventStream.IsFromEventSource(context.Request) && !isFromPortal
+            ? EventStream.RejectWithErrorEventAsync(context, problem)
             : problem.WriteAsync(context);
     }
 
@@ -129,7 +129,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
             }
 
             Write(context.Response.BodyWriter, batch, position);
-            position = batch.UpTo ?? position;
+            position = batch.ResumePosition ?? position;
             await context.Response.BodyWriter.FlushAsync(cancellationToken);
             if (batch.IsGap)
             {
@@ -148,7 +148,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
     {
         for (var i = 0; i < batch.Changes.Length; i++)
         {
-            if (i == batch.Changes.Length - 1 && batch.UpTo is { } upTo)
+            if (i == batch.Changes.Length - 1 && batch.ResumePosition is { } upTo)
             {
                 EventStream.WriteField(output, "id", upTo.ToString());
             }
@@ -163,7 +163,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
         }
         else if (batch.Changes.IsEmpty)
         {
-            WriteKeepAlive(output, batch.UpTo ?? previous);
+            WriteKeepAlive(output, batch.ResumePosition ?? previous);
         }
     }
 

@@ -19,10 +19,10 @@ namespace DaprDynamo.Node.PublicApi.Watches;
 internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter, TimeProvider time)
 {
     private const long MaxWaitMs = KeyApi.MaxWaitSeconds * 1000L;
-    private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WakeUpDelayAfterExpiry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromMilliseconds(500);
 
-    private static readonly Problem BadWait = Problem.BadRequest(
+    private static readonly Problem InvalidWaitParameterProblem = Problem.BadRequest(
         $"'wait' must be a whole number of seconds from 1 to {KeyApi.MaxWaitSeconds}. "
         + $"It is valid only on reads, and cannot be combined with 'ttl'.");
 
@@ -47,7 +47,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
             : 0;
         if (seconds is < 1 or > KeyApi.MaxWaitSeconds || !isRead || request.Query.ContainsKey(KeyApi.TimeToLiveParameter))
         {
-            problem = BadWait;
+            problem = InvalidWaitParameterProblem;
             return false;
         }
 
@@ -84,10 +84,10 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
         try
         {
             // The watch begins before the read, so that no change after the read is missed.
-            await watch.BeginAsync(cancellation.Token);
-            if (!watch.IsInterrupted)
+            await watch.WaitUntilActiveAsync(cancellation.Token);
+            if (!watch.IsDisconnectedFromCluster)
             {
-                var first = await ReadFirstAsync(known, readAsync);
+                var first = await ReadInitialStateAsync(known, readAsync);
                 if (first is null || !IsUnchanged(known, first))
                 {
                     return first;
@@ -108,7 +108,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
         return null;
     }
 
-    private static async Task<OperationResult?> ReadFirstAsync(Preconditions known, Func<Task<OperationResult?>> readAsync) =>
+    private static async Task<OperationResult?> ReadInitialStateAsync(Preconditions known, Func<Task<OperationResult?>> readAsync) =>
         await readAsync() is { } result ? WithoutValuesIfUnchanged(known, result) : null;
 
     /// <summary>
@@ -141,7 +141,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
                 ? (until.Min(Deadline.After(ReadRetryDelay, time)), true)
                 : ComputeNextCheckTime(last, until);
             var mayHaveChanged = await watch.WaitAsync(next, cancellationToken);
-            if (watch.IsInterrupted)
+            if (watch.IsDisconnectedFromCluster)
             {
                 return null;
             }
@@ -170,8 +170,8 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
         }
 
         // Wait until the value expires. If the cluster time is unknown, check again shortly, because the value may expire at any moment.
-        var delay = running.Node.TimeMs is { } nowMs
-            ? TimeSpan.FromMilliseconds(Math.Clamp(expiresAtMs - nowMs, 0, MaxWaitMs)) + ExpiryMargin
+        var delay = running.Node.ClusterTimeMs is { } nowMs
+            ? TimeSpan.FromMilliseconds(Math.Clamp(expiresAtMs - nowMs, 0, MaxWaitMs)) + WakeUpDelayAfterExpiry
             : ReadRetryDelay;
         var expiry = Deadline.After(delay, time);
         return expiry.Timestamp < until.Timestamp ? (expiry, true) : (until, false);

@@ -96,7 +96,7 @@ public sealed class PortalSearch(LiveCluster cluster, TraceLog traces, DaprDynam
         IEnumerable<string> found = [];
         try
         {
-            if (cluster.Current.Reachable.FirstOrDefault() is { } node)
+            if (cluster.Current.ReachableNodes.FirstOrDefault() is { } node)
             {
                 found = (await nodes.ReadKeysAsync(node, text, after: "", MaxKeys, cancellationToken)).Keys.Select(listed => listed.Key);
             }

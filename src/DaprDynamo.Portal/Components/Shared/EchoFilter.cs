@@ -19,7 +19,8 @@ internal sealed class EchoFilter<T>(T initial)
     private T _lastReceivedValue = initial;
 
     /// <summary>
-    /// Records a value that the component is about to send, so that <see cref="Receive"/> recognizes it when it comes back.
+    /// Records a value that the component is about to send, so that <see cref="RecordAndCheckIfExternalChange"/> recognizes it when it
+    /// comes back.
     /// </summary>
     internal void RecordSentValue(T value)
     {
@@ -40,7 +41,7 @@ internal sealed class EchoFilter<T>(T initial)
 
     /// <summary>Records the value that the component has received as a parameter.</summary>
     /// <returns>True if the value was changed externally; false if it is unchanged, or is one that the component sent itself.</returns>
-    internal bool Receive(T value)
+    internal bool RecordAndCheckIfExternalChange(T value)
     {
         if (AreEqual(value, _lastReceivedValue))
         {

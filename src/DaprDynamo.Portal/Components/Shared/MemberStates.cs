@@ -15,7 +15,7 @@ public static class MemberStates
         { State: MemberState.Left } => (Tone.Unknown, "left"),
         _ when node?.Feed == FeedState.Lost => (Tone.Bad, "unreachable"),
         { Health: MemberHealth.Suspect } => (Tone.Warn, "suspect"),
-        _ when member.Impairment() is { } impairment => (member.Disk == MemberDisk.Healthy ? Tone.Warn : Tone.Bad, impairment),
+        _ when member.GetHealthProblemLabel() is { } impairment => (member.Disk == MemberDisk.Healthy ? Tone.Warn : Tone.Bad, impairment),
         { State: MemberState.Leaving } => (Tone.Busy, "leaving"),
         { State: MemberState.Pending or MemberState.New } => (Tone.Busy, "joining"),
         { State: MemberState.Unknown } => (Tone.Unknown, "unknown"),

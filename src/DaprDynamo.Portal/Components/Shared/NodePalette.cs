@@ -17,7 +17,7 @@ public static class NodePalette
     public static string ClassOf(string nodeId)
     {
         ArgumentNullException.ThrowIfNull(nodeId);
-        return string.Create(CultureInfo.InvariantCulture, $"node-hue-{(NumberOf(nodeId) + HueCount - 1) % HueCount}");
+        return string.Create(CultureInfo.InvariantCulture, $"node-hue-{(TrailingNumberOrHashOf(nodeId) + HueCount - 1) % HueCount}");
     }
 
     /// <summary>Abbreviates a node ID for the ring diagram, to its trailing number or its first two characters.</summary>
@@ -34,7 +34,7 @@ public static class NodePalette
             ? one.Length.CompareTo(other.Length)
             : string.CompareOrdinal(one, other));
 
-    private static uint NumberOf(string nodeId)
+    private static uint TrailingNumberOrHashOf(string nodeId)
     {
         if (uint.TryParse(TrailingDigits(nodeId), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number < 10_000)
         {

@@ -51,7 +51,7 @@ internal static class CommandSpecs
     private static CommandSpec Start() => new(
         new()
         {
-            ["--nodes"] = new(_ => "2", t => t.Tool.StartedCluster is { Nodes: 2, IsNodeCountSpecified: true }),
+            ["--nodes"] = new(_ => "2", t => t.Tool.StartedCluster is { NodeCount: 2, IsNodeCountSpecified: true }),
             ["--port"] = new(_ => "7000", t => t.Tool.StartedCluster is { Port: 7000 }),
             ["--data"] = new(t => t.Tool.Folder, t => t.Tool.StartedCluster?.DataDirectory == t.Tool.Folder),
             ["--ephemeral"] = Flag(t => t.Tool.StartedCluster is { DataDirectory: null }),

@@ -61,8 +61,8 @@ public sealed partial class BrowserInputTests : PortalTestContext
             echoes.RecordSentValue(value);
         }
 
-        Assert.False(echoes.Receive(3));
-        Assert.True(echoes.Receive(1));
+        Assert.False(echoes.RecordAndCheckIfExternalChange(3));
+        Assert.True(echoes.RecordAndCheckIfExternalChange(1));
     }
 
     [Fact]

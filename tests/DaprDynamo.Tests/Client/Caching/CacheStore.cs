@@ -47,7 +47,8 @@ public sealed class CacheStore : IAsyncLifetime
     {
         _clock.Lead += time;
         var node = _node!.Host.Services.GetRequiredService<RunningNode>().Node;
-        await Poll.UntilAsync(() => node.TimeMs >= Now.ToUnixTimeMilliseconds() - 1000, () => "The node's cluster time has not advanced.");
+        await Poll.UntilAsync(
+            () => node.ClusterTimeMs >= Now.ToUnixTimeMilliseconds() - 1000, () => "The node's cluster time has not advanced.");
     }
 
     public async Task InitializeAsync() => _node = await TestNode.StartAsync(

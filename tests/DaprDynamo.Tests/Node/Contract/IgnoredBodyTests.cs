@@ -20,6 +20,6 @@ public sealed class IgnoredBodyTests(ContractNodes nodes)
         // Expect the watch to be open, and the node to have released the watch's request body. The node's total of buffered body bytes only
         // needs to be below that body's size, not 0, because a request of the previous test may still hold a buffer.
         Assert.Equal(HttpStatusCode.OK, watch.StatusCode);
-        Assert.InRange(nodes.Services.GetRequiredService<RequestBodyReader>().SizeBytes, 0, body.Length - 1);
+        Assert.InRange(nodes.Services.GetRequiredService<RequestBodyReader>().InFlightSizeBytes, 0, body.Length - 1);
     }
 }

@@ -136,7 +136,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [Fact]
     public void Batch_operation_has_a_property_for_each_verb_and_option()
     {
-        var options = KeyApiOptions.All.Where(option => (option.InProperty & KeyEndpoint.BatchOperation) != 0)
+        var options = KeyApiOptions.All.Where(option => (option.EndpointsAcceptingInJson & KeyEndpoint.BatchOperation) != 0)
             .Select(option => option.Name);
 
         Assert.Equal(

@@ -36,7 +36,7 @@ public sealed class OptionTests(ContractNodes nodes)
             from option in KeyApiOptions.All
             from location in Enum.GetValues<OptionLocation>()
             where location == OptionLocation.Property || !KeyEndpoint.BatchOperation.HasFlag(endpoint)
-            where location != OptionLocation.Header || option.HeaderName is not null || !option.IsNameOfUnrelatedHeader
+            where location != OptionLocation.Header || option.HeaderName is not null || !option.SharesNameWithUnrelatedHeader
             select (Option: option, Location: location);
         var withEffect = new List<string>();
         var withoutEffect = new List<string>();

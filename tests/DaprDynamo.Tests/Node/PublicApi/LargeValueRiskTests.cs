@@ -21,8 +21,8 @@ public sealed class LargeValueRiskTests : IDisposable
     [Fact]
     public void Operation_reserves_response_memory_only_when_concurrency_exceeds_the_limit()
     {
-        Assert.False(_risk.Start(Safe));
-        Assert.True(_risk.Start(Safe + 1));
+        Assert.False(_risk.RecordStartAndCheckIfThrottled(Safe));
+        Assert.True(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
     }
 
     [Fact]
@@ -30,9 +30,9 @@ public sealed class LargeValueRiskTests : IDisposable
     {
         RunSmallOperationsUntilExempt();
 
-        _risk.Observe(OperationStatus.Found, ResponseMemory.MaxSizeBytesWithoutReservation + 1);
+        _risk.RecordResultSize(OperationStatus.Found, ResponseMemory.MaxSizeBytesWithoutReservation + 1);
 
-        Assert.True(_risk.Start(Safe + 1));
+        Assert.True(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
     }
 
     [Fact]
@@ -40,9 +40,9 @@ public sealed class LargeValueRiskTests : IDisposable
     {
         RunSmallOperationsUntilExempt();
 
-        _time.Advance(LargeValueRisk.QuietPeriod * 2);
+        _time.Advance(LargeValueRisk.MinGapBetweenBursts * 2);
 
-        Assert.True(_risk.Start(Safe + 1));
+        Assert.True(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
     }
 
     [Fact]
@@ -50,13 +50,13 @@ public sealed class LargeValueRiskTests : IDisposable
     {
         RunSmallOperationsUntilExempt();
 
-        _risk.Observe(OperationStatus.Found, ResponseMemory.MaxSizeBytesWithoutReservation + 1);
-        for (var i = 0; i < LargeValueRisk.SmallResultsPerLargeResult; i++)
+        _risk.RecordResultSize(OperationStatus.Found, ResponseMemory.MaxSizeBytesWithoutReservation + 1);
+        for (var i = 0; i < LargeValueRisk.SmallResultsToOffsetLargeResult; i++)
         {
-            _risk.Observe(OperationStatus.Found, 1);
+            _risk.RecordResultSize(OperationStatus.Found, 1);
         }
 
-        Assert.False(_risk.Start(Safe + 1));
+        Assert.False(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
     }
 
     [Theory]
@@ -65,10 +65,10 @@ public sealed class LargeValueRiskTests : IDisposable
     [InlineData(OperationStatus.QuorumNotReached)]
     public void Results_without_values_do_not_exempt_later_operations_from_reserving_memory(OperationStatus status)
     {
-        for (var i = 0; i <= LargeValueRisk.RequiredSmallResults; i++)
+        for (var i = 0; i <= LargeValueRisk.SmallResultsToAssumeLowRisk; i++)
         {
-            Assert.True(_risk.Start(Safe + 1));
-            _risk.Observe(status, 0);
+            Assert.True(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
+            _risk.RecordResultSize(status, 0);
         }
     }
 
@@ -97,12 +97,12 @@ public sealed class LargeValueRiskTests : IDisposable
 
     private void RunSmallOperationsUntilExempt()
     {
-        for (var i = 0; i < LargeValueRisk.RequiredSmallResults; i++)
+        for (var i = 0; i < LargeValueRisk.SmallResultsToAssumeLowRisk; i++)
         {
-            Assert.True(_risk.Start(Safe + 1));
-            _risk.Observe(OperationStatus.Found, ResponseMemory.MaxSizeBytesWithoutReservation);
+            Assert.True(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
+            _risk.RecordResultSize(OperationStatus.Found, ResponseMemory.MaxSizeBytesWithoutReservation);
         }
 
-        Assert.False(_risk.Start(Safe + 1));
+        Assert.False(_risk.RecordStartAndCheckIfThrottled(Safe + 1));
     }
 }

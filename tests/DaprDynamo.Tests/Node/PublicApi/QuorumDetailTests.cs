@@ -20,7 +20,8 @@ public class QuorumDetailTests
         + "and they cannot confirm whether the key has a value.")]
     public void Error_detail_counts_replicas_and_fallback_nodes_separately(int replicas, int fallbacks, string expected) =>
         Assert.Equal(
-            expected, QuorumDetail.Of(new ReadKey(SomeKey, null), ResultOf(replicas + fallbacks, hasChangedNothing: false), replicas));
+            expected,
+            QuorumFailureMessage.Of(new ReadKey(SomeKey, null), ResultOf(replicas + fallbacks, hasChangedNothing: false), replicas));
 
     [Theory]
     [InlineData(false, "The write may still take effect.")]
@@ -28,7 +29,7 @@ public class QuorumDetailTests
     public void Error_detail_states_whether_a_failed_write_may_still_take_effect(bool hasChangedNothing, string expected) =>
         Assert.EndsWith(
             expected,
-            QuorumDetail.Of(WriteKey.Delete(SomeKey, null, VersionVector.Empty), ResultOf(1, hasChangedNothing), 1),
+            QuorumFailureMessage.Of(WriteKey.Delete(SomeKey, null, VersionVector.Empty), ResultOf(1, hasChangedNothing), 1),
             StringComparison.Ordinal);
 
     [Theory]
@@ -37,8 +38,9 @@ public class QuorumDetailTests
     [InlineData(false, 1, "Retry it with the same 'Idempotency-Key' to get its outcome.")]
     public void Error_detail_of_a_failed_conditional_write_explains_how_to_recover(bool hasChangedNothing, ulong requestId, string expected)
     {
-        var write = WriteKey.Linearizable(SomeKey, null, value: null, Condition.AnyValue) with { Request = new(requestId, 1, requestId) };
-        var detail = QuorumDetail.Of(write, ResultOf(0, hasChangedNothing), 0);
+        var write = WriteKey.Linearizable(
+            SomeKey, null, value: null, Condition.AnyValue) with { IdempotencyIdentity = new(requestId, 1, requestId) };
+        var detail = QuorumFailureMessage.Of(write, ResultOf(0, hasChangedNothing), 0);
         Assert.StartsWith("A majority of the key's 3 replicas could not be reached.", detail, StringComparison.Ordinal);
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);
     }
@@ -47,7 +49,7 @@ public class QuorumDetailTests
     {
         Responders = [.. Enumerable.Range(1, responders).Select(number => $"node-{number}")],
         RequiredResponses = 2,
-        Replicas = 3,
+        ReplicaCount = 3,
         HadNoEffect = hasChangedNothing,
     };
 }

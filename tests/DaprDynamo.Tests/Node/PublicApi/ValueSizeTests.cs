@@ -34,5 +34,5 @@ public class ValueSizeTests
 
     private static string Repeat(string text, int length) => string.Concat(Enumerable.Repeat(text, (length / text.Length) + 1))[..length];
 
-    private static bool IsAllowed(string json) => ValueSize.IsAllowed(Encoding.UTF8.GetBytes(json));
+    private static bool IsAllowed(string json) => ValueSize.IsWithinLimit(Encoding.UTF8.GetBytes(json));
 }

@@ -34,7 +34,7 @@ public sealed class RequestRecorderTests : IDisposable
         Run(OperationStatus.QuorumNotReached);
         Run(OperationStatus.Found, tookMs: 300);
         _time.Advance(TimeSpan.FromSeconds(2));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
 
         var kept = RecordedRequests();
         Assert.Equal(1002, kept.Count + _recorder.UnrecordedOperationCount);
@@ -49,7 +49,7 @@ public sealed class RequestRecorderTests : IDisposable
         Assert.Throws<OperationCanceledException>(() => Run(OperationStatus.Found, call: _ => throw new OperationCanceledException()));
         Assert.Throws<FormatException>(() => Run(OperationStatus.Found, call: _ => throw new FormatException()));
         _time.Advance(TimeSpan.FromSeconds(1));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
 
         Assert.Equal(
             [(RequestStatus.GivenUp, false), (RequestStatus.Failed, true)],
@@ -71,7 +71,7 @@ public sealed class RequestRecorderTests : IDisposable
         }
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
 
         var failures = RecordedRequests().Where(request => request.IsFailure).ToList();
         Assert.Equal(20, failures.Count);
@@ -104,7 +104,7 @@ public sealed class RequestRecorderTests : IDisposable
         }
 
         _time.Advance(TimeSpan.FromSeconds(2));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
         Assert.Equal(4096, RecordedRequests().Count);
         Assert.InRange(RecordedRequests().Count(request => request.IsFailure), 2048, 4096);
         Assert.Equal(25_000, RecordedRequests().Count + _recorder.UnrecordedOperationCount);
@@ -116,12 +116,12 @@ public sealed class RequestRecorderTests : IDisposable
         OperationTrace.InFlightCall? late = null;
         Run(OperationStatus.Found, call: trace => late = trace.BeginCall("node-2", CallKind.Read, isHedge: true));
         _time.Advance(TimeSpan.FromMilliseconds(100));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
         Assert.Empty(RecordedRequests());
 
         late!.Response = new ReplicaRead(DottedVersionVectorSet.Empty);
         late.Dispose();
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
         var call = Assert.Single(Assert.Single(RecordedRequests()).Calls);
         Assert.Equal(
             ("node-2", RequestCallKind.Read, true, RequestCallOutcome.Ok, 0),
@@ -134,7 +134,7 @@ public sealed class RequestRecorderTests : IDisposable
     {
         Run(OperationStatus.Found, call: trace => trace.BeginCall("node-2", CallKind.Read));
         _time.Advance(TimeSpan.FromSeconds(1));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
         var call = Assert.Single(Assert.Single(RecordedRequests()).Calls);
         Assert.Null(call.Outcome);
         Assert.Null(call.DurationMs);
@@ -148,7 +148,7 @@ public sealed class RequestRecorderTests : IDisposable
         Assert.All(values, value => Assert.False(value.IsAlive));
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
         Assert.Equal(1, Assert.Single(Assert.Single(RecordedRequests()).Calls).Siblings);
     }
 
@@ -172,7 +172,7 @@ public sealed class RequestRecorderTests : IDisposable
                 Versions = record,
                 Responders = ["node-1"],
                 RequiredResponses = 1,
-                Replicas = 3,
+                ReplicaCount = 3,
             });
         return [new WeakReference(written), new WeakReference(read)];
     }
@@ -190,7 +190,7 @@ public sealed class RequestRecorderTests : IDisposable
             }
         });
         _time.Advance(TimeSpan.FromMilliseconds(100));
-        _recorder.PublishCompleted();
+        _recorder.PublishCompletedOperations();
         Assert.Equal(20, Assert.Single(RecordedRequests()).QuorumMs!.Value, 3);
     }
 
@@ -209,7 +209,7 @@ public sealed class RequestRecorderTests : IDisposable
                 {
                     Responders = ImmutableArray.Create("node-1"),
                     RequiredResponses = needed,
-                    Replicas = 3,
+                    ReplicaCount = 3,
                 });
         }
         catch (Exception failure)

@@ -18,7 +18,7 @@ public sealed class LogBatchTests
         [Key("gone")] = CachedKeyState.Of((StoredRecord?)null),
         [Key("deleted")] = CachedKeyState.Of(Tombstone()),
         [Key(new string('k', Core.Ring.Key.MaxSizeBytes))] = CachedKeyState.Of(
-            Record(new string('x', 5000)) with { Epoch = ulong.MaxValue, ChangedAtMs = -1 }),
+            Record(new string('x', 5000)) with { ActorEpoch = ulong.MaxValue, ChangedAtMs = -1 }),
     };
 
     private readonly byte[] _bytes = new byte[LogBatch.SizeBytesOf(ChangesOf(Records))];
@@ -55,8 +55,8 @@ public sealed class LogBatchTests
             .GroupBy(pair => pair.Key, pair => pair.Value)
             .ToDictionary(key => key.Key, key => key.Aggregate((known, other) => known.OverlayOn(other)));
         Assert.Equal(keys.Keys, read.Keys);
-        Assert.Equal(keys.Values.Select(known => (known.IsRecordKnown, Value(known.Record), known.IsRegisterKnown, Text(known.Register))),
-            read.Values.Select(known => (known.IsRecordKnown, Value(known.Record), known.IsRegisterKnown, Text(known.Register))));
+        Assert.Equal(keys.Values.Select(known => (known.IsRecordCached, Value(known.Record), known.IsRegisterCached, Text(known.Register))),
+            read.Values.Select(known => (known.IsRecordCached, Value(known.Record), known.IsRegisterCached, Text(known.Register))));
     }
 
     /// <summary>The format must not change, because a node that crashed may be upgraded before it replays its log.</summary>

@@ -35,7 +35,7 @@ public sealed class LogFaultTests : IDisposable
             var error = await Assert.ThrowsAsync<StoreCorruptException>(() => store.ChangeAsync(Key("k"), Write("after"), None).AsTask());
 
             Assert.Contains("Check the disk, then restart the node", error.Message, StringComparison.Ordinal);
-            Assert.Equal(error.Message, store.Failure);
+            Assert.Equal(error.Message, store.PermanentFailureReason);
             Assert.Equal("before", Value(await store.ReadAsync(Key("k"), None)));
         }
 

@@ -40,7 +40,7 @@ public sealed class LogFlushTests : IDisposable
         }
 
         Assert.InRange(written, first + 100, 3 * first);
-        Assert.NotEqual(0, store.MaintenanceSteps);
+        Assert.NotEqual(0, store.CompletedMaintenanceStepCount);
     }
 
     private long CountInDatabase()

@@ -36,5 +36,5 @@ internal static class DocsPage
                 break;
         }
 
-    }).RequireAuthorization(Policies.View);
+    }).RequireAuthorization(Policies.ViewPolicy);
 }

@@ -52,13 +52,13 @@ public sealed record ChangeProgress(
         var member = members.FirstOrDefault(member => member.NodeId == change.ChangingNodeId);
         return change.Kind switch
         {
-            RingChangeKind.Join or RingChangeKind.Replace => OfJoin(change, member, members),
-            RingChangeKind.Leave or RingChangeKind.Remove => OfLeave(change, member, members),
-            _ => OfRebalance(members),
+            RingChangeKind.Join or RingChangeKind.Replace => ComputeJoinProgress(change, member, members),
+            RingChangeKind.Leave or RingChangeKind.Remove => ComputeLeaveProgress(change, member, members),
+            _ => ComputeRebalanceProgress(members),
         };
     }
 
-    private static ChangeProgress OfJoin(
+    private static ChangeProgress ComputeJoinProgress(
         RingChange change, MemberResponse? member, IReadOnlyList<MemberResponse> members) => member switch
         {
             // Report the join as not started if the member is unknown, has left or was removed. In the last two cases, the entry belongs to
@@ -75,15 +75,15 @@ public sealed record ChangeProgress(
             _ => new(ChangeStage.Switching, $"{member.NodeId} has copied its data and is starting to serve reads"),
         };
 
-    private static ChangeProgress OfLeave(
+    private static ChangeProgress ComputeLeaveProgress(
         RingChange change, MemberResponse? member, IReadOnlyList<MemberResponse> members) => member switch
         {
             null or { State: MemberState.Left } =>
                 new(
                     ChangeStage.Done,
                     change.Kind == RingChangeKind.Remove ? $"{change.NodeId} has been removed" : $"{change.NodeId} has left"),
-            // Report a removal as waiting until the member is flagged as removed. Check this before the Leaving state, because a member that
-            // died during an earlier, voluntary leave is also in that state.
+            // Report a removal as waiting until the member is flagged as removed. Check this before the Leaving state, because a member
+            // that died during an earlier, voluntary leave is also in that state.
             { IsRemoved: false } when change.Kind == RingChangeKind.Remove =>
                 new(ChangeStage.Waiting, $"{member.NodeId} is about to be removed"),
             { Phase: ChangePhase.Copying, State: MemberState.Leaving } => SumTransferProgress(members),
@@ -92,7 +92,7 @@ public sealed record ChangeProgress(
             _ => new(ChangeStage.Waiting, $"{member.NodeId} is waiting to leave"),
         };
 
-    private static ChangeProgress OfRebalance(IReadOnlyList<MemberResponse> members)
+    private static ChangeProgress ComputeRebalanceProgress(IReadOnlyList<MemberResponse> members)
     {
         var changing = members.FirstOrDefault(member => member is { State: MemberState.Ready, Phase: not ChangePhase.None });
         return changing switch

@@ -24,10 +24,10 @@ public sealed record MemberView
     public required string? Reason { get; init; }
 
     /// <summary>The number of partitions for which the member is the primary replica.</summary>
-    public required int Primaries { get; init; }
+    public required int PrimaryPartitionCount { get; init; }
 
     /// <summary>The number of partitions that the member stores.</summary>
-    public required int Replicas { get; init; }
+    public required int StoredPartitionCount { get; init; }
 
     /// <summary>The member's partition count divided by the cluster average; null if it stores no partitions.</summary>
     public required double? RelativeLoad { get; init; }
@@ -42,10 +42,10 @@ public sealed record MemberView
     public double? P99Ms { get; init; }
 
     /// <summary>Whether the member has neither left nor been removed.</summary>
-    public bool IsPresent => Member.IsPresent();
+    public bool IsCurrentMember => Member.IsPresent();
 
     /// <summary>Whether the member is ready and has no ring change in progress.</summary>
-    public bool IsReadyAndIdle => IsPresent && Member is { State: MemberState.Ready, Phase: ChangePhase.None };
+    public bool IsReadyAndIdle => IsCurrentMember && Member is { State: MemberState.Ready, Phase: ChangePhase.None };
 
     /// <summary>Whether the member responds both to the portal and to the node that supplied the member list.</summary>
     public bool IsResponsive => Member.IsResponsive(Node);
@@ -55,7 +55,8 @@ public sealed record MemberView
     /// </summary>
     public IReadOnlyList<RingChange> AvailableChanges => this switch
     {
-        { IsPresent: true, IsResponsive: false } => [new(RingChangeKind.Replace, Member.NodeId), new(RingChangeKind.Remove, Member.NodeId)],
+        { IsCurrentMember: true, IsResponsive: false } =>
+            [new(RingChangeKind.Replace, Member.NodeId), new(RingChangeKind.Remove, Member.NodeId)],
         { IsReadyAndIdle: true } => [new(RingChangeKind.Leave, Member.NodeId)],
         _ => [],
     };
@@ -79,7 +80,7 @@ public sealed record MemberView
         return
         [
             .. (snapshot.Members?.Members ?? []).Select(CreateView)
-                .OrderBy(view => !view.IsPresent).ThenBy(view => view.Member.NodeId, NodePalette.NaturalOrder),
+                .OrderBy(view => !view.IsCurrentMember).ThenBy(view => view.Member.NodeId, NodePalette.NaturalOrder),
         ];
 
         MemberView CreateView(MemberResponse member)
@@ -99,15 +100,15 @@ public sealed record MemberView
             Node = node,
             Tone = tone,
             State = state,
-            Reason = ReasonOf(member, node),
-            Primaries = load?.Primaries ?? 0,
-            Replicas = load?.ReplicaPartitions ?? 0,
+            Reason = DescribeStateReason(member, node),
+            PrimaryPartitionCount = load?.Primaries ?? 0,
+            StoredPartitionCount = load?.ReplicaPartitions ?? 0,
             RelativeLoad = load is { ReplicaPartitions: > 0 } && mean > 0 ? load.ReplicaPartitions / mean : null,
             IncomingHints = hints,
         };
     }
 
-    private static string? ReasonOf(MemberResponse member, NodeSnapshot? node) => member switch
+    private static string? DescribeStateReason(MemberResponse member, NodeSnapshot? node) => member switch
     {
         { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
         { IsRemoved: true } or { State: MemberState.Left } => null,

@@ -10,7 +10,7 @@ internal sealed record NodeSort(string? Column, bool IsDescending)
     private static readonly Dictionary<string, Func<MemberView, double>> Columns = new(StringComparer.Ordinal)
     {
         ["uptime"] = static view => view.Node?.Stats?.UptimeSeconds ?? 0,
-        ["load"] = static view => view.Replicas,
+        ["load"] = static view => view.StoredPartitionCount,
         ["keys"] = static view => view.Node?.Stats?.Store.LiveKeys ?? 0,
         ["disk"] = static view => view.Node?.Stats?.Store.SizeBytes ?? 0,
         ["p99"] = static view => view.P99Ms ?? 0,

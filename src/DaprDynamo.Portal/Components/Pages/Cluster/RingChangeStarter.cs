@@ -41,7 +41,7 @@ public sealed class RingChangeStarter(
         var from = ClientOrigin.GetIpAddress(user);
         try
         {
-            if (!(await authorization.AuthorizeAsync(user, null, Policies.Change)).Succeeded)
+            if (!(await authorization.AuthorizeAsync(user, null, Policies.ModifyPolicy)).Succeeded)
             {
                 throw new DaprDynamoException("You have read-only access.");
             }
@@ -82,5 +82,6 @@ public sealed class RingChangeStarter(
     }
 
     private NodeAddress PickNodeExcept(string except) =>
-        cluster.Current.Reachable.FirstOrDefault(node => node.Name != except) ?? throw new DaprDynamoException("No node is reachable.");
+        cluster.Current.ReachableNodes.FirstOrDefault(node => node.Name != except)
+            ?? throw new DaprDynamoException("No node is reachable.");
 }

@@ -34,7 +34,7 @@ public sealed class RingChangeTracker(
     private long _version;
 
     /// <summary>The unfinished changes, oldest first.</summary>
-    public IReadOnlyList<TrackedChange> Current => _unfinishedChanges;
+    public IReadOnlyList<TrackedChange> UnfinishedChanges => _unfinishedChanges;
 
     /// <summary>A counter that increases whenever a change is added or finishes.</summary>
     public long Version => Interlocked.Read(ref _version);
@@ -160,7 +160,7 @@ public sealed class RingChangeTracker(
     {
         try
         {
-            return snapshot.Reachable.FirstOrDefault() is { } node
+            return snapshot.ReachableNodes.FirstOrDefault() is { } node
                 && (await nodes.ReadPlanAsync(
                     node, new RingChange(RingChangeKind.Rebalance).PlanQuery, cancellationToken)).MovedReplicas == 0;
         }

@@ -24,7 +24,7 @@ internal static class StartCommand
     internal static string Build(RingChange change, ClusterSnapshot cluster, PortalOptions options, int port)
     {
         var isDapr = options.Transport == TransportKind.Dapr;
-        var seeds = cluster.Reachable.Where(node => node.Name != change.ChangingNodeId).Take(MaxSeeds).ToList();
+        var seeds = cluster.ReachableNodes.Where(node => node.Name != change.ChangingNodeId).Take(MaxSeeds).ToList();
         // Determine whether the new node must run on this machine, which is the case if all seed nodes listen on loopback addresses.
         var isLocal = seeds.Count > 0 && seeds.TrueForAll(seed => seed.Uri.IsLoopback);
         var portText = port.ToString(CultureInfo.InvariantCulture);

@@ -54,13 +54,13 @@ public sealed record TimelineEvent
 public sealed class EventTimeline
 {
     // How long after a ring change has finished further reports still count as part of it. Nodes learn of its steps at different times.
-    private static readonly TimeSpan LateReportWindow = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LateRingChangeReportWindow = TimeSpan.FromSeconds(10);
 
     private readonly List<TimelineEvent> _events = [];
     private readonly Dictionary<string, (int Index, string? Verb)> _ringChangesByNode = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _lastChangeFinishedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Index, HashSet<string> Reporters)> _outages = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string HolderId, string OwnerId), (int Index, long Peak)> _hints = [];
+    private readonly Dictionary<(string HolderId, string OwnerId), (int Index, long Peak)> _hintBacklogEvents = [];
 
     private EventTimeline()
     {
@@ -85,7 +85,7 @@ public sealed class EventTimeline
         switch (clusterEvent.Payload)
         {
             case MemberEvent member:
-                AddMemberStep(clusterEvent, member);
+                AddMemberStateTransition(clusterEvent, member);
                 break;
             case TransferEvent { PartitionsTotal: > 0 } transfer when _ringChangesByNode.TryGetValue(transfer.NodeId, out var change):
                 var step = _events[change.Index].Steps[^1].Sentence.TrimEnd('.');
@@ -100,7 +100,7 @@ public sealed class EventTimeline
                 AddHealthReport(clusterEvent, health);
                 break;
             case HintsEvent hints:
-                AddHints(clusterEvent, hints);
+                AddOrUpdateHintCountEvent(clusterEvent, hints);
                 break;
             default:
                 break;
@@ -110,13 +110,13 @@ public sealed class EventTimeline
     /// <summary>
     /// Adds a member's state transition to the timeline event for its current join, leave or other ring change, or creates that event.
     /// </summary>
-    private void AddMemberStep(ClusterEvent clusterEvent, MemberEvent member)
+    private void AddMemberStateTransition(ClusterEvent clusterEvent, MemberEvent member)
     {
         var isFinished =
             member is { IsRemoved: true } or { State: MemberState.Left } or { State: MemberState.Ready, Phase: ChangePhase.None };
         var isLateReport = !isFinished
             && member.State is not (MemberState.New or MemberState.Pending or MemberState.Leaving)
-            && member.At - _lastChangeFinishedAt.GetValueOrDefault(member.NodeId) < LateReportWindow;
+            && member.At - _lastChangeFinishedAt.GetValueOrDefault(member.NodeId) < LateRingChangeReportWindow;
         if (isLateReport)
         {
             return;
@@ -206,17 +206,17 @@ public sealed class EventTimeline
     /// Records the number of hints that one node holds for another. The number changes constantly, so each pair of nodes has one timeline
     /// event that is updated in place.
     /// </summary>
-    private void AddHints(ClusterEvent clusterEvent, HintsEvent hints)
+    private void AddOrUpdateHintCountEvent(ClusterEvent clusterEvent, HintsEvent hints)
     {
         var pair = (clusterEvent.NodeId, hints.OwnerId);
-        if (!_hints.TryGetValue(pair, out var line))
+        if (!_hintBacklogEvents.TryGetValue(pair, out var line))
         {
             line = (_events.Count, 0);
             _events.Add(CreateEvent(clusterEvent, EventKind.Hints, hints.OwnerId) with { HintHolderId = clusterEvent.NodeId });
         }
 
         var peak = Math.Max(line.Peak, hints.Pending);
-        _hints[pair] = (line.Index, peak);
+        _hintBacklogEvents[pair] = (line.Index, peak);
         _events[line.Index] = _events[line.Index] with
         {
             UpdatedAt = hints.At,

@@ -29,7 +29,7 @@ public sealed class KeyScript(IJSRuntime js)
     public Task AnchorScrollAsync(ElementReference list) => InvokeModuleAsync<object>("anchorScroll", list);
 
     /// <summary>Scrolls to and focuses the key's heading, if the key pane hides the list on a narrow screen.</summary>
-    public Task ShowHeadingAsync(ElementReference heading) => InvokeModuleAsync<object>("showHeading", heading);
+    public Task ScrollToHeadingAsync(ElementReference heading) => InvokeModuleAsync<object>("showHeading", heading);
 
     /// <summary>
     /// Copies a text to the clipboard, and shows whether that succeeded. Use it for text that is not rendered in full on the page.

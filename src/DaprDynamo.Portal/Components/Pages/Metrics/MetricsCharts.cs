@@ -17,12 +17,12 @@ public sealed class MetricsCharts
     {
         ArgumentNullException.ThrowIfNull(window);
         _steps = [.. window.Steps.Select(step => FilterByVerb(step, verb))];
-        Times = new TimeAxis(_steps.Count == 0 ? default : _steps[0].At, MetricsRange.StepOf(window), _steps.Count, endsNow);
-        Total = new ActivityStep(Times.Start,
+        TimeAxis = new TimeAxis(_steps.Count == 0 ? default : _steps[0].At, MetricsRange.StepOf(window), _steps.Count, endsNow);
+        TotalActivity = new ActivityStep(TimeAxis.Start,
             [.. _steps.SelectMany(step => step.Nodes).GroupBy(node => node.NodeId, StringComparer.Ordinal).Select(NodeStep.Merge)]);
         var verbs = verb is null ? RequestVerbs.All : [verb];
         var latencies = _steps.ConvertAll(step => step.Latencies);
-        Requests = [.. verbs.Select(verb => CreateRateLine(verb, counters => OperationCountersOf(counters, verb).Count))];
+        RequestRateLines = [.. verbs.Select(verb => CreateRateLine(verb, counters => OperationCountersOf(counters, verb).Count))];
         Latencies =
         [
             new("p50", latencies.ConvertAll(all => all.PercentileMs(0.50))),
@@ -37,18 +37,19 @@ public sealed class MetricsCharts
         Repairs = [.. new[] { ("read repair", "read"), ("handoff", "handoff"), ("anti-entropy", "exchange") }
             .Select(cause => CreateRateLine(cause.Item1, counters => counters.Repairs.GetValueOrDefault(cause.Item2)))];
         Hints = [CreateGaugeLine("pending", gauges => gauges.HintsPending)];
-        Keys = [CreateGaugeLine("keys", gauges => gauges.LiveKeys), CreateGaugeLine("tombstones", gauges => gauges.Tombstones)];
-        Size = [CreateGaugeLine("size", gauges => gauges.SizeBytes)];
+        KeyAndTombstoneCounts =
+            [CreateGaugeLine("keys", gauges => gauges.LiveKeys), CreateGaugeLine("tombstones", gauges => gauges.Tombstones)];
+        StoreSizeLines = [CreateGaugeLine("size", gauges => gauges.SizeBytes)];
     }
 
     /// <summary>The time axis that all series share.</summary>
-    public TimeAxis Times { get; }
+    public TimeAxis TimeAxis { get; }
 
     /// <summary>The total activity over the whole displayed time range, represented as a single time step.</summary>
-    public ActivityStep Total { get; }
+    public ActivityStep TotalActivity { get; }
 
     /// <summary>Requests per second, by verb.</summary>
-    public IReadOnlyList<ChartLine> Requests { get; }
+    public IReadOnlyList<ChartLine> RequestRateLines { get; }
 
     /// <summary>The 50th, 95th and 99th latency percentiles, in milliseconds.</summary>
     public IReadOnlyList<ChartLine> Latencies { get; }
@@ -69,10 +70,10 @@ public sealed class MetricsCharts
     public IReadOnlyList<ChartLine> Hints { get; }
 
     /// <summary>The numbers of live keys and tombstones, summed over all replicas.</summary>
-    public IReadOnlyList<ChartLine> Keys { get; }
+    public IReadOnlyList<ChartLine> KeyAndTombstoneCounts { get; }
 
     /// <summary>The total size of the stores, in bytes.</summary>
-    public IReadOnlyList<ChartLine> Size { get; }
+    public IReadOnlyList<ChartLine> StoreSizeLines { get; }
 
     /// <summary>Whether the range has no siblings, rerouted requests, repairs or hints.</summary>
     public bool HasNoReplicationActivity =>

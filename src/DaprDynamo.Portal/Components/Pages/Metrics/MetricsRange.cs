@@ -27,7 +27,7 @@ public sealed record MetricsRange(MetricsSpan Span, DateTimeOffset From = defaul
 {
     // The minimum number of time steps in a chart. Empty steps at the start are trimmed, so that the short history of a newly started
     // portal fills the chart, but at least this many steps remain.
-    private const int MinSteps = 24;
+    private const int MinChartTimeSteps = 24;
 
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
 
@@ -57,21 +57,23 @@ public sealed record MetricsRange(MetricsSpan Span, DateTimeOffset From = defaul
         var (from, to) = Span switch
         {
             MetricsSpan.FiveMinutes => (now.AddMinutes(-5), now),
-            MetricsSpan.QuarterHour => (now - (ActivityLog.Step * ActivityLog.MaxSteps), now),
+            MetricsSpan.QuarterHour => (now - (ActivityLog.StepDuration * ActivityLog.MaxRetainedTimeSteps), now),
             MetricsSpan.All => (DateTimeOffset.MinValue, now),
             _ => (From, To < now ? To : now),
         };
-        var window = from >= now - (ActivityLog.Step * ActivityLog.MaxSteps) ? activity.Read(nodeId, now) : activity.ReadAll(nodeId, now);
+        var window = from >= now - (ActivityLog.StepDuration * ActivityLog.MaxRetainedTimeSteps)
+            ? activity.Read(nodeId, now)
+            : activity.ReadAll(nodeId, now);
         var length = StepOf(window);
         var steps = window.Steps.Where(step => step.At + length > from && step.At < to && step.At + length <= now).ToList();
         var leadingEmpty = steps.TakeWhile(step => step.Nodes.Count == 0).Count();
-        var skipped = Math.Min(leadingEmpty, Math.Max(0, steps.Count - MinSteps));
-        return new ActivityWindow([.. steps.Skip(skipped)], window.Nodes);
+        var skipped = Math.Min(leadingEmpty, Math.Max(0, steps.Count - MinChartTimeSteps));
+        return new ActivityWindow([.. steps.Skip(skipped)], window.LatestNodeSamples);
     }
 
     /// <summary>Returns the duration of one step of a window.</summary>
     internal static TimeSpan StepOf(ActivityWindow window) =>
-        window.Steps.Count < 2 ? ActivityLog.Step : window.Steps[1].At - window.Steps[0].At;
+        window.Steps.Count < 2 ? ActivityLog.StepDuration : window.Steps[1].At - window.Steps[0].At;
 
     private static DateTimeOffset? ParseTime(string? text) =>
         DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment : null;

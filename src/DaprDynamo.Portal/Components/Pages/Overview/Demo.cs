@@ -17,7 +17,7 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
 
     private const string Prefix = "demo/";
     private const int MaxWriters = 4;
-    private const double ReadShare = 0.7;
+    private const double ReadRequestFraction = 0.7;
 
     private static readonly TimeSpan TrafficDuration = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PauseBetweenRequests = TimeSpan.FromMilliseconds(70);
@@ -97,10 +97,10 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
 
     private static JsonElement CreateCartJson(params string[] items) => JsonSerializer.SerializeToElement(new { customer = "Ada", items });
 
-    private static string KeyOf(int number) =>
+    private static string CreateSampleKey(int number) =>
         FormattableString.Invariant($"{Prefix}{SampleKeyCategories[number % SampleKeyCategories.Length]}/{1000 + number}");
 
-    private static JsonElement ValueOf(int number) =>
+    private static JsonElement CreateSampleValue(int number) =>
         JsonSerializer.SerializeToElement(new { sample = true, number, total = Math.Round(Random.Shared.NextDouble() * 100, 2) });
 
     private void Cancel()
@@ -118,7 +118,7 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
             await Parallel.ForEachAsync(
                 Enumerable.Range(0, KeyCount),
                 new ParallelOptions { MaxDegreeOfParallelism = MaxWriters, CancellationToken = run.Token },
-                async (number, _) => await keys.CreateAsync(KeyOf(number), ValueOf(number), quorum: null));
+                async (number, _) => await keys.CreateAsync(CreateSampleKey(number), CreateSampleValue(number), quorum: null));
             for (var until = time.GetUtcNow() + TrafficDuration; time.GetUtcNow() < until;)
             {
                 await SendRequestAsync(Random.Shared.Next(KeyCount));
@@ -149,10 +149,10 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
     {
         try
         {
-            var read = await keys.GetAsync(KeyOf(number), quorum: null, CancellationToken.None);
-            if (read.Clock is { } clock && Random.Shared.NextDouble() > ReadShare)
+            var read = await keys.GetAsync(CreateSampleKey(number), quorum: null, CancellationToken.None);
+            if (read.Clock is { } clock && Random.Shared.NextDouble() > ReadRequestFraction)
             {
-                await keys.PutAsync(KeyOf(number), ValueOf(number), clock, quorum: null);
+                await keys.PutAsync(CreateSampleKey(number), CreateSampleValue(number), clock, quorum: null);
             }
         }
         catch (DaprDynamoException)

@@ -9,13 +9,13 @@ namespace DaprDynamo.Portal.Components.Pages.Overview;
 public sealed record RequestDots(string From, IReadOnlyList<string> To, bool Failed)
 {
     /// <summary>The maximum number of animated requests per second. The rest are skipped.</summary>
-    public const int MaxPerSecond = 20;
+    public const int MaxAnimatedRequestsPerSecond = 20;
 
     /// <summary>Creates the ring diagram's animation of the request that a trace describes.</summary>
     public static RequestDots Of(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        var asked = trace.Parts.SelectMany(part => part.Request.Calls).Select(call => call.NodeId);
+        var asked = trace.NodeReports.SelectMany(part => part.Request.Calls).Select(call => call.NodeId);
         return new(
             trace.NodeId,
             [.. asked.Concat(trace.Request.Answered).Where(nodeId => nodeId != trace.NodeId).Distinct(StringComparer.Ordinal)],

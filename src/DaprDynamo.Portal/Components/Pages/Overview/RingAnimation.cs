@@ -14,22 +14,22 @@ public sealed record RingAnimation
     }
 
     /// <summary>The preference lists before the change.</summary>
-    public required IReadOnlyList<IReadOnlyList<string>> Before { get; init; }
+    public required IReadOnlyList<IReadOnlyList<string>> PreferenceListsBefore { get; init; }
 
     /// <summary>The preference lists after the change.</summary>
-    public required IReadOnlyList<IReadOnlyList<string>> After { get; init; }
+    public required IReadOnlyList<IReadOnlyList<string>> PreferenceListsAfter { get; init; }
 
     /// <summary>The moves by destination node, in the order in which that node copies them.</summary>
     public required IReadOnlyDictionary<string, IReadOnlyList<RingMove>> Moves { get; init; }
 
     /// <summary>The number of replicas shown as arrived, by destination node.</summary>
-    public required IReadOnlyDictionary<string, int> ArrivedCountByNode { get; init; }
+    public required IReadOnlyDictionary<string, int> ArrivedReplicaCountByNode { get; init; }
 
     /// <summary>The total number of replicas that move.</summary>
     public int MoveCount => Moves.Values.Sum(moves => moves.Count);
 
     /// <summary>The total number of replicas shown as arrived.</summary>
-    public int ArrivedCount => ArrivedCountByNode.Values.Sum();
+    public int ArrivedReplicaCount => ArrivedReplicaCountByNode.Values.Sum();
 
     /// <summary>Computes the moves between two sets of preference lists; returns null if nothing moves.</summary>
     public static RingAnimation? Between(IReadOnlyList<IReadOnlyList<string>> before, IReadOnlyList<IReadOnlyList<string>> after)
@@ -41,27 +41,27 @@ public sealed record RingAnimation
             .ToDictionary(group => group.Key, group => (IReadOnlyList<RingMove>)[.. group], StringComparer.Ordinal);
         return moves.Count == 0 ? null : new RingAnimation
         {
-            Before = before,
-            After = after,
+            PreferenceListsBefore = before,
+            PreferenceListsAfter = after,
             Moves = moves,
-            ArrivedCountByNode = moves.Keys.ToDictionary(nodeId => nodeId, _ => 0, StringComparer.Ordinal),
+            ArrivedReplicaCountByNode = moves.Keys.ToDictionary(nodeId => nodeId, _ => 0, StringComparer.Ordinal),
         };
     }
 
     /// <summary>Advances the animation by one frame toward the reported progress, at a limited speed so that it stays visible.</summary>
-    /// <param name="copied">Returns the number of replicas that a node has copied.</param>
-    /// <param name="steps">The minimum number of frames for the whole animation.</param>
-    public RingAnimation Advance(Func<string, int> copied, int steps)
+    /// <param name="copiedReplicaCountOf">Returns the number of replicas that a node has copied.</param>
+    /// <param name="minFrameCount">The minimum number of frames for the whole animation.</param>
+    public RingAnimation Advance(Func<string, int> copiedReplicaCountOf, int minFrameCount)
     {
-        ArgumentNullException.ThrowIfNull(copied);
-        return this with { ArrivedCountByNode = Moves.Keys.ToDictionary(nodeId => nodeId, NextArrived, StringComparer.Ordinal) };
+        ArgumentNullException.ThrowIfNull(copiedReplicaCountOf);
+        return this with { ArrivedReplicaCountByNode = Moves.Keys.ToDictionary(nodeId => nodeId, NextArrived, StringComparer.Ordinal) };
 
         int NextArrived(string nodeId)
         {
             var total = Moves[nodeId].Count;
-            var maxPerFrame = (total + steps - 1) / steps;
-            var reported = Math.Min(total, copied(nodeId));
-            return Math.Clamp(reported, ArrivedCountByNode[nodeId], ArrivedCountByNode[nodeId] + maxPerFrame);
+            var maxPerFrame = (total + minFrameCount - 1) / minFrameCount;
+            var reported = Math.Min(total, copiedReplicaCountOf(nodeId));
+            return Math.Clamp(reported, ArrivedReplicaCountByNode[nodeId], ArrivedReplicaCountByNode[nodeId] + maxPerFrame);
         }
     }
 

@@ -13,13 +13,13 @@ public sealed class RingAnimator
     public const int MinFrames = 12;
 
     private RingResponse? _ring;
-    private IReadOnlyList<IReadOnlyList<string>>? _listsBeforeChange;
+    private IReadOnlyList<IReadOnlyList<string>>? _preferenceListsBeforeChange;
 
     /// <summary>The animated ring change; null for none.</summary>
     public RingAnimation? Animation { get; private set; }
 
     /// <summary>The estimated remaining time, in seconds; null if there is no change or no estimate.</summary>
-    public double? SecondsLeft { get; private set; }
+    public double? RingChangeSecondsLeft { get; private set; }
 
     /// <summary>Whether the animation lags behind the cluster, and needs another frame even without new data.</summary>
     public bool LagsBehindCluster { get; private set; }
@@ -46,11 +46,11 @@ public sealed class RingAnimator
             return;
         }
 
-        if (Animation.ArrivedCount == Animation.MoveCount && !ring.IsChanging)
+        if (Animation.ArrivedReplicaCount == Animation.MoveCount && !ring.IsChanging)
         {
             Animation = null;
-            _listsBeforeChange = target;
-            SecondsLeft = null;
+            _preferenceListsBeforeChange = target;
+            RingChangeSecondsLeft = null;
             LagsBehindCluster = false;
             return;
         }
@@ -58,31 +58,31 @@ public sealed class RingAnimator
         var transfers = (cluster.Members?.Members ?? []).ToDictionary(member => member.NodeId, StringComparer.Ordinal);
         Animation = Animation.Advance(nodeId => CountReplicasCopiedBy(transfers.GetValueOrDefault(nodeId), ring), MinFrames);
         LagsBehindCluster = !ring.IsChanging || Animation.Moves.Any(node =>
-            Animation.ArrivedCountByNode[node.Key] < Math.Min(
+            Animation.ArrivedReplicaCountByNode[node.Key] < Math.Min(
                 node.Value.Count, CountReplicasCopiedBy(transfers.GetValueOrDefault(node.Key), ring)));
         var reportedSeconds = transfers.Values.Max(member => member.Transfer?.SecondsLeft);
         var animationSeconds =
-            frameInterval.TotalSeconds * MinFrames * (Animation.MoveCount - Animation.ArrivedCount) / Animation.MoveCount;
-        SecondsLeft = LagsBehindCluster ? Math.Max(reportedSeconds ?? 0, animationSeconds) : reportedSeconds;
+            frameInterval.TotalSeconds * MinFrames * (Animation.MoveCount - Animation.ArrivedReplicaCount) / Animation.MoveCount;
+        RingChangeSecondsLeft = LagsBehindCluster ? Math.Max(reportedSeconds ?? 0, animationSeconds) : reportedSeconds;
     }
 
     private void DetectChange(RingResponse ring, IReadOnlyList<IReadOnlyList<string>> target)
     {
         _ring = ring;
-        if (_listsBeforeChange is null || _listsBeforeChange.Count != ring.Partitions)
+        if (_preferenceListsBeforeChange is null || _preferenceListsBeforeChange.Count != ring.Partitions)
         {
             // There is no earlier ring with the same number of partitions to animate from, so only remember this ring's preference lists as
             // the starting point of the next animation. During a ring change, these are the lists that reads use.
-            _listsBeforeChange = ring.PreferenceLists;
+            _preferenceListsBeforeChange = ring.PreferenceLists;
             Animation = null;
         }
 
-        if (Animation is null || !AreSamePreferenceLists(Animation.After, target))
+        if (Animation is null || !AreSamePreferenceLists(Animation.PreferenceListsAfter, target))
         {
             // Start a new animation. If the previous one is unfinished, begin at the ring that it would have ended with.
-            _listsBeforeChange = Animation?.After ?? _listsBeforeChange;
-            Animation = RingAnimation.Between(_listsBeforeChange, target);
-            _listsBeforeChange = Animation is null ? target : _listsBeforeChange;
+            _preferenceListsBeforeChange = Animation?.PreferenceListsAfter ?? _preferenceListsBeforeChange;
+            Animation = RingAnimation.Between(_preferenceListsBeforeChange, target);
+            _preferenceListsBeforeChange = Animation is null ? target : _preferenceListsBeforeChange;
         }
     }
 

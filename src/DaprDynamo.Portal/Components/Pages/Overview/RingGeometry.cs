@@ -11,22 +11,22 @@ public readonly record struct RingPoint(double X, double Y)
 
 /// <summary>
 /// The geometry of the ring diagram. Angles are in turns, clockwise: 0 is at the top and 0.25 is at the right. Lengths are in SVG units,
-/// within a square whose side is <see cref="Size"/>.
+/// within a square whose side is <see cref="DiagramSideLength"/>.
 /// </summary>
 public static class RingGeometry
 {
     /// <summary>The diagram's width and height.</summary>
-    public const double Size = 640;
+    public const double DiagramSideLength = 640;
 
     /// <summary>The x and y coordinate of the diagram's center.</summary>
-    public const double Centre = Size / 2;
+    public const double Centre = DiagramSideLength / 2;
 
     /// <summary>The radius of the circle along which the nodes' arcs are drawn.</summary>
-    public const double BandRadius = 276;
+    public const double NodeArcRadius = 276;
 
     // How strongly a curve between two points on the ring bends toward the center, from 0 to 1. It is scaled by their distance, so short
     // curves stay near the ring.
-    private const double Curvature = 0.9;
+    private const double CurveBendTowardCenter = 0.9;
 
     /// <summary>Converts an angle and a radius to a point.</summary>
     public static RingPoint PointAt(double turn, double radius)
@@ -41,8 +41,8 @@ public static class RingGeometry
     /// </summary>
     public static string CurveBetween(RingPoint from, RingPoint to)
     {
-        var distance = Math.Sqrt(Math.Pow(from.X - to.X, 2) + Math.Pow(from.Y - to.Y, 2)) / (2 * BandRadius);
-        var radiusFactor = 1 - (Curvature * Math.Min(1, distance));
+        var distance = Math.Sqrt(Math.Pow(from.X - to.X, 2) + Math.Pow(from.Y - to.Y, 2)) / (2 * NodeArcRadius);
+        var radiusFactor = 1 - (CurveBendTowardCenter * Math.Min(1, distance));
         var controlPoint = new RingPoint(
             Centre + ((((from.X + to.X) / 2) - Centre) * radiusFactor), Centre + ((((from.Y + to.Y) / 2) - Centre) * radiusFactor));
         return $"M{from}Q{controlPoint} {to}";

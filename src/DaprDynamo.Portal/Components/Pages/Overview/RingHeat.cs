@@ -6,11 +6,11 @@ using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 
-/// <summary>Computes the ring's heat map: a level per partition, from 0 (none) to <see cref="Levels"/> (the maximum).</summary>
+/// <summary>Computes the ring's heat map: a level per partition, from 0 (none) to <see cref="MaxHeatLevel"/> (the maximum).</summary>
 public static class RingHeat
 {
     /// <summary>The highest heat level.</summary>
-    public const int Levels = 5;
+    public const int MaxHeatLevel = 5;
 
     /// <summary>Computes each partition's heat map level from the number of recent requests to it.</summary>
     public static IReadOnlyList<int> LevelsByRequestCount(IEnumerable<RequestTrace> requests, int partitions)
@@ -22,7 +22,7 @@ public static class RingHeat
             counts[PartitionOf(request.Request.Key, partitions)]++;
         }
 
-        return LevelsOf(counts);
+        return ToHeatLevels(counts);
     }
 
     /// <summary>Computes each partition's heat map level from the store size of the node that is its primary replica.</summary>
@@ -30,7 +30,7 @@ public static class RingHeat
     {
         ArgumentNullException.ThrowIfNull(view);
         var sizes = view.Nodes.ToDictionary(node => node.NodeId, node => node.SizeBytes ?? 0, StringComparer.Ordinal);
-        return LevelsOf([.. view.PreferenceLists.Select(list => list.Count == 0 ? 0.0 : sizes.GetValueOrDefault(list[0]))]);
+        return ToHeatLevels([.. view.PreferenceLists.Select(list => list.Count == 0 ? 0.0 : sizes.GetValueOrDefault(list[0]))]);
     }
 
     /// <summary>Returns a key's partition, using the same hash as the nodes.</summary>
@@ -45,9 +45,9 @@ public static class RingHeat
         return (int)((ulong)BinaryPrimitives.ReadUInt32BigEndian(hash) >> (32 - BitOperations.Log2((uint)partitions)));
     }
 
-    private static int[] LevelsOf(double[] amounts)
+    private static int[] ToHeatLevels(double[] amounts)
     {
         var max = amounts.DefaultIfEmpty(0).Max();
-        return [.. amounts.Select(amount => max == 0 ? 0 : (int)Math.Ceiling(Levels * amount / max))];
+        return [.. amounts.Select(amount => max == 0 ? 0 : (int)Math.Ceiling(MaxHeatLevel * amount / max))];
     }
 }

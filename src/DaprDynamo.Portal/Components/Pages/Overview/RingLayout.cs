@@ -4,22 +4,22 @@ namespace DaprDynamo.Portal.Components.Pages.Overview;
 /// <param name="NodeId">The node's ID.</param>
 /// <param name="Start">The start angle, as a fraction of a full circle.</param>
 /// <param name="Length">The angular length, as a fraction of a full circle.</param>
-/// <param name="Slots">The number of partitions that fit in the arc, including those that the node is about to gain.</param>
+/// <param name="PartitionCapacity">The number of partitions that fit in the arc, including those that the node is about to gain.</param>
 /// <param name="Partitions">The partitions for which the node is the primary replica, in clockwise order.</param>
-public sealed record NodeArc(string NodeId, double Start, double Length, int Slots, IReadOnlyList<int> Partitions)
+public sealed record NodeArc(string NodeId, double Start, double Length, int PartitionCapacity, IReadOnlyList<int> Partitions)
 {
     /// <summary>The angle of the arc's midpoint, where the node's label is placed.</summary>
-    public double Middle => Start + (Length / 2);
+    public double MidpointAngle => Start + (Length / 2);
 
     /// <summary>The angular length that the node's current partitions occupy.</summary>
-    public double OccupiedLength => Length * Partitions.Count / Slots;
+    public double OccupiedLength => Length * Partitions.Count / PartitionCapacity;
 }
 
 /// <summary>A section of the ring diagram that covers adjacent partitions with the same highlight level, and is drawn as one arc.</summary>
 /// <param name="Start">The start angle, as a fraction of a full circle.</param>
 /// <param name="Length">The angular length, as a fraction of a full circle.</param>
-/// <param name="Level">The level in the heat map, or 1 for a plain highlight.</param>
-public readonly record struct RingRun(double Start, double Length, int Level);
+/// <param name="HeatLevel">The level in the heat map, or 1 for a plain highlight.</param>
+public readonly record struct RingRun(double Start, double Length, int HeatLevel);
 
 /// <summary>
 /// Positions nodes and partitions on the ring diagram. In hash order, the nodes' partitions would interleave and hide each node's share.
@@ -28,7 +28,7 @@ public readonly record struct RingRun(double Start, double Length, int Level);
 public sealed class RingLayout
 {
     private const double MaxGapBetweenArcs = 0.006;
-    private const double MaxTotalGap = 0.15;
+    private const double MaxTotalGapFractionOfCircle = 0.15;
 
     // The fraction of the circle that is reserved for a node without partitions, so that there is space for its label.
     private const double EmptyNodeArcFraction = 0.03;
@@ -42,7 +42,7 @@ public sealed class RingLayout
         {
             foreach (var (position, partition) in arc.Partitions.Index())
             {
-                _angleByPartition[partition] = arc.Start + (arc.Length * (position + 0.5) / arc.Slots);
+                _angleByPartition[partition] = arc.Start + (arc.Length * (position + 0.5) / arc.PartitionCapacity);
             }
         }
     }
@@ -77,7 +77,7 @@ public sealed class RingLayout
             .ToList();
         var empty = Math.Max(1, slots.Sum() * EmptyNodeArcFraction);
         var total = slots.Sum(count => count == 0 ? empty : count);
-        var gap = nodeIds.Count < 2 ? 0 : Math.Min(MaxGapBetweenArcs, MaxTotalGap / nodeIds.Count);
+        var gap = nodeIds.Count < 2 ? 0 : Math.Min(MaxGapBetweenArcs, MaxTotalGapFractionOfCircle / nodeIds.Count);
         var arcs = new List<NodeArc>(nodeIds.Count);
         var start = 0.0;
         foreach (var (nodeId, count) in nodeIds.Zip(slots))
@@ -104,13 +104,13 @@ public sealed class RingLayout
     public NodeArc? ArcOf(string nodeId) => Arcs.FirstOrDefault(arc => arc.NodeId == nodeId);
 
     /// <summary>Returns the partition at an angle; null in a gap between arcs or in an empty slot.</summary>
-    public int? PartitionAt(double turn)
+    public int? PartitionAt(double angleInTurns)
     {
         foreach (var arc in Arcs)
         {
-            if (turn >= arc.Start && turn < arc.Start + arc.Length)
+            if (angleInTurns >= arc.Start && angleInTurns < arc.Start + arc.Length)
             {
-                var position = (int)((turn - arc.Start) / arc.Length * arc.Slots);
+                var position = (int)((angleInTurns - arc.Start) / arc.Length * arc.PartitionCapacity);
                 return position < arc.Partitions.Count ? arc.Partitions[position] : null;
             }
         }
@@ -139,7 +139,7 @@ public sealed class RingLayout
         var runs = new List<RingRun>();
         foreach (var arc in Arcs)
         {
-            var slot = arc.Length / arc.Slots;
+            var slot = arc.Length / arc.PartitionCapacity;
             for (int first = 0, next; first < arc.Partitions.Count; first = next)
             {
                 var level = levelOf(arc.Partitions[first]);

@@ -13,7 +13,7 @@ public static class RingRibbons
     /// <summary>The maximum number of lines. If more replicas move, each line represents several.</summary>
     public const int MaxRibbons = 240;
 
-    private const double Radius = RingGeometry.BandRadius - 14;
+    private const double Radius = RingGeometry.NodeArcRadius - 14;
 
     /// <summary>Computes the lines for a ring change.</summary>
     public static IReadOnlyList<RingRibbon> Of(RingAnimation motion, RingLayout layout)
@@ -53,7 +53,8 @@ public static class RingRibbons
                 continue;
             }
 
-            var ordered = node.OrderByDescending(move => (((layout.ArcOf(endsOf(move).Other)?.Middle ?? 0) - arc.Middle) % 1 + 1) % 1)
+            var ordered = node.OrderByDescending(move =>
+                (((layout.ArcOf(endsOf(move).Other)?.MidpointAngle ?? 0) - arc.MidpointAngle) % 1 + 1) % 1)
                 .ThenBy(move => isReversed ? -move.MoveIndex : move.MoveIndex).ToList();
             foreach (var (index, move) in ordered.Index())
             {

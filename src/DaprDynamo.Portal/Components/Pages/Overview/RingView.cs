@@ -47,7 +47,7 @@ public sealed record RingView
             return null;
         }
 
-        var lists = animation?.Before ?? ring.PreferenceLists;
+        var lists = animation?.PreferenceListsBefore ?? ring.PreferenceLists;
         var loads = ring.Members.ToDictionary(member => member.NodeId, StringComparer.Ordinal);
         var hints = snapshot.Nodes.Values.Where(node => node.Feed == FeedState.Live)
             .SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
@@ -62,13 +62,13 @@ public sealed record RingView
                 animation))
             .ToList();
         // Keep showing a node that has already left until the animation of its partitions has finished.
-        var departed = (animation?.Before ?? []).SelectMany(list => list).Distinct(StringComparer.Ordinal)
+        var departed = (animation?.PreferenceListsBefore ?? []).SelectMany(list => list).Distinct(StringComparer.Ordinal)
             .Except(present.Select(node => node.NodeId), StringComparer.Ordinal)
             .Select(nodeId => new RingNode(nodeId, Tone.Busy, "leaving", IsUnresponsive: false, 0, 0, null, null, 0));
         var nodes = present.Concat(departed).OrderBy(node => node.NodeId, NodePalette.NaturalOrder).ToList();
         var canReuseLayout = before is not null
             && ReferenceEquals(before.PreferenceLists, lists)
-            && ReferenceEquals(before.Animation?.After, animation?.After)
+            && ReferenceEquals(before.Animation?.PreferenceListsAfter, animation?.PreferenceListsAfter)
             && before.Nodes.Select(node => node.NodeId).SequenceEqual(nodes.Select(node => node.NodeId));
         return new RingView
         {
@@ -76,7 +76,9 @@ public sealed record RingView
             Nodes = nodes,
             PreferenceLists = lists,
             Animation = animation,
-            Layout = canReuseLayout ? before!.Layout : RingLayout.Of([.. nodes.Select(node => node.NodeId)], lists, animation?.After),
+            Layout = canReuseLayout
+                ? before!.Layout
+                : RingLayout.Of([.. nodes.Select(node => node.NodeId)], lists, animation?.PreferenceListsAfter),
         };
     }
 
@@ -84,7 +86,7 @@ public sealed record RingView
     {
         var (tone, state) = MemberStates.Of(member, node);
         if (tone == Tone.Good && animation is not null && animation.Moves.ContainsKey(member.NodeId)
-            && !animation.Before.Any(list => list.Contains(member.NodeId)))
+            && !animation.PreferenceListsBefore.Any(list => list.Contains(member.NodeId)))
         {
             // The node is ready, but show it as joining until the animation has finished.
             tone = Tone.Busy;

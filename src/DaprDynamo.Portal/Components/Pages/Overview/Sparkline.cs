@@ -16,7 +16,7 @@ public sealed record Sparkline(string Path, string Area)
 
     // The minimum number of time steps that a sparkline spans. Leading missing values are trimmed, so that the short history of a newly
     // started portal fills the width, but this many steps always remain.
-    private const int MinSteps = 12;
+    private const int MinTimeSteps = 12;
 
     // A margin of half the stroke width, so that the line is not clipped.
     private const double Margin = 1;
@@ -26,7 +26,7 @@ public sealed record Sparkline(string Path, string Area)
     {
         ArgumentNullException.ThrowIfNull(values);
         var known = values.SkipWhile(value => value is null).Count();
-        values = [.. values.TakeLast(Math.Max(known, MinSteps))];
+        values = [.. values.TakeLast(Math.Max(known, MinTimeSteps))];
         var max = Math.Max(values.Max() ?? 0, double.Epsilon);
         var path = new StringBuilder();
         var area = new StringBuilder();

@@ -24,13 +24,13 @@ internal static class CriticalPath
     {
         path.Add(partIndex);
         var part = rows[partIndex];
-        var until = part.StartMs + (part.Part!.QuorumMs ?? part.Part.DurationMs);
-        var missedQuorum = part.Part.QuorumMs is null;
-        var calls = Enumerable.Range(partIndex + 1, rows.Count - partIndex - 1).TakeWhile(at => rows[at].Level > part.Level)
-            .Where(at => rows[at].Level == part.Level + 1).ToList();
+        var until = part.StartMs + (part.NodeRequestEvent!.QuorumMs ?? part.NodeRequestEvent.DurationMs);
+        var missedQuorum = part.NodeRequestEvent.QuorumMs is null;
+        var calls = Enumerable.Range(partIndex + 1, rows.Count - partIndex - 1).TakeWhile(at => rows[at].NestingLevel > part.NestingLevel)
+            .Where(at => rows[at].NestingLevel == part.NestingLevel + 1).ToList();
         WaterfallRow? after = null;
 
-        int? LastPredecessor() => calls.Where(at => CanPrecede(rows[at], after, until, missedQuorum))
+        int? LastPredecessor() => calls.Where(at => CanPrecedeOnCriticalPath(rows[at], after, until, missedQuorum))
             .Select(at => (int?)at)
             .MaxBy(at => rows[at!.Value].EndMs ?? double.MaxValue);
 
@@ -41,7 +41,7 @@ internal static class CriticalPath
             after = rows[last];
             until = rows[last].StartMs;
             missedQuorum = false;
-            if (last + 1 < rows.Count && rows[last + 1].Level > rows[last].Level)
+            if (last + 1 < rows.Count && rows[last + 1].NestingLevel > rows[last].NestingLevel)
             {
                 AddCriticalCalls(rows, last + 1, path);
             }
@@ -52,7 +52,7 @@ internal static class CriticalPath
     /// Returns whether a call can precede <paramref name="after"/> on the critical path: it finished by <paramref name="until"/>, or it was
     /// still pending in a request that never reached its quorum.
     /// </summary>
-    private static bool CanPrecede(WaterfallRow row, WaterfallRow? after, double until, bool missedQuorum)
+    private static bool CanPrecedeOnCriticalPath(WaterfallRow row, WaterfallRow? after, double until, bool missedQuorum)
     {
         if (row.EndMs is not { } end || end > until + ToleranceMs)
         {

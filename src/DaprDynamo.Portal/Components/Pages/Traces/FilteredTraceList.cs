@@ -21,9 +21,10 @@ public sealed class FilteredTraceList(TraceLog log, TraceFilter filter)
         _lastTraceId = lastId;
 
         // 1. Drop the traces that the log has evicted, or has replaced because a second node reported the same forwarded request.
-        var completed = newTraces.Where(static trace => trace.FirstId != trace.Id).Select(static trace => trace.FirstId).ToHashSet();
+        var completed =
+            newTraces.Where(static trace => trace.FirstAssignedId != trace.Id).Select(static trace => trace.FirstAssignedId).ToHashSet();
         var oldestId = log.OldestId;
-        var kept = _tracesNewestFirst.Where(trace => trace.Id >= oldestId && !completed.Contains(trace.FirstId));
+        var kept = _tracesNewestFirst.Where(trace => trace.Id >= oldestId && !completed.Contains(trace.FirstAssignedId));
 
         // 2. Merge the new traces in by start time. They usually go to the front.
         var added = newTraces.Where(filter.Accepts).OrderBy(static trace => trace.At).Reverse().ToList();

@@ -55,7 +55,7 @@ public sealed record LogQuery
     /// Whether any node wrote a log entry for the request. If a node's report does not say, this assumes the default logging: only the node
     /// that received the request logs it, and only if it failed for a reason other than overload.
     /// </summary>
-    internal static bool HasLogs(RequestTrace trace) => trace.Parts.Any(static part =>
+    internal static bool HasLogs(RequestTrace trace) => trace.NodeReports.Any(static part =>
         part.Request.IsLogged ?? part.Request is { IsFailure: true, IsForwarded: false, Status: not RequestStatus.Overloaded });
 
     private static string EscapeQuotes(string id) => id.Replace("'", "''", StringComparison.Ordinal);

@@ -46,7 +46,7 @@ public static class RequestLabels
     }
 
     /// <summary>Returns a call's label, such as "read from". The caller appends the target node's name.</summary>
-    public static string OfCall(RequestCall call)
+    public static string LabelOfCall(RequestCall call)
     {
         ArgumentNullException.ThrowIfNull(call);
         return call switch

@@ -8,18 +8,22 @@ namespace DaprDynamo.Portal.Components.Pages.Traces;
 internal static class ScatterPoints
 {
     /// <summary>The number of array elements per point: ID, start (Unix ms), duration (ms), and 1 for a failure or else 0.</summary>
-    internal const int NumbersPerPoint = 4;
+    internal const int ArrayElementsPerPoint = 4;
 
     // The number of time columns in the downsampling grid, which roughly matches the plot's resolution. Requests in the same grid cell are
     // drawn as one point.
     private const int GridColumnCount = 400;
-    private const double RowsForEachPowerOfTen = 8;
+    private const double GridRowsPerPowerOfTen = 8;
 
-    /// <summary>Encodes the traces as one flat array for the scatter plot, with <see cref="NumbersPerPoint"/> numbers per trace.</summary>
+    /// <summary>
+    /// Encodes the traces as one flat array for the scatter plot, with <see cref="ArrayElementsPerPoint"/> numbers per trace.
+    /// </summary>
     internal static double[] Encode(IEnumerable<RequestTrace> traces) => [.. traces.SelectMany(PointOf)];
 
     private static double[] PointOf(RequestTrace trace) =>
-        [trace.FirstId, trace.At.ToUnixTimeMilliseconds(), Math.Round(trace.Request.DurationMs, 1), trace.Request.IsFailure ? 1 : 0];
+        [trace.FirstAssignedId, trace.At.ToUnixTimeMilliseconds(), Math.Round(trace.Request.DurationMs, 1), trace.Request.IsFailure
+            ? 1
+            : 0];
 
     /// <summary>Drops requests whose points would overlap others. Failures and outliers remain visible.</summary>
     internal static IEnumerable<RequestTrace> Downsample(IReadOnlyList<RequestTrace> latestFirst)
@@ -34,7 +38,7 @@ internal static class ScatterPoints
         var width = Math.Max((last - first).TotalMilliseconds / GridColumnCount, 1);
         return latestFirst.DistinctBy(trace => (
             (int)((trace.At - first).TotalMilliseconds / width),
-            (int)Math.Round(Math.Log10(Math.Max(trace.Request.DurationMs, 0.01)) * RowsForEachPowerOfTen),
+            (int)Math.Round(Math.Log10(Math.Max(trace.Request.DurationMs, 0.01)) * GridRowsPerPowerOfTen),
             trace.Request.IsFailure));
     }
 }

@@ -17,13 +17,13 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     public static TraceDiagnosis Of(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        var calls = trace.Parts.SelectMany(part => part.Request.Calls).ToList();
+        var calls = trace.NodeReports.SelectMany(part => part.Request.Calls).ToList();
         var isUnsuccessful = trace.Request.IsFailure
             || trace.Request.Status is RequestStatus.GivenUp or RequestStatus.NotServing or RequestStatus.TooManySiblings;
         var (tone, reason) = isUnsuccessful
-            ? (RequestLabels.ToneOf(trace.Request), DescribeFailure(trace.Parts[^1].Request, trace.Parts[^1].NodeId, calls))
+            ? (RequestLabels.ToneOf(trace.Request), DescribeFailure(trace.NodeReports[^1].Request, trace.NodeReports[^1].NodeId, calls))
             : DescribeHintOrHedge(calls) ?? DescribeSlowness(trace)
-                ?? DescribeConflict(trace.Request) ?? (Tone.Good, DescribeNormal(trace));
+                ?? DescribeConflict(trace.Request) ?? (Tone.Good, DescribeNormalRequest(trace));
         return new(tone, $"{DisplayFormat.Milliseconds(trace.Request.DurationMs)}: {reason}");
     }
 
@@ -83,23 +83,23 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             return null;
         }
 
-        if (trace.Parts.Any(part => !part.Request.HasCallsNoted))
+        if (trace.NodeReports.Any(part => !part.Request.HasCallsNoted))
         {
             return (Tone.Warn, "slow; details were not recorded because the node was under heavy load");
         }
 
         var slowest = TraceWaterfall.Of(trace).Rows
-            .Where(row => row is { IsCritical: true, Call: { Kind: not RequestCallKind.Coordinate } })
+            .Where(row => row is { IsOnCriticalPath: true, Call: { Kind: not RequestCallKind.Coordinate } })
             .MaxBy(row => row.EndMs - row.StartMs);
         return slowest is { EndMs: { } end } && end - slowest.StartMs >= tookMs * SlowCallMinShareOfDuration
             ? (Tone.Warn, $"{slowest.NodeId} was slow, and its response was needed for the quorum")
-            : (Tone.Warn, $"most of the time was spent inside {trace.Parts[^1].NodeId}, not waiting for replicas");
+            : (Tone.Warn, $"most of the time was spent inside {trace.NodeReports[^1].NodeId}, not waiting for replicas");
     }
 
     private static (Tone Tone, string Reason)? DescribeConflict(RequestEvent request) =>
         request.Siblings > 1 ? (Tone.Warn, $"the key has {DisplayFormat.Count(request.Siblings, "value")} from concurrent writes") : null;
 
-    private static string DescribeNormal(RequestTrace trace)
+    private static string DescribeNormalRequest(RequestTrace trace)
     {
         var forward = trace.Request.Calls.LastOrDefault(call =>
             call is { Kind: RequestCallKind.Coordinate, Outcome: RequestCallOutcome.Ok });

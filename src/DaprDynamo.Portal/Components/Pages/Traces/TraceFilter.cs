@@ -9,7 +9,7 @@ public sealed record TraceFilter
 {
     // The smallest Unix timestamp that is read as milliseconds. Smaller ones are read as seconds, because as milliseconds they would be no
     // later than 1973.
-    private const long MinUnixMs = 100_000_000_000;
+    private const long MinTimestampTreatedAsMs = 100_000_000_000;
 
     /// <summary>The verb; null for all.</summary>
     public string? Verb { get; init; }
@@ -98,8 +98,8 @@ public sealed record TraceFilter
             && !(request.At < From)
             && !(request.At > To)
             && (Key is null || request.Key.Contains(Key, StringComparison.OrdinalIgnoreCase))
-            && (!HedgedOnly || trace.Parts.Any(static part => part.Request.Calls.Any(static call => call.IsHedge)))
-            && (NodeId is null || trace.Parts.Any(InvolvesNode));
+            && (!HedgedOnly || trace.NodeReports.Any(static part => part.Request.Calls.Any(static call => call.IsHedge)))
+            && (NodeId is null || trace.NodeReports.Any(InvolvesNode));
     }
 
     private static bool IsSet(string? text) => text is "1" or "true";
@@ -111,7 +111,7 @@ public sealed record TraceFilter
     {
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var unix))
         {
-            unix = unix < MinUnixMs ? unix * 1000 : unix;
+            unix = unix < MinTimestampTreatedAsMs ? unix * 1000 : unix;
             return unix <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds(unix) : null;
         }
 

@@ -10,7 +10,7 @@ public static class TraceNotes
     public static IEnumerable<string> Of(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        bool Has(Func<RequestCall, bool> isRemarkable) => trace.Parts.Any(part => part.Request.Calls.Any(isRemarkable));
+        bool Has(Func<RequestCall, bool> isRemarkable) => trace.NodeReports.Any(part => part.Request.Calls.Any(isRemarkable));
         if (trace.Request.IsDecided)
         {
             yield return "linearizable";

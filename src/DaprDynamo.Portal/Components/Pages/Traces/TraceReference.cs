@@ -13,7 +13,7 @@ internal static class TraceReference
 
     internal static string Format(RequestTrace trace)
     {
-        var (nodeId, request) = trace.Parts[^1];
+        var (nodeId, request) = trace.NodeReports[^1];
         return string.Create(CultureInfo.InvariantCulture, $"{trace.TraceId ?? NoTraceId}.{nodeId}.{request.Sequence}");
     }
 
@@ -27,7 +27,7 @@ internal static class TraceReference
 
         // Match either node's report of a forwarded request, because the URL may have been created when only one of them had arrived.
         bool Matches(RequestTrace trace) =>
-            trace.Parts.Any(part => rest == string.Create(CultureInfo.InvariantCulture, $"{part.NodeId}.{part.Request.Sequence}"));
+            trace.NodeReports.Any(part => rest == string.Create(CultureInfo.InvariantCulture, $"{part.NodeId}.{part.Request.Sequence}"));
         var candidates = traceId == NoTraceId ? log.Read(static trace => trace.TraceId is null) : log.Find(traceId);
         return candidates.FirstOrDefault(Matches);
     }

@@ -29,19 +29,19 @@ public sealed class TraceWaterfall
     public ChartScale Scale { get; private set; } = ChartScale.FromZero(1);
 
     /// <summary>When the response was sent, in milliseconds after the request started.</summary>
-    public double ResponseMs { get; private set; }
+    public double ResponseSentAtMs { get; private set; }
 
     /// <summary>When the quorum was reached, in milliseconds; null if that is unknown or never happened.</summary>
-    public double? QuorumMs { get; private set; }
+    public double? QuorumReachedAtMs { get; private set; }
 
     /// <summary>When the last finished call ended, in milliseconds.</summary>
     public double EndMs { get; private set; }
 
     /// <summary>Whether the waterfall combines two nodes' reports, so that the coordinator's start time is an estimate.</summary>
-    public bool HasEstimatedOffset { get; private set; }
+    public bool IsCoordinatorStartEstimated { get; private set; }
 
     /// <summary>Whether some calls ended so long after the response that the full axis makes the earlier calls unreadable.</summary>
-    public bool HasLongTail => EndMs > ResponseMs * LongTailToResponseTimeRatio;
+    public bool HasCallsLongAfterResponse => EndMs > ResponseSentAtMs * LongTailToResponseTimeRatio;
 
     /// <summary>Computes the layout of a trace.</summary>
     /// <param name="trace">The trace.</param>
@@ -49,12 +49,12 @@ public sealed class TraceWaterfall
     public static TraceWaterfall Of(RequestTrace trace, bool untilResponse = false)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        var waterfall = new TraceWaterfall { ResponseMs = trace.Request.DurationMs };
+        var waterfall = new TraceWaterfall { ResponseSentAtMs = trace.Request.DurationMs };
         waterfall.AddRowsForNodeReport(trace, 0, 0, 0);
         var critical = CriticalPath.FindRowIndexes(waterfall._rows);
-        waterfall._rows = [.. waterfall._rows.Select((row, at) => row with { IsCritical = critical.Contains(at) })];
+        waterfall._rows = [.. waterfall._rows.Select((row, at) => row with { IsOnCriticalPath = critical.Contains(at) })];
         waterfall.EndMs = waterfall._rows.Max(row => row.EndMs ?? row.StartMs);
-        var shown = untilResponse ? Math.Min(waterfall.EndMs, waterfall.ResponseMs * ZoomedAxisToResponseTimeRatio) : waterfall.EndMs;
+        var shown = untilResponse ? Math.Min(waterfall.EndMs, waterfall.ResponseSentAtMs * ZoomedAxisToResponseTimeRatio) : waterfall.EndMs;
         waterfall.Scale = ChartScale.FromZeroToExactMax(Math.Max(shown * AxisPaddingFactor, 0.001), 3);
         return waterfall;
     }
@@ -74,7 +74,7 @@ public sealed class TraceWaterfall
     }
 
     /// <summary>Returns whether a row's bar extends beyond the axis, or its call is still pending.</summary>
-    public bool IsCutOff(WaterfallRow row)
+    public bool ExtendsBeyondAxis(WaterfallRow row)
     {
         ArgumentNullException.ThrowIfNull(row);
         return row.EndMs is not { } end || end > Scale.Max;
@@ -82,23 +82,23 @@ public sealed class TraceWaterfall
 
     private void AddRowsForNodeReport(RequestTrace trace, int index, double offsetMs, int level)
     {
-        var (nodeId, request) = trace.Parts[index];
+        var (nodeId, request) = trace.NodeReports[index];
         _rows.Add(new WaterfallRow
         {
             NodeId = nodeId,
-            Level = level,
+            NestingLevel = level,
             StartMs = offsetMs,
             EndMs = offsetMs + request.DurationMs,
-            Part = request,
+            NodeRequestEvent = request,
         });
         if (request.Coordinator == nodeId && request.QuorumMs is { } quorum)
         {
-            QuorumMs = offsetMs + quorum;
+            QuorumReachedAtMs = offsetMs + quorum;
         }
 
         // Find the forwarding call under which the coordinator's part of the trace is displayed. The node may have forwarded the request
         // several times, so choose the last call that could have delivered it.
-        var next = index + 1 < trace.Parts.Length ? trace.Parts[index + 1] : null;
+        var next = index + 1 < trace.NodeReports.Length ? trace.NodeReports[index + 1] : null;
         var forwards = request.Calls.Where(call => call.Kind == RequestCallKind.Coordinate && call.NodeId == next?.NodeId).ToList();
         var deliveringCall = forwards.FindLast(call => call.Outcome is null or RequestCallOutcome.Ok) ?? forwards.LastOrDefault();
         foreach (var call in request.Calls)
@@ -108,15 +108,15 @@ public sealed class TraceWaterfall
             _rows.Add(new WaterfallRow
             {
                 NodeId = call.NodeId,
-                Level = level + 1,
+                NestingLevel = level + 1,
                 StartMs = start,
                 EndMs = end,
                 Call = call,
-                IsLate = (end ?? double.MaxValue) > ResponseMs,
+                EndedAfterResponse = (end ?? double.MaxValue) > ResponseSentAtMs,
             });
             if (ReferenceEquals(call, deliveringCall))
             {
-                HasEstimatedOffset = true;
+                IsCoordinatorStartEstimated = true;
                 var partMs = next!.Request.DurationMs;
                 var oneWayMs = Math.Max(0, ((call.DurationMs ?? partMs) - partMs) / 2);
                 AddRowsForNodeReport(trace, index + 1, start + oneWayMs, level + 2);
@@ -132,7 +132,7 @@ public sealed record WaterfallRow
     public required string NodeId { get; init; }
 
     /// <summary>The nesting level. The row's parent is the nearest row above it with a lower level.</summary>
-    public required int Level { get; init; }
+    public required int NestingLevel { get; init; }
 
     /// <summary>The span's start, in milliseconds after the request started.</summary>
     public required double StartMs { get; init; }
@@ -141,14 +141,14 @@ public sealed record WaterfallRow
     public required double? EndMs { get; init; }
 
     /// <summary>The node's report of the request; null if this row is a call.</summary>
-    public RequestEvent? Part { get; init; }
+    public RequestEvent? NodeRequestEvent { get; init; }
 
     /// <summary>The call; null if this row is a node's handling of the request.</summary>
     public RequestCall? Call { get; init; }
 
     /// <summary>Whether the call ended after the client got its response.</summary>
-    public bool IsLate { get; init; }
+    public bool EndedAfterResponse { get; init; }
 
     /// <summary>Whether the span is on the critical path.</summary>
-    public bool IsCritical { get; init; }
+    public bool IsOnCriticalPath { get; init; }
 }

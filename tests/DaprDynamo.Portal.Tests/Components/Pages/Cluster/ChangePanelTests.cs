@@ -35,7 +35,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
             cluster => cluster.With(
                 "node-3", member => member with { State = MemberState.Left, Phase = ChangePhase.None, Transfer = null }));
         AssertShows(panel, "Done: node-3 has left.");
-        panel.WaitForState(() => Tracker.Current.Count == 0, TestTimeout.Current);
+        panel.WaitForState(() => Tracker.UnfinishedChanges.Count == 0, TestTimeout.Current);
         Assert.Equal(["operator: let node-3 leave: done"], await ReadAuditAsync());
         Assert.DoesNotContain("/admin", panel.Markup, StringComparison.Ordinal);
         await Tracker.StopAsync(default);
@@ -67,7 +67,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         AssertShows(panel, "--Dynamo:Replaces=node-2");
         Assert.All(Nodes.Requests, sent => Assert.StartsWith("GET ", sent, StringComparison.Ordinal));
         await ClickAsync(panel, "Cancel");
-        panel.WaitForState(() => Tracker.Current.Count == 0, TestTimeout.Current);
+        panel.WaitForState(() => Tracker.UnfinishedChanges.Count == 0, TestTimeout.Current);
         Assert.Equal(["operator: replace node-2 with node-4: cancelled before it started"], await ReadAuditAsync());
         Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal);
     }
@@ -132,7 +132,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
 
     private sealed class FakeStarter : INodeStarter
     {
-        public IReadOnlyList<string> Running => [];
+        public IReadOnlyList<string> RunningNodeIdsAndAddresses => [];
 
         public string NextId => "node-4";
 

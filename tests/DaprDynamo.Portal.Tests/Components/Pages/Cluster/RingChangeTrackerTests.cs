@@ -31,9 +31,9 @@ public sealed class RingChangeTrackerTests : IDisposable
         var change = new RingChange(RingChangeKind.Leave, "node-3");
         await _audit.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString);
         using var tracker = await StartAsync();
-        await Poll.UntilAsync(() => tracker.Current.Count == 1, () => "The change is not tracked.");
+        await Poll.UntilAsync(() => tracker.UnfinishedChanges.Count == 1, () => "The change is not tracked.");
         _cluster.Update(cluster => cluster.With("node-3", member => member with { State = MemberState.Left }));
-        await Poll.UntilAsync(() => tracker.Current.Count == 0, () => "The change does not complete.");
+        await Poll.UntilAsync(() => tracker.UnfinishedChanges.Count == 0, () => "The change does not complete.");
         Assert.Equal("done", Assert.Single(await _audit.ReadLatestAsync(10)).Outcome);
         await tracker.StopAsync(default);
     }

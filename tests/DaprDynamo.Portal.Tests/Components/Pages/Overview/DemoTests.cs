@@ -92,7 +92,7 @@ public sealed class DemoTests : PortalTestContext
 
         public IReadOnlyList<string> Stopped => _stopped;
 
-        public IReadOnlyList<string> Running => ["node-1=http://node-1", "node-2=http://node-2", "node-3=http://node-3"];
+        public IReadOnlyList<string> RunningNodeIdsAndAddresses => ["node-1=http://node-1", "node-2=http://node-2", "node-3=http://node-3"];
 
         public string NextId => "node-4";
 

@@ -10,7 +10,7 @@ public sealed class RingAnimationTests
     {
         var animation = RingAnimation.Between([["a", "b"], ["b", "a"], ["a", "b"]], [["a", "b"], ["c", "b"], ["c", "a"]])!;
         Assert.Equal([new RingMove(1, "a", "c"), new RingMove(2, "b", "c")], animation.Moves["c"]);
-        Assert.Equal((0, 2), (animation.ArrivedCount, animation.MoveCount));
+        Assert.Equal((0, 2), (animation.ArrivedReplicaCount, animation.MoveCount));
     }
 
     [Fact]
@@ -25,12 +25,12 @@ public sealed class RingAnimationTests
     {
         var before = Enumerable.Range(0, 100).Select(_ => (IReadOnlyList<string>)["a"]).ToList();
         var after = before.Select((_, partition) => (IReadOnlyList<string>)[partition < 60 ? "b" : "c"]).ToList();
-        var animation = RingAnimation.Between(before, after)!.Advance(nodeId => nodeId == "b" ? 60 : 1, steps: 10);
-        Assert.Equal((6, 1), (animation.ArrivedCountByNode["b"], animation.ArrivedCountByNode["c"]));
-        Assert.Equal(7, animation.ArrivedCount);
+        var animation = RingAnimation.Between(before, after)!.Advance(nodeId => nodeId == "b" ? 60 : 1, minFrameCount: 10);
+        Assert.Equal((6, 1), (animation.ArrivedReplicaCountByNode["b"], animation.ArrivedReplicaCountByNode["c"]));
+        Assert.Equal(7, animation.ArrivedReplicaCount);
 
         // Progress never decreases, even if a restarted node reports a lower count.
-        Assert.Equal(7, animation.Advance(_ => 0, steps: 10).ArrivedCount);
+        Assert.Equal(7, animation.Advance(_ => 0, minFrameCount: 10).ArrivedReplicaCount);
     }
 
     [Fact]

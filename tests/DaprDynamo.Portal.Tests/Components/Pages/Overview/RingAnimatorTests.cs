@@ -30,7 +30,7 @@ public sealed class RingAnimatorTests
         do
         {
             _animator.Advance(TestSnapshots.Of(4), FrameInterval);
-            counts.Add(_animator.Animation?.ArrivedCount ?? -1);
+            counts.Add(_animator.Animation?.ArrivedReplicaCount ?? -1);
         }
         while (_animator.LagsBehindCluster);
 
@@ -58,13 +58,13 @@ public sealed class RingAnimatorTests
                 });
 
         _animator.Advance(Copied(0), FrameInterval);
-        Assert.Equal((0, 12), (_animator.Animation!.ArrivedCount, _animator.Animation.MoveCount));
-        Assert.Equal(40, _animator.SecondsLeft);
+        Assert.Equal((0, 12), (_animator.Animation!.ArrivedReplicaCount, _animator.Animation.MoveCount));
+        Assert.Equal(40, _animator.RingChangeSecondsLeft);
         _animator.Advance(Copied(1), FrameInterval);
-        Assert.Equal(1, _animator.Animation.ArrivedCount);
+        Assert.Equal(1, _animator.Animation.ArrivedReplicaCount);
         Assert.False(_animator.LagsBehindCluster);
         _animator.Advance(Copied(1), FrameInterval);
-        Assert.Equal(1, _animator.Animation.ArrivedCount);
+        Assert.Equal(1, _animator.Animation.ArrivedReplicaCount);
     }
 
     [Fact]
@@ -74,6 +74,6 @@ public sealed class RingAnimatorTests
         _animator.Advance(TestSnapshots.Of(4), FrameInterval);
         _animator.Advance(TestSnapshots.Of(5), FrameInterval);
         Assert.Contains("node-5", _animator.Animation!.Moves.Keys);
-        Assert.All(_animator.Animation.Before, list => Assert.DoesNotContain("node-5", list));
+        Assert.All(_animator.Animation.PreferenceListsBefore, list => Assert.DoesNotContain("node-5", list));
     }
 }

@@ -60,7 +60,7 @@ public sealed class RingDiagramTests : PortalTestContext
     public void Ring_change_shows_moving_partitions()
     {
         var animation = RingAnimation.Between(
-            TestSnapshots.Of(3).Ring!.PreferenceLists, TestSnapshots.Of(4).Ring!.PreferenceLists)!.Advance(_ => 3, steps: 1);
+            TestSnapshots.Of(3).Ring!.PreferenceLists, TestSnapshots.Of(4).Ring!.PreferenceLists)!.Advance(_ => 3, minFrameCount: 1);
         var diagram = RenderDiagram(RingView.Of(TestSnapshots.Of(4), animation)!);
         Assert.Equal(animation.MoveCount, diagram.FindAll(".moves path").Count);
         Assert.Equal(3, diagram.FindAll(".moves path.arrived.node-hue-3").Count);

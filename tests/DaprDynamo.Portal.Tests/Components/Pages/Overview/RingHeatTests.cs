@@ -21,7 +21,7 @@ public sealed class RingHeatTests
             .Append("other")
             .Select(key => TestRequests.Trace(("node-1", TestRequests.Put(1) with { Key = key })));
         var heat = RingHeat.LevelsByRequestCount(requests, 256);
-        Assert.Equal(RingHeat.Levels, heat[84]);
+        Assert.Equal(RingHeat.MaxHeatLevel, heat[84]);
         Assert.Equal(1, heat[RingHeat.PartitionOf("other", 256)]);
         Assert.Equal(254, heat.Count(level => level == 0));
     }

@@ -48,7 +48,7 @@ public sealed class RingLayoutTests
         var newcomer = layout.ArcOf("b")!;
         Assert.Equal(layout.ArcOf("a")!.Length / 2, newcomer.Length, 6);
         Assert.Equal(0, newcomer.OccupiedLength);
-        Assert.Null(layout.PartitionAt(newcomer.Middle));
+        Assert.Null(layout.PartitionAt(newcomer.MidpointAngle));
     }
 
     [Fact]

@@ -52,5 +52,5 @@ public sealed class CriticalPathTests
     private static void AssertPath(int[] rowIndexes, RequestEvent request) => AssertPath(rowIndexes, Trace(("node-1", request)));
 
     private static void AssertPath(int[] rowIndexes, RequestTrace trace) =>
-        Assert.Equal(rowIndexes, TraceWaterfall.Of(trace).Rows.Index().Where(row => row.Item.IsCritical).Select(row => row.Index));
+        Assert.Equal(rowIndexes, TraceWaterfall.Of(trace).Rows.Index().Where(row => row.Item.IsOnCriticalPath).Select(row => row.Index));
 }

@@ -14,7 +14,7 @@ public sealed class RequestLabelsTests
         Assert.All(Enum.GetValues<RequestCallKind>(), kind =>
         {
             var call = TestRequests.Call("node-1", kind, 0, 1);
-            Assert.NotEmpty(RequestLabels.OfCall(call) + RequestLabels.Explain(call));
+            Assert.NotEmpty(RequestLabels.LabelOfCall(call) + RequestLabels.Explain(call));
         });
         Assert.All(
             Enum.GetValues<RequestCallOutcome>(),

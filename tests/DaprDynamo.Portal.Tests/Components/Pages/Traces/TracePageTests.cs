@@ -14,7 +14,7 @@ public sealed class TracePageTests()
     [Fact]
     public async Task Trace_shows_every_call_with_details()
     {
-        foreach (var part in TestRequests.Forwarded().Parts)
+        foreach (var part in TestRequests.Forwarded().NodeReports)
         {
             Traces.Add(part.NodeId, [part.Request]);
         }

@@ -15,9 +15,9 @@ public sealed class TraceWaterfallTests
         var waterfall = TraceWaterfall.Of(Trace(("node-1", request with { QuorumMs = 5 })));
         Assert.Equal(
             [("node-1", 0, 0.0, (double?)10.0), ("node-2", 1, 1.0, 5.0), ("node-3", 1, 2.0, 10.0)],
-            waterfall.Rows.Select(row => (row.NodeId, row.Level, row.StartMs, row.EndMs)));
-        Assert.Equal((5, 10), (waterfall.QuorumMs, waterfall.ResponseMs));
-        Assert.False(waterfall.HasEstimatedOffset);
+            waterfall.Rows.Select(row => (row.NodeId, row.NestingLevel, row.StartMs, row.EndMs)));
+        Assert.Equal((5, 10), (waterfall.QuorumReachedAtMs, waterfall.ResponseSentAtMs));
+        Assert.False(waterfall.IsCoordinatorStartEstimated);
 
         // The axis extends slightly beyond the last bar.
         var share = waterfall.Scale.PositionOf(10);
@@ -38,10 +38,10 @@ public sealed class TraceWaterfallTests
                 ("node-2", 2, 4.0, 8.0),
                 ("node-3", 3, 5.0, 7.0),
             ],
-            waterfall.Rows.Select(row => (row.NodeId, row.Level, row.StartMs, row.EndMs)));
-        Assert.Equal(7, waterfall.QuorumMs);
-        Assert.Equal(10, waterfall.ResponseMs);
-        Assert.True(waterfall.HasEstimatedOffset);
+            waterfall.Rows.Select(row => (row.NodeId, row.NestingLevel, row.StartMs, row.EndMs)));
+        Assert.Equal(7, waterfall.QuorumReachedAtMs);
+        Assert.Equal(10, waterfall.ResponseSentAtMs);
+        Assert.True(waterfall.IsCoordinatorStartEstimated);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class TraceWaterfallTests
         var hedge = Call("node-4", RequestCallKind.Read, 4, 1) with { IsHedge = true };
         var waterfall = TraceWaterfall.Of(Trace(("node-1", Put(6, Call("node-2", RequestCallKind.Read, 0, 5), hedge, hint))));
         Assert.True(waterfall.Rows[2].Call!.IsHedge);
-        Assert.Equal("hint for node-3 stored on", RequestLabels.OfCall(waterfall.Rows[3].Call!));
+        Assert.Equal("hint for node-3 stored on", RequestLabels.LabelOfCall(waterfall.Rows[3].Call!));
         Assert.Contains("was slow", RequestLabels.Explain(waterfall.Rows[2].Call!), StringComparison.Ordinal);
     }
 
@@ -69,10 +69,10 @@ public sealed class TraceWaterfallTests
     {
         var waterfall = TraceWaterfall.Of(
             Trace(("node-1", Put(10, Call("node-2", RequestCallKind.Read, 0, 9), Call("node-3", RequestCallKind.Repair, 12, 8)))));
-        Assert.Equal([false, false, true], waterfall.Rows.Select(row => row.IsLate));
+        Assert.Equal([false, false, true], waterfall.Rows.Select(row => row.EndedAfterResponse));
         Assert.Equal(20, waterfall.EndMs);
         Assert.InRange(waterfall.Scale.PositionOf(10), 0.45, 0.5);
-        Assert.False(waterfall.HasLongTail);
+        Assert.False(waterfall.HasCallsLongAfterResponse);
     }
 
     [Fact]
@@ -81,8 +81,8 @@ public sealed class TraceWaterfallTests
         var waterfall = TraceWaterfall.Of(Trace(("node-1", Put(10, Call("node-2", RequestCallKind.Write, 1, null, null)))));
         var open = waterfall.Rows[1];
         Assert.Null(open.EndMs);
-        Assert.True(open.IsLate);
-        Assert.True(waterfall.IsCutOff(open));
+        Assert.True(open.EndedAfterResponse);
+        Assert.True(waterfall.ExtendsBeyondAxis(open));
         Assert.Equal(1, waterfall.StartFractionOf(open) + waterfall.WidthFractionOf(open), 9);
         Assert.Equal("no response yet", RequestLabels.OfOutcome(open.Call!).Label);
     }
@@ -92,11 +92,11 @@ public sealed class TraceWaterfallTests
     {
         var timedOut = Call("node-3", RequestCallKind.Write, 0, 1000, RequestCallOutcome.NoAnswer);
         var trace = Trace(("node-1", Put(2, Call("node-2", RequestCallKind.Write, 0, 2), timedOut)));
-        Assert.True(TraceWaterfall.Of(trace).HasLongTail);
+        Assert.True(TraceWaterfall.Of(trace).HasCallsLongAfterResponse);
         var cut = TraceWaterfall.Of(trace, untilResponse: true);
         Assert.InRange(cut.Scale.PositionOf(2), 0.6, 0.8);
-        Assert.True(cut.IsCutOff(cut.Rows[2]));
-        Assert.False(cut.IsCutOff(cut.Rows[1]));
+        Assert.True(cut.ExtendsBeyondAxis(cut.Rows[2]));
+        Assert.False(cut.ExtendsBeyondAxis(cut.Rows[1]));
         Assert.Equal(1, cut.WidthFractionOf(cut.Rows[2]), 9);
     }
 
@@ -112,6 +112,6 @@ public sealed class TraceWaterfallTests
     {
         RequestTrace half = Trace(
             ("node-2", Put(4, Call("node-3", RequestCallKind.Write, 1, 2)) with { Coordinator = "node-2", IsForwarded = true }));
-        Assert.Equal([0, 1], TraceWaterfall.Of(half).Rows.Select(row => row.Level));
+        Assert.Equal([0, 1], TraceWaterfall.Of(half).Rows.Select(row => row.NestingLevel));
     }
 }

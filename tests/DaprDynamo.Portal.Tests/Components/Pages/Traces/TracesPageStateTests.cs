@@ -46,13 +46,13 @@ public sealed class TracesPageStateTests
     [Fact]
     public void Link_to_a_trace_still_resolves_after_the_coordinator_span_is_merged_into_it()
     {
-        var forwarder = Forwarded().Parts[0];
-        var coordinator = Forwarded().Parts[1];
+        var forwarder = Forwarded().NodeReports[0];
+        var coordinator = Forwarded().NodeReports[1];
         var log = new TraceLog();
         log.Add(forwarder.NodeId, [forwarder.Request with { Sequence = 5 }]);
         var reference = TraceReference.Format(log.Find(TraceId)[0]);
         log.Add(coordinator.NodeId, [coordinator.Request with { Sequence = 8 }]);
-        Assert.Equal(2, TraceReference.Find(log, reference)!.Parts.Length);
+        Assert.Equal(2, TraceReference.Find(log, reference)!.NodeReports.Length);
     }
 
     [Theory]
@@ -74,6 +74,6 @@ public sealed class TracesPageStateTests
         RequestTrace[] latestFirst = [At(900, 1), At(0.02, 1), At(0.01, 1, isFailure: true), At(0, 1.01)];
         Assert.Equal([latestFirst[0], latestFirst[1], latestFirst[2]], ScatterPoints.Downsample(latestFirst));
         Assert.Empty(ScatterPoints.Downsample([]));
-        Assert.Equal(3 * ScatterPoints.NumbersPerPoint, ScatterPoints.Encode(latestFirst.Take(3)).Length);
+        Assert.Equal(3 * ScatterPoints.ArrayElementsPerPoint, ScatterPoints.Encode(latestFirst.Take(3)).Length);
     }
 }

@@ -110,7 +110,7 @@ public sealed class TracesPageTests : PortalTestContext
     {
         Cluster.Update(snapshot => snapshot with
         {
-            Nodes = snapshot.Nodes.SetItem("node-1", snapshot.Nodes["node-1"] with { SampledOut = 2400, EventsDropped = 1 }),
+            Nodes = snapshot.Nodes.SetItem("node-1", snapshot.Nodes["node-1"] with { UntracedRequestCount = 2400, EventsDropped = 1 }),
         });
         var page = Render<TracesPage>();
         page.WaitForAssertion(

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace DaprDynamo.Core.Ring;
 
 /// <summary>Builds a partition's preference list by walking the ring clockwise from that partition.</summary>
-internal sealed class PreferenceWalk(ImmutableArray<RingMember> members, int[] owners, int replicas)
+internal sealed class PreferenceListBuilder(ImmutableArray<RingMember> members, int[] owners, int replicas)
 {
     private readonly int _zoneCount = members.Select(member => member.Zone).Distinct(StringComparer.Ordinal).Count();
 

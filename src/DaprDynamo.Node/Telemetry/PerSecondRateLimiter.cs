@@ -3,7 +3,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// <summary>
 /// A fixed-window rate limiter with a window of one second. Thread-safe, but may grant a few extra permits when a window starts.
 /// </summary>
-internal sealed class PerSecondLimit(TimeProvider time, int max)
+internal sealed class PerSecondRateLimiter(TimeProvider time, int max)
 {
     private long _currentSecond;
     private int _acquiredThisSecond;

@@ -5,9 +5,9 @@ namespace DaprDynamo.Node.PublicApi.Responses;
 /// <summary>
 /// Builds the error message for an operation that missed its quorum: how many nodes responded, and whether it may still take effect.
 /// </summary>
-internal static class QuorumDetail
+internal static class QuorumFailureMessage
 {
-    private const string OnlyFallbacksMessage =
+    private const string OnlyFallbacksRespondedMessage =
         "Only fallback nodes (temporary substitutes for replicas) responded, and they cannot confirm whether the key has a value.";
 
     /// <summary>Returns the error message for an operation that missed its quorum.</summary>
@@ -20,11 +20,11 @@ internal static class QuorumDetail
         var counts = fallbacks switch
         {
             _ when operation.IsLinearizable && result.Responders.IsEmpty =>
-                $"A majority of the key's {result.Replicas} replicas could not be reached.",
-            0 => $"{replicas} of {result.Replicas} replicas responded, but {result.RequiredResponses} were needed.",
+                $"A majority of the key's {result.ReplicaCount} replicas could not be reached.",
+            0 => $"{replicas} of {result.ReplicaCount} replicas responded, but {result.RequiredResponses} were needed.",
             _ when replicas == 0 && fallbacks >= result.RequiredResponses =>
-                $"None of the {result.Replicas} replicas responded. {OnlyFallbacksMessage}",
-            _ => $"{replicas} of {result.Replicas} replicas and {fallbacks} of the fallback nodes responded, "
+                $"None of the {result.ReplicaCount} replicas responded. {OnlyFallbacksRespondedMessage}",
+            _ => $"{replicas} of {result.ReplicaCount} replicas and {fallbacks} of the fallback nodes responded, "
                 + $"but {result.RequiredResponses} responses were needed.",
         };
         return counts + AdviceFor(operation, result);
@@ -39,7 +39,7 @@ internal static class QuorumDetail
         ReadKey => operation.IsLinearizable ? " Try again shortly." : "",
         _ when result.HadNoEffect && operation.IsLinearizable => " Nothing was changed; try again shortly.",
         _ when result.HadNoEffect => " Nothing was changed.",
-        WriteKey { Request.IsIdempotent: true } =>
+        WriteKey { IdempotencyIdentity.IsIdempotent: true } =>
             " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",
         { IsLinearizable: true } => " The write may still take effect. Read the key with '?consistency=strong' before you write again.",
         _ => " The write may still take effect.",

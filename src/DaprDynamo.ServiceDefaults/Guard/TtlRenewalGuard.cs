@@ -8,17 +8,17 @@ namespace DaprDynamo.ServiceDefaults.Guard;
 /// Serves a read that would renew a TTL as a plain read, if the caller may not change data. Rejecting it would break caches, which send
 /// <c>ttl</c> with every read.
 /// </summary>
-public static class Renewals
+public static class TtlRenewalGuard
 {
     /// <summary>
     /// The reason that is reported when a TTL renewal is skipped because the caller has only the viewer role, or the portal is read-only.
     /// </summary>
-    public const string ReadOnly = "read-only";
+    public const string ReadOnlySkipReason = "read-only";
 
     /// <summary>
     /// The reason that is reported when a TTL renewal is skipped because the request comes from a web page on another origin.
     /// </summary>
-    public const string CrossOrigin = "cross-origin";
+    public const string CrossOriginSkipReason = "cross-origin";
 
     /// <summary>
     /// Turns a read that would extend a key's expiry into a plain read, and reports this in <see cref="KeyApi.RenewalSkippedHeader"/>. The
@@ -26,8 +26,8 @@ public static class Renewals
     /// request can act on it.
     /// </summary>
     /// <param name="context">A request whose effect is <see cref="RequestEffect.Renew"/>. A batch's body must be a memory stream.</param>
-    /// <param name="reason"><see cref="ReadOnly"/> or <see cref="CrossOrigin"/>.</param>
-    public static void Skip(HttpContext context, string reason)
+    /// <param name="reason"><see cref="ReadOnlySkipReason"/> or <see cref="CrossOriginSkipReason"/>.</param>
+    public static void SkipTtlRenewal(HttpContext context, string reason)
     {
         ArgumentNullException.ThrowIfNull(context);
         var request = context.Request;

@@ -1,7 +1,7 @@
 namespace DaprDynamo.LocalCluster.Commands;
 
 /// <summary>Suggests corrections for misspelled commands and options. System.CommandLine does that only when a parse fails.</summary>
-internal static class Spelling
+internal static class SpellingSuggester
 {
     private const int MaxEdits = 2;
 
