@@ -20,7 +20,15 @@ namespace DaprDynamo.Contracts.Telemetry;
 /// </param>
 public sealed record RequestCall(
     string NodeId, RequestCallKind Kind, string? ServesId,
-        bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null);
+        bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null)
+{
+    /// <summary>
+    /// The Paxos phase of the call: <c>read</c>, <c>prepare</c>, <c>accept</c>, <c>commit</c> or <c>writeBack</c>. Null for a call outside
+    /// Paxos, and from nodes before 0.3.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Phase { get; init; }
+}
 
 /// <summary>The purpose of a call to a member.</summary>
 [JsonConverter(typeof(TolerantEnumConverter<RequestCallKind>))]

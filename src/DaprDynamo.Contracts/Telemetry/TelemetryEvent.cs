@@ -33,13 +33,16 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// <summary>The W3C trace ID, shared by all nodes that handled the request; null if there is none.</summary>
     public string? TraceId { get; init; }
 
-    /// <summary><c>get</c>, <c>create</c>, <c>put</c> or <c>delete</c>.</summary>
+    /// <summary>
+    /// <c>get</c>, <c>create</c>, <c>put</c> or <c>delete</c>. In the view <c>requests</c>, a request that does not address a single key
+    /// has the name of its operation here.
+    /// </summary>
     public required string Verb { get; init; }
 
     /// <summary>Whether the operation is linearizable: a conditional write, an overwrite or a strong read.</summary>
     public bool IsDecided { get; init; }
 
-    /// <summary>The key.</summary>
+    /// <summary>The key, or the prefix of a request for a range of keys; empty if the request has neither.</summary>
     public required string Key { get; init; }
 
     /// <summary>The result of the request.</summary>
@@ -98,6 +101,53 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
 
     /// <summary>Whether the node logged an event with <c>traceId</c>; null if unknown, as with nodes before 0.3.0.</summary>
     public bool? IsLogged { get; init; }
+
+    /// <summary>
+    /// The name of the operation, such as <c>conditionalWrite</c>, <c>list</c> or <c>batch</c>. Future releases may add names. Null
+    /// outside the view <c>requests</c>, and in the report of a forwarded operation.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Operation { get; init; }
+
+    /// <summary>
+    /// The HTTP status that the client received; null if the event does not describe a whole HTTP request. If the request is not the
+    /// execution of one key operation, this is its only result, and <c>status</c> is <c>Unknown</c>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? HttpStatus { get; init; }
+
+    /// <summary>The explanation in the error response that the client received, possibly truncated; null if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Error { get; init; }
+
+    /// <summary>The client's Dapr app ID, or else its user agent and address; null if unknown. The client controls this text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Caller { get; init; }
+
+    /// <summary>Whether the client asked to wait for changes, as in a watch or a long poll. The duration is then not a latency.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsLongLived { get; init; }
+
+    /// <summary>
+    /// The recorded key operations of a request that consists of several, such as a batch, in the order in which they started; otherwise
+    /// null. The list is bounded, and prefers failed operations.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RequestEvent>? Rows { get; init; }
+
+    /// <summary>The number of the request's key operations that <c>rows</c> omits.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int OmittedRows { get; init; }
+
+    /// <summary>
+    /// How long a linearizable operation waited behind earlier operations on its key, in milliseconds; null if it did not wait.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? QueuedMs { get; init; }
+
+    /// <summary>The number of other linearizable operations on the key that shared this operation's Paxos rounds.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int BatchedWith { get; init; }
 
     /// <inheritdoc/>
     void IJsonOnDeserialized.OnDeserialized()

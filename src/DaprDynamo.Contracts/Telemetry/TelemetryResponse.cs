@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace DaprDynamo.Contracts.Telemetry;
 
 /// <summary>
@@ -22,6 +24,13 @@ public sealed record TelemetryResponse
 
     /// <summary>The number of requests since the node started that were not traced because of sampling.</summary>
     public required long SampledOut { get; init; }
+
+    /// <summary>
+    /// The number of failed or rejected responses since the node started that were not traced, because they exceeded the rate limit. Null
+    /// outside the view <c>requests</c>, and from nodes before 0.3.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? UntracedErrors { get; init; }
 
     /// <summary>The events, oldest first.</summary>
     public required IReadOnlyList<TelemetryEvent> Events { get; init; }

@@ -19,6 +19,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     private readonly List<RequestTrace> _traces = new(capacity + 1);
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
     private long _lastId;
+    private long _lastEvictedId;
     private long _version;
 
     /// <summary>A counter that increases whenever a trace is added, or receives a second node's report.</summary>
@@ -79,15 +80,20 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     /// <summary>Reads the traces that were added, or received a second node's report, since the caller's previous read.</summary>
     /// <param name="lastId">The ID that the previous call returned; 0 for the first call.</param>
     /// <param name="limit">The maximum number of traces. The newest are returned.</param>
-    /// <returns>The traces, the ID to pass to the next call, and the number of traces skipped because of the limit.</returns>
+    /// <returns>
+    /// The traces, the ID to pass to the next call, and the number of updates that the caller missed because of the limit or because they
+    /// were evicted.
+    /// </returns>
     public (IReadOnlyList<RequestTrace> Traces, long LastId, int Missed) ReadSince(long lastId, int limit)
     {
         lock (_lock)
         {
             // Find the first unread trace. Search from the end, because a caller that polls often has already read most traces.
             var from = _traces.FindLastIndex(trace => trace.Id <= lastId) + 1;
-            var missed = Math.Max(0, _traces.Count - from - limit);
-            return (_traces.Slice(from + missed, _traces.Count - from - missed), _lastId, missed);
+            var skipped = Math.Max(0, _traces.Count - from - limit);
+            var evicted = Math.Max(0, _lastEvictedId - lastId);
+            var missed = int.CreateSaturating(skipped + evicted);
+            return (_traces.Slice(from + skipped, _traces.Count - from - skipped), _lastId, missed);
         }
     }
 
@@ -129,6 +135,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         Append(new RequestTrace { Id = _lastId, NodeReports = [part] });
         if (_traces.Count > capacity)
         {
+            _lastEvictedId = _traces[0].Id;
             Remove(0);
         }
     }
