@@ -11,6 +11,7 @@ using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Hubs;
 using DaprDynamo.Portal.Keys;
@@ -147,6 +148,7 @@ public static class PortalHost
         services.AddSingleton<ClusterHealthCache>();
         services.AddSingleton<KeyMetricsCache>();
         services.AddSingleton<ClusterHistory>();
+        services.AddSingleton<PortalHistory>();
         services.AddHostedService<HistoryRecorder>();
         services.AddSingleton<Demo>();
         services.AddSingleton<KnownNodesFile>();

@@ -6,6 +6,7 @@ using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
@@ -62,6 +63,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddScoped<AuditedKeyWriter>();
         Services.AddScoped<KeyScript>();
         Services.AddSingleton(History);
+        Services.AddSingleton(provider => new PortalHistory(stores, History, provider.GetRequiredService<TimeProvider>()));
         Services.AddSingleton<KeyMetricsCache>();
         Services.AddSingleton<Demo>();
         // Register the service that starts nodes. It is null unless a test sets it, because only a local cluster has one.
@@ -90,6 +92,9 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     private protected AuditLog Audit { get; }
 
     private protected FakeUser User { get; }
+
+    /// <summary>Stores a snapshot in the history as the state at a past time. It counts as current for two minutes at most.</summary>
+    private protected void AddPastSnapshot(PortalSnapshot snapshot, DateTimeOffset at) => History.Add(snapshot.Cluster, at);
 
     /// <summary>Returns the latest ten audit entries as "who: what: outcome", newest first.</summary>
     private protected async Task<IEnumerable<string>> ReadAuditAsync() =>
