@@ -3,6 +3,7 @@ using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Refusals;
+using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Telemetry;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -60,11 +61,19 @@ public static class ServiceDefaultsExtensions
         return builder;
     }
 
-    /// <summary>Adds the outermost middleware of every host: HEAD support, correlation IDs and request logging.</summary>
+    /// <summary>
+    /// Adds the outermost middleware of every host: HEAD support, correlation IDs, request logging, and the reporting of requests to the
+    /// registered <see cref="IKeyRequestObserver"/> services.
+    /// </summary>
     public static IApplicationBuilder UseServiceDefaults(this IApplicationBuilder app)
     {
         ArgumentNullException.ThrowIfNull(app);
-        return app.UseHeadAsGet().UseCorrelationId().UseSerilogRequestLogging(RequestLogging.Configure(app.ApplicationServices));
+        var services = app.ApplicationServices;
+        app.UseHeadAsGet().UseCorrelationId().UseSerilogRequestLogging(RequestLogging.Configure(services));
+        IKeyRequestObserver[] observers = [.. services.GetServices<IKeyRequestObserver>()];
+        return observers.Length == 0
+            ? app
+            : app.Use(next => new KeyRequestMiddleware(next, observers, services.GetRequiredService<TimeProvider>()).InvokeAsync);
     }
 
     /// <summary>Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, and <c>/metrics</c> where the host collects them.</summary>

@@ -15,7 +15,7 @@ public sealed record ActivityCounters
     /// <summary>An instance with all counters at zero.</summary>
     public static ActivityCounters None { get; } = new();
 
-    /// <summary>Client operations by verb.</summary>
+    /// <summary>Client requests by operation name. The names come from the nodes.</summary>
     public ImmutableSortedDictionary<string, OperationCounters> Operations { get; init; } = NoOperations;
 
     /// <summary>The number of records sent to stale replicas, by repair mechanism.</summary>
@@ -36,11 +36,25 @@ public sealed record ActivityCounters
     /// <summary>The number of reads that returned siblings.</summary>
     public long ReadsWithSiblings { get; init; }
 
-    /// <summary>The total number of client operations.</summary>
+    /// <summary>The number of operations inside batches. <see cref="Requests"/> counts each batch once.</summary>
+    public long BatchOperations { get; init; }
+
+    /// <summary>
+    /// The number of operations that failed (5xx) inside batches. <see cref="Failures"/> excludes them, because their batch got 200.
+    /// </summary>
+    public long FailedBatchOperations { get; init; }
+
+    /// <summary>The total number of client requests.</summary>
     public long Requests => Operations.Values.Sum(verb => verb.Count);
 
-    /// <summary>The number of client operations that failed with a server-side error.</summary>
+    /// <summary>The number of client requests that failed (5xx).</summary>
     public long Failures => Operations.Values.Sum(verb => verb.Failures);
+
+    /// <summary>The number of client requests that were rejected (401, 403 or 429).</summary>
+    public long Rejected => Operations.Values.Sum(operation => operation.Rejected);
+
+    /// <summary>The number of failed and rejected requests, by HTTP status.</summary>
+    public ImmutableSortedDictionary<int, long> ErrorsByStatus => OperationCounters.Sum([.. Operations.Values]).ErrorsByStatus;
 
     /// <summary>The latency histogram of all client operations.</summary>
     public LatencyDistribution Latencies => LatencyDistribution.Sum(Operations.Values.Select(verb => verb.Latencies));
@@ -119,6 +133,12 @@ public sealed record OperationCounters(long Count, long Failures, LatencyDistrib
     /// <summary>An instance with no operations.</summary>
     public static OperationCounters None { get; } = new(0, 0, LatencyDistribution.Empty);
 
+    /// <summary>The number of requests that were rejected (401, 403 or 429).</summary>
+    public long Rejected { get; init; }
+
+    /// <summary>The number of failed and rejected requests, by HTTP status. Nodes before 0.3.0 do not report statuses.</summary>
+    public ImmutableSortedDictionary<int, long> ErrorsByStatus { get; init; } = ImmutableSortedDictionary<int, long>.Empty;
+
     internal static OperationCounters Of(OperationStatsResponse stats) =>
         new(stats.Count, stats.Failures, LatencyDistribution.Of(stats.Latencies.Select(bucket => (bucket.UpToMs, bucket.Count))));
 
@@ -137,6 +157,9 @@ public sealed record OperationCounters(long Count, long Failures, LatencyDistrib
 /// <param name="Conflicts">The number of keys with siblings, counted once per replica.</param>
 public sealed record ActivityGauges(long HintsPending, long LiveKeys, long Tombstones, long SizeBytes, long Conflicts)
 {
+    /// <summary>The number of open streams and long polls.</summary>
+    public long OpenWatches { get; init; }
+
     internal static ActivityGauges Of(StatsResponse stats) =>
         new(stats.Hints.Pending.Values.Sum(), stats.Store.LiveKeys, stats.Store.Tombstones, stats.Store.SizeBytes, stats.Store.Conflicts);
 

@@ -28,12 +28,28 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     private readonly DownsampledActivityHistory _downsampledHistory = new();
     private readonly ClockJumpDetector? _clockJumpDetector = time is null ? null : new(time);
     private long _version;
+    private ActivityWindow? _current;
 
     /// <summary>A counter that increases when there is new activity, a gauge changes, or a new step of the time series begins.</summary>
     public long Version => Interlocked.Read(ref _version);
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
+
+    /// <summary>The activity of all nodes in the last 15 minutes. It stays the same instance until something changes.</summary>
+    public ActivityWindow Current
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _current ??= _nodes.Count == 0 ? new([], []) : Read(nodeId: null, _nodes.Values.Max(node => node.LatestSample!.At));
+            }
+        }
+    }
+
+    /// <summary>The most used keys, prefixes and callers of the whole cluster.</summary>
+    public HotItems Hot { get; } = HotItems.None;
 
     /// <summary>Records a sample of a node's statistics.</summary>
     /// <param name="nodeId">The node's ID.</param>
@@ -56,6 +72,7 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
             if (hasChanged)
             {
                 _version++;
+                _current = null;
             }
 
             foreach (var expiredNodeId in _nodes.Where(node => at - node.Value.LatestSample!.At > Window).Select(node => node.Key).ToList())

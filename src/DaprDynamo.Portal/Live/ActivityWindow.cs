@@ -15,6 +15,9 @@ public sealed class ActivityWindow
     /// <summary>The latest sample of each node, ordered by node ID.</summary>
     public IReadOnlyList<NodeActivity> LatestNodeSamples { get; }
 
+    /// <summary>The times for which a node's counts are missing, oldest first.</summary>
+    public IReadOnlyList<UnknownInterval> UnknownIntervals { get; init; } = [];
+
     /// <summary>The sum of the nodes' counters since they started.</summary>
     public ActivityCounters CountersSinceNodeStart =>
         ActivityCounters.Sum([.. LatestNodeSamples.Select(node => node.CountersSinceNodeStart)]);
@@ -40,7 +43,10 @@ public sealed class ActivityWindow
 
 /// <summary>The activity in one step of a time series.</summary>
 /// <param name="At">The step's start time.</param>
-/// <param name="Nodes">The activity per node. Nodes that were unresponsive during the step are omitted.</param>
+/// <param name="Nodes">
+/// The activity per source: each node, and the portal (<see cref="NodeStep.IsPortal"/>). Nodes that were unresponsive during the step are
+/// omitted.
+/// </param>
 public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nodes)
 {
     /// <summary>The latency histogram of all operations in the step.</summary>
@@ -68,6 +74,12 @@ public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nod
 /// <param name="Gauges">The node's gauges at the end of the step.</param>
 public sealed record NodeStep(string NodeId, double CoveredSeconds, ActivityCounters Counters, ActivityGauges Gauges)
 {
+    /// <summary>The <see cref="NodeId"/> of the errors that the portal itself returned. No node can have this ID.</summary>
+    public const string PortalId = "(portal)";
+
+    /// <summary>Whether this step counts the portal's own error responses. Its gauges are then all zero.</summary>
+    public bool IsPortal => NodeId == PortalId;
+
     /// <summary>
     /// Combines this time step with the same node's next one: adds their durations and counters, and keeps the later gauges.
     /// </summary>
@@ -92,4 +104,11 @@ public sealed record NodeStep(string NodeId, double CoveredSeconds, ActivityCoun
 /// <param name="IsUnresponsive">Whether the latest sample is stale because the node has stopped responding.</param>
 public sealed record NodeActivity(
     string NodeId, ActivityCounters CountersSinceNodeStart, ActivityGauges Gauges, double UptimeSeconds, DateTimeOffset ReportedAt,
-    bool IsUnresponsive);
+    bool IsUnresponsive)
+{
+    /// <summary>
+    /// Whether the node counts every request by operation and status. If false, its release reports only key operations by verb, and no
+    /// rejections or open watches.
+    /// </summary>
+    public bool CountsAllRequests { get; init; }
+}

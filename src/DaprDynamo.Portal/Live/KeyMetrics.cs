@@ -18,6 +18,9 @@ public sealed record KeyMetrics(
     /// <summary>An instance without data.</summary>
     public static KeyMetrics None { get; } = new([], [], [], []);
 
+    /// <summary>The share of requests that failed or were rejected, from 0 to 1; null for a step without requests.</summary>
+    public IReadOnlyList<double?> ErrorRate { get; init; } = [];
+
     /// <summary>Computes the metrics from the activity time series.</summary>
     /// <param name="window">The activity of all nodes.</param>
     /// <param name="members">The number of nodes on the ring; at least 1.</param>
@@ -43,39 +46,4 @@ public sealed record KeyMetrics(
     internal bool IsSameAs(KeyMetrics other) =>
         Requests.SequenceEqual(other.Requests) && P99Ms.SequenceEqual(other.P99Ms) && Keys.SequenceEqual(other.Keys)
             && Conflicts.SequenceEqual(other.Conflicts);
-}
-
-/// <summary>Caches <see cref="KeyMetrics"/> for all open pages, and recomputes them at most once per second. Thread-safe.</summary>
-public sealed class KeyMetricsCache(LiveCluster cluster, ActivityLog activity, TimeProvider time)
-{
-    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(1);
-
-    private readonly Lock _lock = new();
-    private KeyMetrics _current = KeyMetrics.None;
-    private long? _computedAt;
-    private long _cachedActivityVersion = -1;
-    private long _version;
-
-    /// <summary>Returns the current metrics, and a version that increases only when they change.</summary>
-    public (KeyMetrics Metrics, long Version) Read()
-    {
-        lock (_lock)
-        {
-            if (activity.Version != _cachedActivityVersion && (_computedAt is not { } last || time.GetElapsedTime(last) >= RefreshInterval))
-            {
-                _cachedActivityVersion = activity.Version;
-                _computedAt = time.GetTimestamp();
-                var ring = cluster.Current.Ring;
-                var members = Math.Max(1, ring?.Members.Count ?? 1);
-                var next = KeyMetrics.Of(activity.Read(nodeId: null, time.GetUtcNow()), members, Math.Min(members, ring?.Replicas ?? 1));
-                if (!next.IsSameAs(_current))
-                {
-                    _current = next;
-                    _version++;
-                }
-            }
-
-            return (_current, _version);
-        }
-    }
 }

@@ -17,6 +17,9 @@ public sealed class LatencyDistribution
     /// <summary>The number of samples.</summary>
     public long Count { get; }
 
+    /// <summary>The buckets that have samples, in ascending order, each with its upper bound in milliseconds.</summary>
+    internal IEnumerable<(double UpToMs, long Count)> Buckets => _buckets.Select(bucket => (bucket.UpToMs, bucket.Count));
+
     /// <summary>Creates a histogram from buckets in any order.</summary>
     /// <param name="buckets">Each bucket's upper bound in milliseconds, and its number of samples.</param>
     public static LatencyDistribution Of(IEnumerable<(double UpToMs, long Count)> buckets)

@@ -21,6 +21,9 @@ public sealed record PortalSnapshot
     /// <summary>The metrics that the overview shows.</summary>
     public KeyMetrics Metrics { get; init; } = KeyMetrics.None;
 
+    /// <summary>The most used keys, key prefixes and callers.</summary>
+    public HotItems Hot { get; init; } = HotItems.None;
+
     /// <summary>The latest cluster events, oldest first.</summary>
     public IReadOnlyList<ClusterEvent> Events { get; init; } = [];
 

@@ -63,6 +63,7 @@ public sealed class SnapshotPublisher(LiveStores stores, ClusterHealthCache heal
             Health = health.Current,
             Activity = activityVersion == _activityVersion ? previous.Activity : stores.Activity.Read(nodeId: null, time.GetUtcNow()),
             Metrics = metrics.Read().Metrics,
+            Hot = stores.Activity.Hot,
             Events = stores.Events.Current,
             Traces = tracesVersion == _tracesVersion ? previous.Traces : stores.Traces.Snapshot(),
         };

@@ -34,7 +34,7 @@ public partial class LayerTests
             "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.ServiceDefaults"] =
-            ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Docs"],
+            ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
             "Configuration", "Hosting", "Telemetry", "PublicApi.Problems", "PublicApi.Admission", "PublicApi.Requests",

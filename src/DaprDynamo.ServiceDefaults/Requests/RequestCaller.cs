@@ -1,0 +1,83 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Primitives;
+
+namespace DaprDynamo.ServiceDefaults.Requests;
+
+/// <summary>
+/// Names the caller of a request: the name that a portal passed on, else the Dapr app ID, else the user agent and address, such as
+/// <c>curl/8.5.0 at 10.0.0.7</c>. A client can choose its name, so the name is a label for operators and never proof of identity. It has at
+/// most <see cref="MaxLength"/> printable ASCII characters.
+/// </summary>
+public static class RequestCaller
+{
+    /// <summary>The request header in which a portal passes the name of the original caller on to a node.</summary>
+    public const string HeaderName = "X-Dynamo-Caller";
+
+    /// <summary>The maximum length of a caller's name, in characters.</summary>
+    public const int MaxLength = 128;
+
+    private const string DaprAppIdHeaderName = "dapr-caller-app-id";
+    private const string AddressSeparator = " at ";
+
+    // This length leaves space for the separator and the longest IPv6 address.
+    private const int MaxUserAgentLength = 64;
+
+    /// <summary>Returns the caller's name.</summary>
+    public static string Describe(HttpContext context)
+    {
+        Span<char> buffer = stackalloc char[MaxLength];
+        return new string(buffer[..Write(context, buffer)]);
+    }
+
+    /// <summary>Writes the caller's name without allocating a string.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="destination">A buffer of <see cref="MaxLength"/> characters.</param>
+    /// <returns>The number of characters written; at least 1.</returns>
+    public static int Write(HttpContext context, Span<char> destination)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var headers = context.Request.Headers;
+        if ((FirstValue(headers[HeaderName]) ?? FirstValue(headers[DaprAppIdHeaderName])) is { } name)
+        {
+            return CopyPrintable(name, destination);
+        }
+
+        var length = CopyPrintable(FirstValue(headers.UserAgent) ?? "unknown client", destination[..MaxUserAgentLength]);
+        if (context.Connection.RemoteIpAddress is not { } address)
+        {
+            return length;
+        }
+
+        length += CopyPrintable(AddressSeparator, destination[length..]);
+        return length + WriteAddress(address, destination[length..]);
+    }
+
+    private static string? FirstValue(StringValues header) =>
+        header is [{ Length: > 0 } first, ..] ? first : null;
+
+    private static int CopyPrintable(ReadOnlySpan<char> text, Span<char> destination)
+    {
+        var length = Math.Min(text.Length, destination.Length);
+        for (var i = 0; i < length; i++)
+        {
+            destination[i] = char.IsBetween(text[i], ' ', '~') ? text[i] : '?';
+        }
+
+        return length;
+    }
+
+    private static int WriteAddress(IPAddress address, Span<char> destination)
+    {
+        // A dual-stack socket reports an IPv4 client as ::ffff:10.0.0.7. Show the address as the operator knows it.
+        const string MappedPrefix = "::ffff:";
+        address.TryFormat(destination, out var length);
+        if (!address.IsIPv4MappedToIPv6 || !destination[..length].StartsWith(MappedPrefix))
+        {
+            return length;
+        }
+
+        destination[MappedPrefix.Length..length].CopyTo(destination);
+        return length - MappedPrefix.Length;
+    }
+}
