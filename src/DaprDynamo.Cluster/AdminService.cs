@@ -129,6 +129,11 @@ public sealed class AdminService
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<StopReport> CheckStopAsync(CancellationToken cancellationToken) => _health.StopCheck.RunAsync(cancellationToken);
 
+    /// <summary>Checks only whether it is safe right now to stop this node. Compares no data, and takes up to one second.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<StopVerdict> CheckStopOnlyAsync(CancellationToken cancellationToken) =>
+        _health.StopCheck.RunStopOnlyAsync(cancellationToken);
+
     /// <summary>
     /// Returns whether this node's copy of a partition holds every write that Paxos has chosen for the partition's keys. Only then may this
     /// node vote in Paxos for those keys.

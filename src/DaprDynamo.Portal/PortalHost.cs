@@ -156,6 +156,7 @@ public static class PortalHost
         services.AddSingleton<SnapshotPublisher>();
         services.AddHostedService(provider => provider.GetRequiredService<SnapshotPublisher>());
         services.AddHostedService<ClusterPoller>();
+        services.AddHostedService<SafetyPoller>();
         services.AddSingleton<RingChangeStarter>();
         services.AddSingleton<RingChangeTracker>();
         services.AddHostedService(provider => provider.GetRequiredService<RingChangeTracker>());

@@ -67,6 +67,15 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<OkToStopResponse> CheckOkToStopAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<OkToStopResponse>(node, "/admin/ok-to-stop", cancellationToken);
 
+    /// <summary>
+    /// Checks only whether it is safe to stop a node now. The check compares no data and takes up to one second, so it can be polled.
+    /// </summary>
+    /// <param name="node">The node to check. The result does not say whether other nodes can be stopped.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
+    public async Task<SafetyResponse> CheckStopOnlyAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
+        (await GetAsync<OkToStopResponse>(node, "/admin/ok-to-stop?check=stop", cancellationToken).ConfigureAwait(false)).Stop;
+
     /// <summary>Gets a node's statistics since it started.</summary>
     public Task<StatsResponse> ReadStatsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<StatsResponse>(node, "/admin/stats", cancellationToken);

@@ -35,6 +35,8 @@ internal sealed class StopCheck(
     /// </summary>
     private static readonly TimeSpan MaxIdleTimeToReuseComparison = TimeSpan.FromSeconds(10);
 
+    private static readonly StopVerdict RingChanged = new(Safety.Unknown, [], ["The ring changed during the check. Repeat the check."]);
+
     private volatile AntiEntropyComparison? _antiEntropyComparison;
 
     internal async Task<StopReport> RunAsync(CancellationToken cancellationToken)
@@ -46,9 +48,7 @@ internal sealed class StopCheck(
         }
 
         var responses = await PingAllAsync(view, cancellationToken);
-        var peers =
-            responses.ToDictionary(pair => pair.Key, pair => StopRules.EvaluatePeer(view, pair.Key, pair.Value), StringComparer.Ordinal);
-        var rules = new StopRules(view, node.SelfId, peers);
+        var rules = CreateRules(view, responses);
         var hintCounts = await hints.CountAsync();
 
         // First evaluate whether losing this node's disk is safe on the assumption that the peers hold all of its data. The slow comparison
@@ -67,14 +67,29 @@ internal sealed class StopCheck(
 
         return node.Members.Current.RingEpoch == view.RingEpoch
             ? new(rules.EvaluateStop(node.Options.SloppyQuorum), loseDisk)
-            : CreateRingChangedReport();
+            : new(RingChanged, RingChanged);
     }
 
-    private static StopReport CreateRingChangedReport()
+    /// <summary>
+    /// Checks only whether the node can stop. That costs one heartbeat per peer, and neither starts nor disturbs the comparisons of
+    /// <see cref="RunAsync"/>, so a monitor can poll it.
+    /// </summary>
+    internal async Task<StopVerdict> RunStopOnlyAsync(CancellationToken cancellationToken)
     {
-        var unknown = new StopVerdict(Safety.Unknown, [], ["The ring changed during the check. Repeat the check."]);
-        return new(unknown, unknown);
+        var view = node.Members.Current;
+        if (StopRules.EvaluateMembership(view, node.SelfId, changes.HasLeftCluster, gossip.NotServingReason) is { } verdict)
+        {
+            return verdict;
+        }
+
+        var rules = CreateRules(view, await PingAllAsync(view, cancellationToken));
+        return node.Members.Current.RingEpoch == view.RingEpoch ? rules.EvaluateStop(node.Options.SloppyQuorum) : RingChanged;
     }
+
+    private StopRules CreateRules(ClusterView view, Dictionary<string, Pong?> responses) => new(
+        view,
+        node.SelfId,
+        responses.ToDictionary(pair => pair.Key, pair => StopRules.EvaluatePeer(view, pair.Key, pair.Value), StringComparer.Ordinal));
 
     /// <summary>Sends a heartbeat to every peer, and returns each one's response; null for a peer that did not respond in time.</summary>
     private async Task<Dictionary<string, Pong?>> PingAllAsync(ClusterView view, CancellationToken cancellationToken)

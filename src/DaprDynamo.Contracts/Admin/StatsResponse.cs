@@ -27,6 +27,9 @@ public sealed record StatsResponse
     /// <summary>Statistics of the node's traffic with other nodes.</summary>
     public required ReplicationStatsResponse Replication { get; init; }
 
+    /// <summary>What keeps the node from serving conditional writes; null if it runs a release before 0.3.0.</summary>
+    public ConditionalWriteStatusResponse? ConditionalWrites { get; init; }
+
     /// <summary>Statistics of the hints that the node holds for unreachable members.</summary>
     public required HintStatsResponse Hints { get; init; }
 

@@ -17,8 +17,9 @@ internal sealed class AdminEndpoints(
             "Get the ring's members, tokens and preference lists. If 'key' is specified, the response also lists that key's replicas");
         admin.MapGet("/members", GetMembers).WithName("getMembers").WithSummary(
             "List the members and their health, as this node sees them");
-        admin.MapGet("/ok-to-stop", GetOkToStopAsync).WithName("getOkToStop")
-            .WithSummary("Check whether it is currently safe to stop this node, and whether it is safe to erase its disk");
+        admin.MapGet("/ok-to-stop", GetOkToStopAsync).WithName("getOkToStop").Produces<OkToStopResponse>().Produces(400).WithSummary(
+            "Check whether it is currently safe to stop this node, and whether it is safe to erase its disk. "
+            + "'check=stop' skips the second check, which compares data");
         admin.MapGet("/replica", GetReplicaAsync).WithName("getReplica").Produces<ReplicaResponse>().Produces(400).WithSummary(
             "Get this node's local copy of a key");
         admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).Produces(503).WithSummary(
@@ -68,8 +69,12 @@ internal sealed class AdminEndpoints(
     private static bool TryParse(string? text, [NotNullWhen(true)] out Key? key) =>
         Key.TryFromUtf8(System.Text.Encoding.UTF8.GetBytes(text ?? ""), out key);
 
-    private Task<OkToStopResponse> GetOkToStopAsync(CancellationToken cancellationToken) =>
-        OkToStopReport.ReadAsync(running, cancellationToken);
+    private async Task<IResult> GetOkToStopAsync(CancellationToken cancellationToken, string? check = null) => check switch
+    {
+        null => Results.Ok(await OkToStopReport.ReadAsync(running, cancellationToken)),
+        "stop" => Results.Ok(await OkToStopReport.ReadStopOnlyAsync(running, cancellationToken)),
+        _ => new ProblemResult(Problem.BadRequest("'check' must be 'stop'. Omit it to also check whether the disk can be erased.")),
+    };
 
     private MembersResponse GetMembers() => MembersReport.Of(running, rebalancing);
 }

@@ -10,10 +10,20 @@ namespace DaprDynamo.Node.Admin;
 /// </summary>
 internal static class OkToStopReport
 {
+    private static readonly StopVerdict NotChecked =
+        new(Safety.Unknown, [], ["The data was not compared, because the request had 'check=stop'."]);
+
     internal static async Task<OkToStopResponse> ReadAsync(RunningNode running, CancellationToken cancellationToken)
     {
         var report = await running.Node.Admin.CheckStopAsync(cancellationToken);
         return new OkToStopResponse { NodeId = running.Membership.SelfId, Stop = Of(report.Stop), LoseDisk = Of(report.LoseDisk) };
+    }
+
+    /// <summary>Runs only the cheap half of the check, and reports the verdict on the disk as unknown.</summary>
+    internal static async Task<OkToStopResponse> ReadStopOnlyAsync(RunningNode running, CancellationToken cancellationToken)
+    {
+        var stop = await running.Node.Admin.CheckStopOnlyAsync(cancellationToken);
+        return new OkToStopResponse { NodeId = running.Membership.SelfId, Stop = Of(stop), LoseDisk = Of(NotChecked) };
     }
 
     private static SafetyResponse Of(StopVerdict verdict) => new()

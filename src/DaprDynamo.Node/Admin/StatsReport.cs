@@ -31,6 +31,7 @@ internal sealed class StatsReport(
             Operations = RequestVerbs.All.ToDictionary(verb => verb, verb => BuildOperationStats(operations[verb]), StringComparer.Ordinal),
             ReadsWithSiblings = node.Admin.Statistics.ReadsWithSiblings,
             Replication = BuildReplicationStats(node),
+            ConditionalWrites = ConditionalWriteReport.Of(running),
             Hints = await ReadHintStatsAsync(node),
             AntiEntropy = BuildAntiEntropyStats(node),
             Tombstones =

@@ -20,6 +20,10 @@ public sealed record ClusterSnapshot
     public ImmutableSortedDictionary<string, NodeSnapshot> Nodes { get; init; } =
         ImmutableSortedDictionary.Create<string, NodeSnapshot>(StringComparer.Ordinal);
 
+    /// <summary>Each node's latest result of the safe-to-stop check, by node ID. A node that was not checked yet has no entry.</summary>
+    public ImmutableSortedDictionary<string, NodeSafety> Safety { get; init; } =
+        ImmutableSortedDictionary.Create<string, NodeSafety>(StringComparer.Ordinal);
+
     /// <summary>The error that prevents the portal from refreshing this snapshot; null if it is up to date.</summary>
     public string? Error { get; init; }
 
@@ -61,8 +65,15 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
     private static bool RendersSameAs(StatsResponse? one, StatsResponse? other) => one is null || other is null
         ? one == other
         : one.Version == other.Version && one.Store == other.Store
+            && HaveSameContent(one.ConditionalWrites, other.ConditionalWrites)
             && one.Hints.Pending.Count == other.Hints.Pending.Count
             && one.Hints.Pending.All(hint => other.Hints.Pending.TryGetValue(hint.Key, out var pending) && pending == hint.Value);
+
+    private static bool HaveSameContent(ConditionalWriteStatusResponse? one, ConditionalWriteStatusResponse? other) =>
+        one is null || other is null
+            ? one == other
+            : one.IsClusterTimeKnown == other.IsClusterTimeKnown && one.UnsupportedMembers.SequenceEqual(other.UnsupportedMembers)
+                && one.IncompletePartitions.SequenceEqual(other.IncompletePartitions);
 }
 
 /// <summary>The state of the portal's connection to a node.</summary>

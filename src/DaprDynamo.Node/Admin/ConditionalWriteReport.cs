@@ -1,0 +1,27 @@
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Node.Hosting;
+
+namespace DaprDynamo.Node.Admin;
+
+/// <summary>Reports the obstacles to linearizable operations that only the node itself can see.</summary>
+internal static class ConditionalWriteReport
+{
+    internal static ConditionalWriteStatusResponse Of(RunningNode running)
+    {
+        var view = running.Membership.Current;
+        var selfId = running.Membership.SelfId;
+        return new()
+        {
+            UnsupportedMembers =
+                [.. view.MemberIds.Where(nodeId => view.Members[nodeId].NewestSupportedFeature < Feature.DecidedOperations)],
+            IsClusterTimeKnown = running.Node.ClusterTimeMs is not null,
+            IncompletePartitions =
+            [
+                .. Enumerable.Range(0, view.Settings.Space.Count).Where(partition =>
+                    view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Contains(selfId)
+                    && !running.Node.Admin.HasCompleteCopy(partition)),
+            ],
+        };
+    }
+}
