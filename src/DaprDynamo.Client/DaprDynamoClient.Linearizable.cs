@@ -23,12 +23,8 @@ public sealed partial class DaprDynamoClient
     /// <returns>Whether this call created the key, and the key's current values.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<CreateResult<T>> TryCreateAsync<T>(
-        string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
-    {
-        var create = KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, Json), quorum, ttl);
-        using var response = await _keyConnection.SendIdempotentAsync(create, cancellationToken).ConfigureAwait(false);
-        return response.ToCreateResult(value, Json);
-    }
+        string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        await TryCreateAsync(key, value, ValueExpiry.AfterOrNever(ttl), quorum, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Replaces a key's values if its ETag still matches (compare-and-swap). If several callers pass the same ETag, at most one succeeds.
@@ -51,12 +47,8 @@ public sealed partial class DaprDynamoClient
     /// <exception cref="ArgumentException"><paramref name="etag"/> is neither a quoted ETag nor <c>*</c>.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<ReplaceResult<T>> TryReplaceAsync<T>(
-        string key, T value, string etag, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
-    {
-        var replace = KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, Json), EntityTags.Parse(etag), quorum, ttl);
-        using var response = await _keyConnection.SendIdempotentAsync(replace, cancellationToken).ConfigureAwait(false);
-        return response.ToReplaceResult(value, Json);
-    }
+        string key, T value, string etag, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        await TryReplaceAsync(key, value, etag, ValueExpiry.AfterOrKeep(ttl), quorum, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Deletes a key if its ETag still matches. If a response is lost, the client retries with the same idempotency key. The cluster
@@ -96,10 +88,6 @@ public sealed partial class DaprDynamoClient
     /// <returns>The value that was written, with its clock and ETag.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     public async Task<Versioned<T>> OverwriteAsync<T>(
-        string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default)
-    {
-        var overwrite = KeyRequest.Overwrite(key, ValueJson.Serialize(value, Json), quorum, ttl);
-        using var response = await _keyConnection.SendIdempotentAsync(overwrite, cancellationToken).ConfigureAwait(false);
-        return response.ToOverwriteResult(value);
-    }
+        string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        await OverwriteAsync(key, value, ValueExpiry.AfterOrNever(ttl), quorum, cancellationToken).ConfigureAwait(false);
 }

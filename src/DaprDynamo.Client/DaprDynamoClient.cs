@@ -11,7 +11,7 @@ namespace DaprDynamo.Client;
 /// <summary>Reads, writes, lists and watches the keys of a DaprDynamo cluster. This class is thread-safe.</summary>
 /// <remarks>
 /// <para>
-/// <see cref="TryCreateAsync"/>, <see cref="TryReplaceAsync"/>, <see cref="TryDeleteAsync"/>, <see cref="OverwriteAsync"/> and
+/// <c>TryCreateAsync</c>, <c>TryReplaceAsync</c>, <see cref="TryDeleteAsync"/>, <c>OverwriteAsync</c> and
 /// <see cref="UpdateAsync"/> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
 /// key's replicas. Use them for counters and unique names. For locks, use <c>AcquireLockAsync</c>.
 /// </para>
@@ -140,7 +140,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
 
     /// <summary>
     /// Creates a key unless it already has a value. If several clients create the key concurrently, more than one can succeed, and their
-    /// values become siblings. To prevent that, use <see cref="TryCreateAsync"/>.
+    /// values become siblings. To prevent that, use <c>TryCreateAsync</c>.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
@@ -148,7 +148,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>Whether this call created the key, and the key's current values.</returns>
     public Task<CreateResult<T>> CreateAsync<T>(string key, T value, int? quorum = null, CancellationToken cancellationToken = default) =>
-        SendCreateAsync(key, value, quorum, ttl: null, cancellationToken);
+        CreateAsync(key, value, ValueExpiry.Never, quorum, cancellationToken);
 
     /// <summary>Creates a key with a time to live. See <see cref="CreateAsync{T}(string, T, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -159,9 +159,9 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// <returns>Whether this call created the key, and the key's current values.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     [OverloadResolutionPriority(-1)]
-    public Task<CreateResult<T>> CreateAsync<T>(
+    public async Task<CreateResult<T>> CreateAsync<T>(
         string key, T value, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
-        SendCreateAsync(key, value, quorum, ttl, cancellationToken);
+        await CreateAsync(key, value, ValueExpiry.After(ttl), quorum, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Replaces the values that an earlier read returned. <paramref name="clock"/> identifies that read. Any value that the read did not
@@ -174,7 +174,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>The clock after the write.</returns>
     public Task<string> PutAsync<T>(string key, T value, string clock, int? quorum = null, CancellationToken cancellationToken = default) =>
-        SendPutAsync(key, value, clock, quorum, ttl: null, cancellationToken);
+        PutAsync(key, value, clock, ValueExpiry.Never, quorum, cancellationToken);
 
     /// <summary>Writes a value with a time to live. See <see cref="PutAsync{T}(string, T, string, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -186,9 +186,9 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// <returns>The clock after the write.</returns>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
     [OverloadResolutionPriority(-1)]
-    public Task<string> PutAsync<T>(
+    public async Task<string> PutAsync<T>(
         string key, T value, string clock, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
-        SendPutAsync(key, value, clock, quorum, ttl, cancellationToken);
+        await PutAsync(key, value, clock, ValueExpiry.After(ttl), quorum, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Deletes a key's values. A value that another client writes concurrently is not deleted.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -203,20 +203,5 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         using var response =
             await _keyConnection.SendAtMostOnceAsync(KeyRequest.Delete(key, clock, quorum), cancellationToken).ConfigureAwait(false);
         return response.ToDeleteResult();
-    }
-
-    private async Task<CreateResult<T>> SendCreateAsync<T>(string key, T value, int? quorum, TimeSpan? ttl, CancellationToken token)
-    {
-        var create = KeyRequest.Create(key, ValueJson.Serialize(value, Json), quorum, ttl);
-        using var response = await _keyConnection.SendAtMostOnceAsync(create, token).ConfigureAwait(false);
-        return response.ToCreateResult(value, Json);
-    }
-
-    private async Task<string> SendPutAsync<T>(string key, T value, string clock, int? quorum, TimeSpan? ttl, CancellationToken token)
-    {
-        ArgumentNullException.ThrowIfNull(clock);
-        var put = KeyRequest.Put(key, ValueJson.Serialize(value, Json), clock, quorum, ttl);
-        using var response = await _keyConnection.SendAtMostOnceAsync(put, token).ConfigureAwait(false);
-        return response.ToPutResult(value);
     }
 }

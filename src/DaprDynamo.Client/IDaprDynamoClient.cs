@@ -39,6 +39,12 @@ public interface IDaprDynamoClient
         string key, T value, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.CreateAsync{T}(string, T, ValueExpiry, int?, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    Task<CreateResult<T>> CreateAsync<T>(
+        string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.PutAsync{T}(string, T, string, int?, CancellationToken)"/>
     Task<string> PutAsync<T>(string key, T value, string clock, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
@@ -49,27 +55,51 @@ public interface IDaprDynamoClient
         string key, T value, string clock, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.PutAsync{T}(string, T, string, ValueExpiry, int?, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    Task<string> PutAsync<T>(
+        string key, T value, string clock, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.DeleteAsync"/>
     Task<bool> DeleteAsync(string key, string? clock = null, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
-    /// <inheritdoc cref="DaprDynamoClient.TryCreateAsync"/>
+    /// <inheritdoc cref="DaprDynamoClient.TryCreateAsync{T}(string, T, int?, TimeSpan?, CancellationToken)"/>
     Task<CreateResult<T>> TryCreateAsync<T>(
         string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
-    /// <inheritdoc cref="DaprDynamoClient.TryReplaceAsync"/>
+    /// <inheritdoc cref="DaprDynamoClient.TryCreateAsync{T}(string, T, ValueExpiry, int?, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    Task<CreateResult<T>> TryCreateAsync<T>(
+        string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.TryReplaceAsync{T}(string, T, string, int?, TimeSpan?, CancellationToken)"/>
     Task<ReplaceResult<T>> TryReplaceAsync<T>(
         string key, T value, string etag, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.TryReplaceAsync{T}(string, T, string, ValueExpiry, int?, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    Task<ReplaceResult<T>> TryReplaceAsync<T>(
+        string key, T value, string etag, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
     /// <inheritdoc cref="DaprDynamoClient.TryDeleteAsync"/>
     Task<bool> TryDeleteAsync(string key, string etag, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
-    /// <inheritdoc cref="DaprDynamoClient.OverwriteAsync"/>
+    /// <inheritdoc cref="DaprDynamoClient.OverwriteAsync{T}(string, T, int?, TimeSpan?, CancellationToken)"/>
     Task<Versioned<T>> OverwriteAsync<T>(
         string key, T value, int? quorum = null, TimeSpan? ttl = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.OverwriteAsync{T}(string, T, ValueExpiry, int?, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    Task<Versioned<T>> OverwriteAsync<T>(
+        string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
     /// <inheritdoc cref="DaprDynamoClient.UpdateAsync"/>

@@ -8,7 +8,7 @@ namespace DaprDynamo.Client;
 /// corresponding method of <see cref="DaprDynamoClient"/>. Once the batch has been sent, the returned object holds the operation's result.
 /// The operations run independently and in no particular order, even if they use the same key.
 /// </summary>
-public sealed class KeyBatch
+public sealed partial class KeyBatch
 {
     private readonly List<BatchOperation> _operations = [];
     private readonly List<Func<IDaprDynamoClient, CancellationToken, Task>> _individualCalls = [];
@@ -40,7 +40,7 @@ public sealed class KeyBatch
     /// </param>
     public BatchOperation<CreateResult<T>> Create<T>(string key, T value, int? quorum = null, TimeSpan? ttl = null) => Add(
         key,
-        json => KeyRequest.Create(key, ValueJson.Serialize(value, json), quorum, ttl),
+        json => KeyRequest.Create(key, ValueJson.Serialize(value, json), quorum, ValueExpiry.AfterOrNever(ttl)),
         (response, json) => response.ToCreateResult(value, json),
         (client, token) => ttl is null
             ? client.CreateAsync(key, value, quorum, token)
@@ -63,7 +63,7 @@ public sealed class KeyBatch
         ArgumentNullException.ThrowIfNull(clock);
         return Add(
             key,
-            json => KeyRequest.Put(key, ValueJson.Serialize(value, json), clock, quorum, ttl),
+            json => KeyRequest.Put(key, ValueJson.Serialize(value, json), clock, quorum, ValueExpiry.AfterOrNever(ttl)),
             (response, _) => response.ToPutResult(value),
             (client, token) => ttl is null
                 ? client.PutAsync(key, value, clock, quorum, token)
@@ -83,7 +83,7 @@ public sealed class KeyBatch
         static (response, _) => response.ToDeleteResult(),
         (client, token) => client.DeleteAsync(key, clock, quorum, token));
 
-    /// <summary>Adds an atomic create. See <see cref="DaprDynamoClient.TryCreateAsync"/>.</summary>
+    /// <summary>Adds an atomic create. See <c>DaprDynamoClient.TryCreateAsync</c>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="quorum">
@@ -94,11 +94,11 @@ public sealed class KeyBatch
     /// </param>
     public BatchOperation<CreateResult<T>> TryCreate<T>(string key, T value, int? quorum = null, TimeSpan? ttl = null) => Add(
         key,
-        json => KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, json), quorum, ttl),
+        json => KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, json), quorum, ValueExpiry.AfterOrNever(ttl)),
         (response, json) => response.ToCreateResult(value, json),
         (client, token) => client.TryCreateAsync(key, value, quorum, ttl, token));
 
-    /// <summary>Adds a compare-and-swap. See <see cref="DaprDynamoClient.TryReplaceAsync"/>.</summary>
+    /// <summary>Adds a compare-and-swap. See <c>DaprDynamoClient.TryReplaceAsync</c>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="etag">
@@ -116,7 +116,7 @@ public sealed class KeyBatch
         var tag = EntityTags.Parse(etag);
         return Add(
             key,
-            json => KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, json), tag, quorum, ttl),
+            json => KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, json), tag, quorum, ValueExpiry.AfterOrKeep(ttl)),
             (response, json) => response.ToReplaceResult(value, json),
             (client, token) => client.TryReplaceAsync(key, value, etag, quorum, ttl, token));
     }
@@ -141,7 +141,7 @@ public sealed class KeyBatch
             (client, token) => client.TryDeleteAsync(key, etag, quorum, token));
     }
 
-    /// <summary>Adds a write that replaces all of a key's values. See <see cref="DaprDynamoClient.OverwriteAsync"/>.</summary>
+    /// <summary>Adds a write that replaces all of a key's values. See <c>DaprDynamoClient.OverwriteAsync</c>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="quorum">
@@ -152,7 +152,7 @@ public sealed class KeyBatch
     /// </param>
     public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, int? quorum = null, TimeSpan? ttl = null) => Add(
         key,
-        json => KeyRequest.Overwrite(key, ValueJson.Serialize(value, json), quorum, ttl),
+        json => KeyRequest.Overwrite(key, ValueJson.Serialize(value, json), quorum, ValueExpiry.AfterOrNever(ttl)),
         (response, _) => response.ToOverwriteResult(value),
         (client, token) => client.OverwriteAsync(key, value, quorum, ttl, token));
 

@@ -64,7 +64,8 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
         }
 
         var lifetime = EntryLifetime.Of(options, time.GetUtcNow());
-        var overwrite = KeyRequest.Overwrite(StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, lifetime.TimeToLive);
+        var overwrite = KeyRequest.Overwrite(
+            StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, ValueExpiry.AfterOrNever(lifetime.TimeToLive));
         using var response = await client.KeyConnection.SendIdempotentAsync(overwrite, token).ConfigureAwait(false);
         if (response.Status is not (HttpStatusCode.OK or HttpStatusCode.Created))
         {

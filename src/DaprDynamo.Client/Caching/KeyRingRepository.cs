@@ -48,7 +48,7 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
             var (keys, tag) = await ReadAsync().ConfigureAwait(false);
             var value = Serialize([.. keys, added]);
             var write = tag is null
-                ? KeyRequest.CreateIfAbsent(storeKey, value, quorum: null, ttl: null)
+                ? KeyRequest.CreateIfAbsent(storeKey, value, quorum: null, ValueExpiry.Never)
                 : new KeyRequest(HttpMethod.Put, storeKey, Quorum: null) { Value = value, IfMatch = tag };
             using var response = await SendAsync(write).ConfigureAwait(false);
             if (response.Status is HttpStatusCode.OK or HttpStatusCode.Created)

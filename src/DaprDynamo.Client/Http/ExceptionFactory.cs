@@ -11,6 +11,9 @@ internal static class ExceptionFactory
 
     private const int MaxQuotedLength = 500;
 
+    // The start of the error with which release 0.2.0 rejects a ttl. The client validates seconds itself, so an absolute expiry caused it.
+    private const string OldReleaseBadTtlDetail = "'ttl' must be a whole number of seconds, 1 to ";
+
     /// <summary>Creates the exception for a response.</summary>
     /// <param name="response">The response.</param>
     /// <param name="body">The response's body; null if it is not JSON.</param>
@@ -18,6 +21,11 @@ internal static class ExceptionFactory
     internal static DaprDynamoException From(HttpResponseMessage response, ErrorBody? body, string? otherwise = null)
     {
         var detail = body?.Summary.Detail ?? otherwise ?? DescribeUnexpectedResponse(response, body);
+        if (detail.StartsWith(OldReleaseBadTtlDetail, StringComparison.Ordinal))
+        {
+            detail = "The node runs release 0.2.0, which does not support an absolute expiry. Upgrade the nodes, or use a time to live.";
+        }
+
         var failure = body?.Problem is { } problem ? FromStore(response, problem, detail) : FromProxyOrSidecar(response, detail);
 
         // Report an unknown outcome for a success response that cannot be parsed, because either the store or a proxy may have sent it.

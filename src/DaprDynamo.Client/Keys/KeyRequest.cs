@@ -36,8 +36,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     internal bool IsOverwrite { get; init; }
 
     /// <summary>
-    /// The <c>ttl</c> query parameter: a number of seconds, <see cref="KeyApi.KeepEnd"/> to keep the current expiry, or a JSON Pointer to a
-    /// number of seconds in the stored value. Null to omit the parameter.
+    /// The <c>ttl</c> query parameter: a number of seconds, a time, <see cref="KeyApi.KeepEnd"/> to keep the current expiry, or a JSON
+    /// Pointer to a number of seconds in the stored value. Null to omit the parameter.
     /// </summary>
     internal string? TimeToLive { get; init; }
 
@@ -81,26 +81,27 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         _ => throw new ArgumentOutOfRangeException(nameof(consistency), consistency, "The consistency level must be Eventual or Strong."),
     };
 
-    internal static KeyRequest Create(string key, RawJson value, int? quorum, TimeSpan? ttl) =>
-        new(HttpMethod.Post, key, quorum) { Value = value, TimeToLive = Keys.TimeToLive.Of(ttl) };
+    /// <exception cref="ArgumentException"><paramref name="expiry"/> is <see cref="ValueExpiry.Keep"/>.</exception>
+    internal static KeyRequest Create(string key, RawJson value, int? quorum, ValueExpiry expiry) => expiry == ValueExpiry.Keep
+        ? throw new ArgumentException("A new key has no expiry to keep.", nameof(expiry))
+        : new(HttpMethod.Post, key, quorum) { Value = value, TimeToLive = expiry.TtlParameter };
 
-    internal static KeyRequest Put(string key, RawJson value, string? clock, int? quorum, TimeSpan? ttl) =>
-        new(HttpMethod.Put, key, quorum) { Value = value, Clock = clock, TimeToLive = Keys.TimeToLive.Of(ttl) };
+    internal static KeyRequest Put(string key, RawJson value, string? clock, int? quorum, ValueExpiry expiry) =>
+        new(HttpMethod.Put, key, quorum) { Value = value, Clock = clock, TimeToLive = expiry.TtlParameter };
 
     internal static KeyRequest Delete(string key, string? clock, int? quorum) => new(HttpMethod.Delete, key, quorum) { Clock = clock };
 
-    internal static KeyRequest CreateIfAbsent(string key, RawJson value, int? quorum, TimeSpan? ttl) =>
-        Create(key, value, quorum, ttl) with { IfNoneMatch = EntityTagHeaderValue.Any };
+    internal static KeyRequest CreateIfAbsent(string key, RawJson value, int? quorum, ValueExpiry expiry) =>
+        Create(key, value, quorum, expiry) with { IfNoneMatch = EntityTagHeaderValue.Any };
 
-    /// <summary>Creates a compare-and-swap. Without a TTL, the new value keeps the key's expiry.</summary>
-    internal static KeyRequest ReplaceIfMatch(string key, RawJson value, EntityTagHeaderValue tag, int? quorum, TimeSpan? ttl) =>
-        new(HttpMethod.Put, key, quorum) { Value = value, IfMatch = tag, TimeToLive = Keys.TimeToLive.Of(ttl) ?? KeyApi.KeepEnd };
+    internal static KeyRequest ReplaceIfMatch(string key, RawJson value, EntityTagHeaderValue tag, int? quorum, ValueExpiry expiry) =>
+        new(HttpMethod.Put, key, quorum) { Value = value, IfMatch = tag, TimeToLive = expiry.TtlParameter };
 
     internal static KeyRequest DeleteIfMatch(string key, EntityTagHeaderValue tag, int? quorum) =>
         new(HttpMethod.Delete, key, quorum) { IfMatch = tag };
 
-    internal static KeyRequest Overwrite(string key, RawJson value, int? quorum, TimeSpan? ttl) =>
-        Put(key, value, clock: null, quorum, ttl) with { IsOverwrite = true };
+    internal static KeyRequest Overwrite(string key, RawJson value, int? quorum, ValueExpiry expiry) =>
+        Put(key, value, clock: null, quorum, expiry) with { IsOverwrite = true };
 
     /// <summary>
     /// Returns a copy of this read with <c>If-Match: *</c>, to detect nodes of release 0.1.0. Those nodes would silently serve a strong

@@ -16,7 +16,7 @@ public sealed record Versioned<T>(IReadOnlyList<T> Siblings, string? Clock, stri
 {
     /// <summary>
     /// The ETag of these values, including its quotation marks, for conditional writes such as
-    /// <see cref="DaprDynamoClient.TryReplaceAsync"/>. Null if the key has no value. Also null in the result of an unconditional write that
+    /// <c>TryReplaceAsync</c>. Null if the key has no value. Also null in the result of an unconditional write that
     /// left the key with several values.
     /// </summary>
     public string? ETag { get; init; }

@@ -52,7 +52,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     internal async Task<(bool IsCreated, LockValue? Value)> CreateAsync(string owner, CancellationToken cancellationToken)
     {
         var value = new RawJson(Encoding.UTF8.GetBytes($"\"{JsonEncodedText.Encode(owner)}\""));
-        var create = KeyRequest.CreateIfAbsent(name, value, QuorumMeaningMajority, ttl);
+        var create = KeyRequest.CreateIfAbsent(name, value, QuorumMeaningMajority, ValueExpiry.After(ttl));
         using var response = await SendAsync(create, cancellationToken).ConfigureAwait(false);
         if (response.Status != HttpStatusCode.Created)
         {

@@ -75,8 +75,8 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
     {
         var json = ValueJson.Serialize(value, update.Json);
         return current.ETag is { } etag
-            ? KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, ttl: null)
-            : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, ttl: null);
+            ? KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, ValueExpiry.Keep)
+            : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, ValueExpiry.Never);
     }
 
     /// <summary>Throws unless the response proves that another client wrote first.</summary>

@@ -65,9 +65,10 @@ public static class KeyApi
     public const string OverwriteParameter = "overwrite";
 
     /// <summary>
-    /// The query parameter that sets a value's time to live (TTL): a number of seconds, or <see cref="KeepEnd"/>. On a read, the parameter
-    /// extends an existing expiry to at least that many seconds from now. A read can also pass a JSON pointer (RFC 6901), such as
-    /// <c>/seconds</c>. The node then takes the number of seconds from that location in the stored value.
+    /// The query parameter that sets a value's time to live (TTL): a number of seconds, the time at which the value expires (RFC 3339),
+    /// or <see cref="KeepEnd"/>. On a read, the parameter extends an existing expiry to at least that many seconds from now. A read can
+    /// also pass a JSON pointer (RFC 6901), such as <c>/seconds</c>. The node then takes the number of seconds from that location in the
+    /// stored value.
     /// </summary>
     public const string TimeToLiveParameter = "ttl";
 

@@ -70,7 +70,10 @@ public sealed record BatchOperationRequest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Consistency { get; init; }
 
-    /// <summary>The time to live, as in the <c>ttl</c> parameter: seconds, <c>keep</c> on a put, or a JSON Pointer on a get.</summary>
+    /// <summary>
+    /// The time to live, as in the <c>ttl</c> parameter: seconds, an RFC 3339 time on a write, <c>keep</c> on a put, or a JSON Pointer on a
+    /// get.
+    /// </summary>
     /// <remarks>Nodes also accept the seconds as a JSON number. This property writes a string, and reads both.</remarks>
     [JsonPropertyName(KeyApi.TimeToLiveParameter)]
     [JsonConverter(typeof(NumberOrStringConverter))]

@@ -60,6 +60,34 @@ internal static class KeyArguments
         CustomParser = ParseDuration,
     };
 
+    /// <summary>Creates an option for a future time with an offset, such as <c>2030-01-31T12:00:00Z</c>.</summary>
+    internal static Option<DateTimeOffset?> CreateTimeOption(string name, string description) => new(name)
+    {
+        Description = description + " Include the offset: 2030-01-31T12:00:00Z, 2030-01-31T13:00+01:00.",
+        HelpName = "date",
+        CustomParser = ParseFutureTime,
+    };
+
+    private static DateTimeOffset? ParseFutureTime(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        var withOffset = text.EndsWith('Z') ? $"{text[..^1]}+00:00" : text;
+        string[] formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mmzzz"];
+        if (!DateTimeOffset.TryParseExact(withOffset, formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+        {
+            result.AddError($"{result.Argument.Name} must be a time with an offset, such as 2030-01-31T12:00:00Z, not '{text}'.");
+            return null;
+        }
+
+        if (time <= TimeProvider.System.GetUtcNow())
+        {
+            result.AddError($"{result.Argument.Name} must be in the future, but '{text}' has passed.");
+            return null;
+        }
+
+        return time;
+    }
+
     private static TimeSpan? ParseDuration(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;

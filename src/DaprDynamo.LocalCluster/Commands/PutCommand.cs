@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 
@@ -36,12 +37,14 @@ internal static class PutCommand
         var clock = KeyArguments.CreateVectorClockOption(
             "Replaces only the values that 'get' returned. Values written since the read remain as siblings.");
         var ttl = KeyArguments.CreateDurationOption(
-            "--ttl", "Time to live. Without --ttl, the key keeps its current expiry, "
+            "--ttl", "Time to live. By default, the key keeps its current expiry, "
             + "except with --overwrite or --clock: then the new value never expires.");
+        var expiresAt = KeyArguments.CreateTimeOption("--expires-at", "The time at which the value expires.");
+        var noExpiry = new Option<bool>("--no-expiry") { Description = "Remove the key's expiry." };
         var quorum = KeyArguments.CreateQuorumOption();
         var command = new CommandWithHelpFooter("put", "Writes the value of a key.", HelpFooter)
         {
-            key, value, file, text, create, match, overwrite, clock, ttl, quorum,
+            key, value, file, text, create, match, overwrite, clock, ttl, expiresAt, noExpiry, quorum,
         };
         command.RejectTogether(value, file, "Specify either a value or --file.");
         command.Validators.Add(result =>
@@ -50,11 +53,23 @@ internal static class PutCommand
             {
                 result.AddError("Use only one of --create, --if-match, --overwrite and --clock.");
             }
+
+            if (new Option[] { ttl, expiresAt, noExpiry }.Count(result.WasSpecified) > 1)
+            {
+                result.AddError("Use only one of --ttl, --expires-at and --no-expiry.");
+            }
         });
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             var input = await ReadValueTextAsync(run, run.ValueOf(value), run.ValueOf(file), run.ValueOf(text));
-            var write = new KeyWrite(run.ValueOf(key), ValueText.Parse(input, run.ValueOf(text)), run.ValueOf(quorum), run.ValueOf(ttl));
+            ValueExpiry? expiry = run switch
+            {
+                _ when run.ValueOf(ttl) is { } duration => ValueExpiry.After(duration),
+                _ when run.ValueOf(expiresAt) is { } time => ValueExpiry.At(time),
+                _ when run.ValueOf(noExpiry) => ValueExpiry.Never,
+                _ => null,
+            };
+            var write = new KeyWrite(run.ValueOf(key), ValueText.Parse(input, run.ValueOf(text)), run.ValueOf(quorum), expiry);
             using var cluster = await run.ConnectAsync();
             var outcome = await (run switch
             {

@@ -13,8 +13,8 @@ internal sealed record WriteOutcome(bool IsWritten, Versioned<JsonElement> Curre
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
 /// <param name="Quorum">The number of replicas that must acknowledge the write; null for the cluster's default.</param>
-/// <param name="TimeToLive">The value of <c>--ttl</c>; null if it was not given.</param>
-internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, TimeSpan? TimeToLive)
+/// <param name="Expiry">The requested expiry; null for the default of the mode.</param>
+internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, ValueExpiry? Expiry)
 {
     /// <summary>
     /// Creates the key or replaces its value with compare-and-swap, so that no concurrent write is lost. Writes nothing if the key has
@@ -41,20 +41,20 @@ internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, Time
     /// <summary>Writes the value if the key has none.</summary>
     internal async Task<WriteOutcome> CreateAsync(DaprDynamoClient keys, CancellationToken cancellationToken)
     {
-        var created = await keys.TryCreateAsync(Key, Value, Quorum, TimeToLive, cancellationToken);
+        var created = await keys.TryCreateAsync(Key, Value, Expiry ?? ValueExpiry.Never, Quorum, cancellationToken);
         return new(created.Created, created.Current);
     }
 
     /// <summary>Writes the value if the key's ETag matches.</summary>
     internal async Task<WriteOutcome> ReplaceAsync(DaprDynamoClient keys, string etag, CancellationToken cancellationToken)
     {
-        var replaced = await keys.TryReplaceAsync(Key, Value, etag, Quorum, TimeToLive, cancellationToken);
+        var replaced = await keys.TryReplaceAsync(Key, Value, etag, Expiry ?? ValueExpiry.Keep, Quorum, cancellationToken);
         return new(replaced.Replaced, replaced.Current);
     }
 
     /// <summary>Replaces all values, including siblings.</summary>
     internal async Task<WriteOutcome> OverwriteAsync(DaprDynamoClient keys, CancellationToken cancellationToken) =>
-        new(true, await keys.OverwriteAsync(Key, Value, Quorum, TimeToLive, cancellationToken));
+        new(true, await keys.OverwriteAsync(Key, Value, Expiry ?? ValueExpiry.Never, Quorum, cancellationToken));
 
     /// <summary>
     /// Writes the value with the vector clock from an earlier read. It replaces the values that this read returned, and any values written
@@ -62,9 +62,7 @@ internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, Time
     /// </summary>
     internal async Task<WriteOutcome> PutWithClockAsync(DaprDynamoClient keys, string clock, CancellationToken cancellationToken)
     {
-        var after = TimeToLive is { } ttl
-            ? await keys.PutAsync(Key, Value, clock, ttl, Quorum, cancellationToken)
-            : await keys.PutAsync(Key, Value, clock, Quorum, cancellationToken);
+        var after = await keys.PutAsync(Key, Value, clock, Expiry ?? ValueExpiry.Never, Quorum, cancellationToken);
         return new(true, new([Value], after, Coordinator: null));
     }
 }

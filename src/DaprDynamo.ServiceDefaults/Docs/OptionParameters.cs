@@ -7,7 +7,8 @@ namespace DaprDynamo.ServiceDefaults.Docs;
 internal static class OptionParameters
 {
     private const string TtlOnWriteDescription =
-        "Seconds until the value expires, from 1 to 315360000 (ten years). If omitted, the value never expires";
+        "Seconds until the value expires, from 1 to 315360000 (ten years), or the time at which it expires (RFC 3339, such as "
+        + "'2030-01-31T12:00:00Z'). If omitted, the value never expires, even if it replaces a value with an expiry";
 
     private static readonly ApiParameter Key = new("key", "The key, percent-encoded: 1 to 1,024 bytes of UTF-8. It may contain slashes");
 

@@ -17,6 +17,7 @@ public sealed class ArgumentTests
         ["etag"] = "*",
         ["value"] = 1,
         ["ttl"] = TimeSpan.FromMinutes(1),
+        ["expiry"] = ValueExpiry.Never,
         ["consistency"] = ReadConsistency.Strong,
         ["resolve"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
         ["merge"] = (Func<IReadOnlyList<int>, int>)(_ => 1),

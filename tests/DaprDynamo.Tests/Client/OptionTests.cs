@@ -44,6 +44,7 @@ public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore
             ["clock"] = (clock, $"clock\\W+{Regex.Escape(clock)}"),
             ["etag"] = ("\"other\"", @"Match\W+other"),
             ["ttl"] = (TimeSpan.FromSeconds(599.5), @"ttl\W+600"),
+            ["expiry"] = (ValueExpiry.At(DateTimeOffset.UtcNow.AddDays(1)), @"ttl\W+\d{4}-\d\d-\d\dT"),
             ["quorum"] = (7, @"quorum\W+7"),
             ["consistency"] = (ReadConsistency.Strong, @"consistency\W+strong"),
             ["resolve"] = ((Func<IReadOnlyList<int>, int>)(_ => 1), ""),

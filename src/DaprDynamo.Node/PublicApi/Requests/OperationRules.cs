@@ -105,12 +105,9 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
 
         if (options.IdempotencyKey is [{ } key])
         {
-            write =
-                write with
-                {
-                    IdempotencyIdentity =
-                    IdempotencyKey.ComputeRequestIdentity(key, options.IsIdempotencyKeyBatchWide, method, write, options.TimeToLive)
-                };
+            var ttl = ExpiryTime.Normalize(options.TimeToLive);
+            var identity = IdempotencyKey.ComputeRequestIdentity(key, options.IsIdempotencyKeyBatchWide, method, write, ttl);
+            write = write with { IdempotencyIdentity = identity };
         }
 
         return ApplyTimeToLive(write, options);

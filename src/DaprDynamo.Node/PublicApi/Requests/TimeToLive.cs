@@ -3,13 +3,14 @@ using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>Converts the <c>ttl</c> option into an absolute expiry in cluster time.</summary>
-internal sealed class TimeToLive(RunningNode running)
+internal sealed class TimeToLive(RunningNode running, NodeOptions options)
 {
     /// <summary>
     /// Sets the granularity of sliding expiration for values that store their own TTL. The new expiry is rounded up to a multiple of the
@@ -17,6 +18,11 @@ internal sealed class TimeToLive(RunningNode running)
     /// interval instead of on every read.
     /// </summary>
     private const int ExpiryRoundingStepsPerTtl = 60;
+
+    /// <summary>
+    /// How far ahead an absolute expiry may be: the longest TTL plus its rounding, so that a client can write back any expiry that it read.
+    /// </summary>
+    private const long MaxExpiryAheadMs = KeyApi.MaxTimeToLiveSeconds * 1000 * (ExpiryRoundingStepsPerTtl + 1) / ExpiryRoundingStepsPerTtl;
 
     /// <summary>Sets the expiry of a write, or the expiry to which a read extends the values.</summary>
     /// <param name="text">The value of <c>ttl</c>; null if it was not sent.</param>
@@ -45,8 +51,10 @@ internal sealed class TimeToLive(RunningNode running)
             return false;
         }
 
-        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
-            || seconds is 0 or > KeyApi.MaxTimeToLiveSeconds)
+        var isValidDuration = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
+            && seconds is > 0 and <= KeyApi.MaxTimeToLiveSeconds;
+        var absoluteMs = write is null || isValidDuration ? null : ExpiryTime.ParseMs(text);
+        if (!isValidDuration && absoluteMs is null)
         {
             problem = Problem.BadTimeToLive;
             return false;
@@ -58,7 +66,16 @@ internal sealed class TimeToLive(RunningNode running)
             return false;
         }
 
-        var expiryMs = nowMs + (seconds * 1000);
+        var expiryMs = absoluteMs ?? nowMs + (seconds * 1000);
+
+        // Accept an expiry that has passed within the idempotency window. The request may be a retry of a write that succeeded, and a
+        // rejection would tell the client that it did not.
+        if (expiryMs < nowMs - (options.IdempotencyWindowSeconds * 1000L) || expiryMs > nowMs + MaxExpiryAheadMs)
+        {
+            problem = ExpiryOutOfRange(expiryMs, nowMs);
+            return false;
+        }
+
         operation = write is null ? ((ReadKey)operation) with { ExtendExpiryToMs = expiryMs } : write with { ExpiresAtMs = expiryMs };
         return true;
     }
@@ -116,4 +133,8 @@ internal sealed class TimeToLive(RunningNode running)
         var stepMs = Math.Max(1000, seconds * 1000 / ExpiryRoundingStepsPerTtl);
         return (nowMs + (seconds * 1000) + stepMs - 1) / stepMs * stepMs;
     }
+
+    private static Problem ExpiryOutOfRange(long expiryMs, long nowMs) => Problem.BadRequest(
+        $"The time in 'ttl' is {(expiryMs < nowMs ? "in the past" : "more than ten years ahead")}. "
+        + $"The cluster time is {DateTimeOffset.FromUnixTimeMilliseconds(nowMs):s}Z.");
 }

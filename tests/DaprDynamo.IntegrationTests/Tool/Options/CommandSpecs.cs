@@ -11,6 +11,8 @@ internal static class CommandSpecs
 {
     private const string Member = RecordingNode.MemberId;
 
+    private static readonly int NextYear = DateTimeOffset.UtcNow.Year + 1;
+
     private static readonly OptionSpec Quorum = new(_ => "1", t => t.KeyRequests.All(request => request.Query.Contains("quorum=1")));
 
     // The confirmation flag took effect if the command succeeds: standard input is not a terminal, so a command that prompts would fail.
@@ -83,13 +85,16 @@ internal static class CommandSpecs
             ["--overwrite"] = Flag(t => t.SentQuery("overwrite=true")),
             ["--clock"] = new(ClockOf, t => t.KeyRequests.All(request => request.Method == "PUT" && request.Header("If-Match") is null)),
             ["--ttl"] = new(_ => "1h", t => t.SentQuery("ttl=3600") && t.After.ExpiresAt is not null),
+            ["--expires-at"] = new(
+                _ => $"{NextYear}-12-31T13:00+01:00", t => t.After.ExpiresAt == new DateTimeOffset(NextYear, 12, 31, 12, 0, 0, default)),
+            ["--no-expiry"] = Flag(t => !t.SentQuery("ttl=keep") && t.After.ExpiresAt is null),
             ["--quorum"] = Quorum,
         }),
         new CommandForm(t => [t.Key, Trial.NewValue], IsWritten) { Rejects = ["--file"] },
         new CommandForm(t => [t.Key, "-"], IsWritten) { Rejects = ["--file"] },
         new CommandForm(t => [t.Key], IsWritten))
     {
-        Exclusive = [["--create", "--if-match", "--overwrite", "--clock"]],
+        Exclusive = [["--create", "--if-match", "--overwrite", "--clock"], ["--ttl", "--expires-at", "--no-expiry"]],
     };
 
     private static CommandSpec Delete() => new(
