@@ -87,6 +87,23 @@
         }
     };
 
+    // The browser's half of PortalDialog.razor. Escape closes an open menu or native dialog first.
+    const dialogFields = ".portal-dialog [data-report-delay]:enabled";
+    let lastDialogField = null;
+    document.addEventListener("focusin", ({ target }) => lastDialogField = target.matches?.(dialogFields) ? target : lastDialogField);
+    document.addEventListener("keydown", event => {
+        const dialog = [...document.querySelectorAll(".portal-dialog")].at(-1);
+        if (event.key === "Escape" && dialog && !event.isComposing && !document.querySelector(".mud-popover-open, dialog[open]")) {
+            event.preventDefault();
+            // The server must have the text before it decides whether to ask.
+            flush(event.target);
+            dialog.querySelector("[data-dismisses]")?.click();
+        }
+    }, true);
+    addEventListener("beforeunload", event => {
+        if ([...document.querySelectorAll(dialogFields)].some(field => edited.has(field) && field.value !== "")) event.preventDefault();
+    });
+
     // An element that was removed before its function is called arrives as null.
     window.daprDynamoInputs = {
         // Compare-and-swap: text that was typed after the server decided wins. Either way the server then learns what the field holds.
@@ -103,6 +120,15 @@
         },
 
         focusUnlessTyping,
+
+        focusInDialog(element) {
+            const dialog = element?.closest(".portal-dialog");
+            if (!dialog) return;
+            const question = dialog.querySelector("[data-takes-focus]");
+            const field = dialog.contains(lastDialogField) ? lastDialogField : dialog.querySelector(dialogFields);
+            if (question) question.focus();
+            else focusUnlessTyping(field ?? dialog.querySelector("[data-dismisses]"));
+        },
 
         focusHeading() {
             const heading = document.querySelector("h1");

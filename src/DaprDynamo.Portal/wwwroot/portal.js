@@ -207,9 +207,11 @@ window.daprDynamo = {
 
     // Reports the tab's visibility, so that the server does not render hidden pages.
     watchVisibility(page) {
-        const report = () => page.invokeMethodAsync("ChangeAsync", !document.hidden)
-            .catch(() => document.removeEventListener("visibilitychange", report));
+        // A report is lost while the connection is down, as it is when a laptop wakes up. So report again after reconnecting.
+        const report = () => page.invokeMethodAsync("ChangeAsync", !document.hidden).catch(() => {});
         document.addEventListener("visibilitychange", report);
+        reconnect?.addEventListener("components-reconnect-state-changed", ({ detail }) => detail.state === "hide" && report());
+        if (document.hidden) report();
     },
 
     // Returns the UTC offsets of the browser's time zone, from a year ago until the latest possible expiry of a value.

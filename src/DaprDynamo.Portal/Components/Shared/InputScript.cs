@@ -20,6 +20,9 @@ internal static class InputScript
     /// <summary>Focuses the page's heading, unless an input has the focus.</summary>
     internal static Task FocusHeadingAsync(this IJSRuntime js) => CallAsync(js, "focusHeading");
 
+    /// <summary>Moves the focus into the dialog that contains an element, unless the user is already typing there.</summary>
+    internal static Task FocusInDialogAsync(this IJSRuntime js, ElementReference element) => CallAsync(js, "focusInDialog", element);
+
     private static async Task CallAsync(IJSRuntime js, string function, params object?[] arguments)
     {
         try
