@@ -16,8 +16,8 @@ public sealed record AuditEntry(DateTimeOffset At, string Who, string What, stri
     public string? Id { get; init; }
 
     /// <summary>
-    /// The ring change (such as a join or a leave) that this entry records, serialized so that the portal can resume tracking its progress
-    /// after a restart; null for other entries.
+    /// The long-running action (a ring change or a rolling restart) that this entry records, serialized so that the portal can record its
+    /// outcome after a restart; null for other entries.
     /// </summary>
     public string? Watched { get; init; }
 

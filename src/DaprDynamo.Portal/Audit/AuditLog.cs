@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Audit;
 
@@ -7,7 +8,7 @@ namespace DaprDynamo.Portal.Audit;
 /// The persistent log of user actions (<c>audit.jsonl</c>). A long-running action is written twice: at its start and with its outcome.
 /// Failed authentications and TTL renewals have separate files, so that they cannot rotate users' actions out of the log. Thread-safe.
 /// </summary>
-public sealed class AuditLog : IDisposable
+public sealed class AuditLog : IChangeSource, IDisposable
 {
     /// <summary>The user name that is recorded for an unauthenticated caller.</summary>
     internal const string UnauthenticatedUser = "unknown";
@@ -22,7 +23,8 @@ public sealed class AuditLog : IDisposable
     private readonly AuditFile _ttlRenewalsFile;
     private readonly TimeProvider _time;
     private readonly ILogger<AuditLog> _logger;
-    private long _version;
+    private readonly ChangeNotifier _subscribers = new();
+    private volatile AuditEntry? _lastWritten;
 
     /// <summary>Creates an audit log in the portal's data directory.</summary>
     public AuditLog(PortalOptions options, TimeProvider time, ILogger<AuditLog> logger)
@@ -36,8 +38,11 @@ public sealed class AuditLog : IDisposable
         _ttlRenewalsFile = new AuditFile(folder, "audit.renewals", MaxRenewalsFileSizeBytes);
     }
 
-    /// <summary>A counter that increases with every written entry.</summary>
-    public long Version => Interlocked.Read(ref _version);
+    /// <summary>The entry that was written last; null if none has been written since the portal started.</summary>
+    public AuditEntry? LastWritten => _lastWritten;
+
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Records a user's action. A disk error is logged instead of thrown.</summary>
     /// <param name="user">The principal of the request or page.</param>
@@ -61,15 +66,15 @@ public sealed class AuditLog : IDisposable
     /// <param name="who">The user's name.</param>
     /// <param name="what">A description of the action.</param>
     /// <param name="from">The client's IP address; null if unknown.</param>
-    /// <param name="serializedRingChange">The serialized ring change; see <see cref="AuditEntry.Watched"/>.</param>
+    /// <param name="serializedAction">The action in a form that its tracker recognizes; see <see cref="AuditEntry.Watched"/>.</param>
     /// <returns>The entry to pass to <see cref="EndAsync"/>.</returns>
-    public async Task<AuditEntry> BeginAsync(string who, string what, string? from, string serializedRingChange)
+    public async Task<AuditEntry> BeginAsync(string who, string what, string? from, string serializedAction)
     {
         var entry = new AuditEntry(_time.GetUtcNow(), who, what, "started")
         {
             From = from,
             Id = Guid.NewGuid().ToString("N"),
-            Watched = serializedRingChange,
+            Watched = serializedAction,
         };
         await WriteAsync(entry);
         return entry;
@@ -135,8 +140,10 @@ public sealed class AuditLog : IDisposable
         }
         finally
         {
+            _lastWritten = entry;
             _lock.Release();
-            Interlocked.Increment(ref _version);
         }
+
+        _subscribers.Notify();
     }
 }

@@ -25,7 +25,7 @@ public static class EventMessage
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.None } member => $"{member.NodeId} is ready.",
             MemberEvent { State: MemberState.Ready, Phase: ChangePhase.Switched } member =>
                 $"{member.NodeId} now serves its new partitions. The nodes that stored them before are deleting their copies.",
-            MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} is taking over more partitions.",
+            MemberEvent { State: MemberState.Ready } member => $"{member.NodeId} is copying additional partitions for a rebalance.",
             HealthEvent { IsSuspect: true } health => $"{health.NodeId} is unreachable (reported by {clusterEvent.NodeId}).",
             HealthEvent health => $"{health.NodeId} recovered (reported by {clusterEvent.NodeId}).",
             HintsEvent { Pending: 0 } hints => $"{clusterEvent.NodeId} delivered all hints to {hints.OwnerId}.",

@@ -161,7 +161,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
         using var mixed = await fixture.SendAsync(user, "POST", "/v1", batch);
 
         var audit = portal.Host.Services.GetRequiredService<AuditLog>();
-        await Poll.UntilAsync(() => audit.Version >= 3, () => portal.Output);
+        await Poll.UntilAsync(async () => (await audit.ReadLatestAsync(10)).Count >= 3, () => portal.Output);
         Assert.Equal(
             [
                 ("delete key other", "processed", false),

@@ -17,7 +17,7 @@ public sealed class AuditLogTests : IDisposable
         {
             await log.WriteAsync("operator", "node-2 leaves", "begun", from: null);
             await log.WriteAsync("operator", "put key ü\"\n", "done", from: null);
-            Assert.Equal(2, log.Version);
+            Assert.Equal((await log.ReadLatestAsync(1))[0], log.LastWritten);
         }
 
         using var reopened = Open();

@@ -27,11 +27,11 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await using var tab = await shared.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
 
         await tab.GoToAsync("/cluster");
-        await tab.Page.GetByRole(AriaRole.Row, new() { Name = "node-3" }).ClickAsync();
+        await tab.Page.Locator("tr.node", new() { HasText = "node-3" }).ClickAsync();
         await tab.ExpectUrlAsync("/cluster/node-3");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Leave the cluster" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("Every key will have 2 replicas instead of the configured 3.")).ToBeVisibleAsync();
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Let node-3 leave" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Decommission node-3" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByText("Done: node-3 has left.")).ToBeVisibleAsync();
         await Assertions.Expect(HealthChip(tab)).ToContainTextAsync("Degraded");
 
@@ -52,10 +52,12 @@ public sealed class ClusterPageTests(PortalFixture shared)
 
         await tab.Page.GetByRole(AriaRole.Tab, new() { Name = "Audit log" }).ClickAsync();
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Row, new() { Name = "add node-3 in zone b" })).ToContainTextAsync("done after");
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Row, new() { Name = "let node-3 leave" })).ToContainTextAsync("127.0.0.1");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Row, new() { Name = "decommission node-3" }))
+            .ToContainTextAsync("127.0.0.1");
         var file = await tab.Page.RunAndWaitForDownloadAsync(
             () => tab.Page.GetByRole(AriaRole.Link, new() { Name = "Download as CSV" }).ClickAsync());
-        Assert.Contains("\"let node-3 leave\",\"done\"", await File.ReadAllTextAsync(await file.PathAsync()), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"decommission node-3\",\"done\"", await File.ReadAllTextAsync(await file.PathAsync()), StringComparison.Ordinal);
         tab.AssertNoErrors();
     }
 
@@ -70,7 +72,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await using var tab = await shared.Browser.OpenAsync(portal.Address);
         await tab.GoToAsync("/cluster");
         await Assertions.Expect(HealthChip(tab)).ToContainTextAsync("Healthy");
-        var row = tab.Page.GetByRole(AriaRole.Row, new() { Name = "node-3" });
+        var row = tab.Page.Locator("tr.node", new() { HasText = "node-3" });
 
         await cluster.Node("node-3").KillAsync();
         await Assertions.Expect(row).ToContainTextAsync("unreachable");

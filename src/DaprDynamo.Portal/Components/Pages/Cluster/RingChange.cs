@@ -44,7 +44,7 @@ public sealed record RingChange(RingChangeKind Kind, string NodeId = "", string?
     public string AuditDescription => Kind switch
     {
         RingChangeKind.Join => $"add {NodeId}{(Zone is null ? "" : $" in zone {Zone}")}",
-        RingChangeKind.Leave => $"let {NodeId} leave",
+        RingChangeKind.Leave => $"decommission {NodeId}",
         RingChangeKind.Remove => $"remove {NodeId}",
         RingChangeKind.Replace => $"replace {NodeId} with {ReplacementId}",
         _ => "rebalance",
@@ -55,8 +55,8 @@ public sealed record RingChange(RingChangeKind Kind, string NodeId = "", string?
     {
         (RingChangeKind.Join, "") => "Add a node",
         (RingChangeKind.Join, _) => $"Add {NodeId}",
-        (RingChangeKind.Leave, "") => "Let a node leave",
-        (RingChangeKind.Leave, _) => $"Let {NodeId} leave",
+        (RingChangeKind.Leave, "") => "Decommission a node",
+        (RingChangeKind.Leave, _) => $"Decommission {NodeId}",
         (RingChangeKind.Remove, "") => "Remove a dead node",
         (RingChangeKind.Remove, _) => $"Remove {NodeId}",
         (RingChangeKind.Replace, "") => "Replace a dead node",

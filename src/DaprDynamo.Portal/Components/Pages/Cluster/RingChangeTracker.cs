@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Audit;
@@ -6,20 +5,14 @@ using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
-/// <summary>A ring change that a user has requested, and that the portal tracks until it finishes.</summary>
-/// <param name="Entry">The change's audit log entry.</param>
-/// <param name="Change">The requested change.</param>
-public sealed record TrackedChange(AuditEntry Entry, RingChange Change);
-
 /// <summary>
 /// Polls the progress of each ring change that was started through the portal, and records its outcome in the audit log. It runs even if no
 /// page is open, and resumes from the audit log after a restart. It does not poll while there are no changes.
 /// </summary>
 public sealed class RingChangeTracker(
     AuditLog audit, LiveCluster cluster, DaprDynamoAdminClient nodes, TimeProvider time,
-    ILogger<RingChangeTracker> logger) : BackgroundService
+    ILogger<RingChangeTracker> logger) : BackgroundService, IChangeSource
 {
-    private const int MaxRetainedOutcomes = 20;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     // How long a requested ring change may wait to start, for example behind earlier changes, before it is recorded as failed. Joins and
@@ -29,27 +22,19 @@ public sealed class RingChangeTracker(
 
     private readonly SemaphoreSlim _changeAdded = new(0);
     private readonly Lock _lock = new();
-    private volatile ImmutableList<TrackedChange> _unfinishedChanges = [];
-    private volatile ImmutableQueue<(string? EntryId, ChangeOutcome Outcome)> _outcomes = [];
-    private long _version;
+    private readonly ChangeNotifier _subscribers = new();
+    private volatile TrackedChanges _current = TrackedChanges.None;
 
-    /// <summary>The unfinished changes, oldest first.</summary>
-    public IReadOnlyList<TrackedChange> UnfinishedChanges => _unfinishedChanges;
+    /// <summary>The unfinished changes and the latest outcomes.</summary>
+    public TrackedChanges Current => _current;
 
-    /// <summary>A counter that increases whenever a change is added or finishes.</summary>
-    public long Version => Interlocked.Read(ref _version);
-
-    /// <summary>Returns the outcome of a recently finished change; null while the change is in progress.</summary>
-    public ChangeOutcome? OutcomeOf(TrackedChange tracked)
-    {
-        ArgumentNullException.ThrowIfNull(tracked);
-        return _outcomes.Where(ended => ended.EntryId == tracked.Entry.Id).Select(ended => (ChangeOutcome?)ended.Outcome).FirstOrDefault();
-    }
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Starts tracking a change.</summary>
     internal void Track(TrackedChange started)
     {
-        UpdateUnfinishedChanges(current => current.Add(started));
+        Update(current => current with { Unfinished = current.Unfinished.Add(started) });
         _changeAdded.Release();
     }
 
@@ -76,7 +61,7 @@ public sealed class RingChangeTracker(
 
         while (true)
         {
-            if (_unfinishedChanges.IsEmpty)
+            if (_current.Unfinished.IsEmpty)
             {
                 await _changeAdded.WaitAsync(stoppingToken);
             }
@@ -88,12 +73,12 @@ public sealed class RingChangeTracker(
 
     private async Task RecordFinishedChangesAsync(CancellationToken cancellationToken)
     {
-        foreach (var tracked in _unfinishedChanges)
+        foreach (var tracked in _current.Unfinished)
         {
             try
             {
                 var outcome = await EvaluateOutcomeAsync(tracked, cancellationToken);
-                if (outcome is not null && _unfinishedChanges.Contains(tracked))
+                if (outcome is not null && _current.Unfinished.Contains(tracked))
                 {
                     await CompleteAsync(tracked, outcome.Value);
                 }
@@ -113,13 +98,7 @@ public sealed class RingChangeTracker(
         // Write the outcome to the audit log before marking the ring change as finished, so that a page that sees it finish also finds that
         // entry.
         await audit.EndAsync(tracked.Entry, outcome.Describe());
-        lock (_lock)
-        {
-            var outcomes = _outcomes.Enqueue((tracked.Entry.Id, outcome));
-            _outcomes = outcomes.Count() > MaxRetainedOutcomes ? outcomes.Dequeue() : outcomes;
-        }
-
-        UpdateUnfinishedChanges(current => current.Remove(tracked));
+        Update(current => current.WithOutcome(tracked, outcome));
     }
 
     /// <summary>Determines from the cluster's current state whether a tracked ring change has finished.</summary>
@@ -171,12 +150,13 @@ public sealed class RingChangeTracker(
         }
     }
 
-    private void UpdateUnfinishedChanges(Func<ImmutableList<TrackedChange>, ImmutableList<TrackedChange>> change)
+    private void Update(Func<TrackedChanges, TrackedChanges> change)
     {
         lock (_lock)
         {
-            _unfinishedChanges = change(_unfinishedChanges);
-            Interlocked.Increment(ref _version);
+            _current = change(_current);
         }
+
+        _subscribers.Notify();
     }
 }

@@ -5,7 +5,7 @@ using DaprDynamo.Portal.Live;
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
 /// <summary>The average speed of recent partition transfers, used to estimate the duration of a ring change.</summary>
-internal sealed record TransferSpeed(double PartitionsPerSecond, double BytesPerSecond)
+public sealed record TransferSpeed(double PartitionsPerSecond, double BytesPerSecond)
 {
     /// <summary>Computes the speed from transfer progress events; returns null if they show no progress.</summary>
     internal static TransferSpeed? Of(IEnumerable<ClusterEvent> events)

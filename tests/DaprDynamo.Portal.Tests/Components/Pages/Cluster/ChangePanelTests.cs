@@ -22,9 +22,9 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         panel.WaitForAssertion(() =>
             Assert.Contains("Every key will have 2 replicas instead of the configured 3.", panel.Markup, StringComparison.Ordinal),
             TestTimeout.Current);
-        await ClickAsync(panel, "Let node-3 leave");
+        await ClickAsync(panel, "Decommission node-3");
         AssertShows(panel, "node-3 is waiting to leave.");
-        Assert.Equal(["operator: let node-3 leave: started"], await ReadAuditAsync());
+        Assert.Equal(["operator: decommission node-3: started"], await ReadAuditAsync());
 
         Cluster.Update(
             cluster => cluster.With(
@@ -35,8 +35,8 @@ public sealed class ChangePanelTests : ClusterPageTestContext
             cluster => cluster.With(
                 "node-3", member => member with { State = MemberState.Left, Phase = ChangePhase.None, Transfer = null }));
         AssertShows(panel, "Done: node-3 has left.");
-        panel.WaitForState(() => Tracker.UnfinishedChanges.Count == 0, TestTimeout.Current);
-        Assert.Equal(["operator: let node-3 leave: done"], await ReadAuditAsync());
+        panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0, TestTimeout.Current);
+        Assert.Equal(["operator: decommission node-3: done"], await ReadAuditAsync());
         Assert.DoesNotContain("/admin", panel.Markup, StringComparison.Ordinal);
         await Tracker.StopAsync(default);
     }
@@ -67,7 +67,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         AssertShows(panel, "--Dynamo:Replaces=node-2");
         Assert.All(Nodes.Requests, sent => Assert.StartsWith("GET ", sent, StringComparison.Ordinal));
         await ClickAsync(panel, "Cancel");
-        panel.WaitForState(() => Tracker.UnfinishedChanges.Count == 0, TestTimeout.Current);
+        panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0, TestTimeout.Current);
         Assert.Equal(["operator: replace node-2 with node-4: cancelled before it started"], await ReadAuditAsync());
         Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal);
     }
@@ -108,12 +108,12 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     public async Task Server_rejects_a_ring_change_from_a_read_only_user()
     {
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        panel.WaitForAssertion(() => Button(panel, "Let node-3 leave"), TestTimeout.Current);
+        panel.WaitForAssertion(() => Button(panel, "Decommission node-3"), TestTimeout.Current);
         User.MayChange = false;
-        await ClickAsync(panel, "Let node-3 leave");
+        await ClickAsync(panel, "Decommission node-3");
         AssertShows(panel, "You have read-only access.");
         Assert.DoesNotContain(Nodes.Requests, sent => sent.StartsWith("POST", StringComparison.Ordinal));
-        Assert.Equal(["operator: let node-3 leave: rejected: You have read-only access."], await ReadAuditAsync());
+        Assert.Equal(["operator: decommission node-3: rejected: You have read-only access."], await ReadAuditAsync());
     }
 
     private IRenderedComponent<ChangePanel> RenderPanel(RingChange change) =>

@@ -31,9 +31,9 @@ public sealed class RingChangeTrackerTests : IDisposable
         var change = new RingChange(RingChangeKind.Leave, "node-3");
         await _audit.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString);
         using var tracker = await StartAsync();
-        await Poll.UntilAsync(() => tracker.UnfinishedChanges.Count == 1, () => "The change is not tracked.");
+        await Poll.UntilAsync(() => tracker.Current.Unfinished.Count == 1, () => "The change is not tracked.");
         _cluster.Update(cluster => cluster.With("node-3", member => member with { State = MemberState.Left }));
-        await Poll.UntilAsync(() => tracker.UnfinishedChanges.Count == 0, () => "The change does not complete.");
+        await Poll.UntilAsync(() => tracker.Current.Unfinished.Count == 0, () => "The change does not complete.");
         Assert.Equal("done", Assert.Single(await _audit.ReadLatestAsync(10)).Outcome);
         await tracker.StopAsync(default);
     }
@@ -72,9 +72,9 @@ public sealed class RingChangeTrackerTests : IDisposable
             new TrackedChange(await _audit.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString), change);
         tracker.Track(tracked);
         await Poll.UntilAsync(() => _nodes.Requests.Count >= 2, () => "The plan is not requested twice.");
-        Assert.Null(tracker.OutcomeOf(tracked));
+        Assert.Null(tracker.Current.OutcomeOf(tracked));
         remainingMoves = 0;
-        await Poll.UntilAsync(() => tracker.OutcomeOf(tracked) == ChangeOutcome.Done, () => "The change does not complete.");
+        await Poll.UntilAsync(() => tracker.Current.OutcomeOf(tracked) == ChangeOutcome.Done, () => "The change does not complete.");
         await tracker.StopAsync(default);
     }
 
