@@ -18,6 +18,7 @@ using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Proxy;
+using DaprDynamo.Portal.Restarts;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Docs;
 using DaprDynamo.ServiceDefaults.Guard;
@@ -157,6 +158,7 @@ public static class PortalHost
         services.AddHostedService(provider => provider.GetRequiredService<SnapshotPublisher>());
         services.AddHostedService<ClusterPoller>();
         services.AddHostedService<SafetyPoller>();
+        services.AddRollingRestart();
         services.AddSingleton<RingChangeStarter>();
         services.AddSingleton<RingChangeTracker>();
         services.AddHostedService(provider => provider.GetRequiredService<RingChangeTracker>());

@@ -36,7 +36,7 @@ internal sealed class LocalPortal : IAsyncDisposable
         // An ephemeral cluster must leave no files, so the audit log goes to a temporary folder.
         var temporary = options.DataDirectory is null ? Directory.CreateTempSubdirectory("daprdynamo-portal-") : null;
         LocalPortal? portal = null;
-        var starter = new NodeStarter(nodes);
+        var starter = new NodeStarter(nodes, options);
         try
         {
             portal = new LocalPortal(

@@ -6,13 +6,15 @@ using DaprDynamo.Portal.Nodes;
 namespace DaprDynamo.LocalCluster.Portal;
 
 /// <summary>Lets the portal add nodes to the local cluster, stop them and start them again.</summary>
-internal sealed class NodeStarter(LocalNodeManager nodes) : INodeStarter, INodeSwitch
+internal sealed class NodeStarter(LocalNodeManager nodes, LocalClusterOptions options) : INodeStarter, INodeSwitch
 {
     public IReadOnlyList<string> RunningNodeIdsAndAddresses => [.. nodes.Running.Select(node => $"{node.Id}={node.Address}")];
 
     public string NextId => LocalClusterOptions.NodeIdOf(nodes.NextFreeNodeNumber ?? LocalClusterOptions.MaxNodes);
 
     public IReadOnlyList<string> Stopped => [.. nodes.Stopped.Select(entry => entry.Id)];
+
+    public bool LosesDataOnStop => options.DataDirectory is null;
 
     public async Task<string> StartAsync(string? zone, CancellationToken cancellationToken)
     {

@@ -42,7 +42,7 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Portal"] =
         [
-            "Configuration", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Hubs",
+            "Configuration", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Restarts", "Hubs",
             "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.LocalCluster"] =

@@ -1,0 +1,72 @@
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Nodes;
+
+namespace DaprDynamo.Portal.Restarts;
+
+/// <summary>
+/// Queries the node whose turn it is in a rolling restart. It calls the node itself, because the portal's polled state can be several
+/// seconds old. Not thread-safe.
+/// </summary>
+internal sealed class RestartProbe(DaprDynamoAdminClient admin, LiveCluster cluster, INodeSwitch? local = null)
+{
+    // The process run ID comes with a node's events. Remembering the position avoids downloading the same events with every query.
+    private (string NodeId, long After) _eventPosition = ("", 0);
+
+    internal async Task<NodeObservation> ObserveAsync(NodeRestart node, CancellationToken cancellationToken)
+    {
+        if (RestartRules.HasDeparted(node.NodeId, cluster.Current))
+        {
+            return new NodeObservation.Departed();
+        }
+
+        if (cluster.Current.Nodes.GetValueOrDefault(node.NodeId)?.Address is not { } address)
+        {
+            return new NodeObservation.Unreachable($"The address of {node.NodeId} is not known.");
+        }
+
+        try
+        {
+            var after = _eventPosition.NodeId == node.NodeId ? _eventPosition.After : 0;
+            var events = await admin.ReadEventsAsync(address, after, TimeSpan.Zero, cancellationToken);
+            _eventPosition = (events.NodeId, events.Next);
+            if (events.NodeId != node.NodeId)
+            {
+                return new NodeObservation.Unreachable($"{events.NodeId} responded at the address of {node.NodeId}.");
+            }
+
+            if (node.OldProcessRunId is null || node.OldProcessRunId == events.Session)
+            {
+                return new NodeObservation.NotRestarted(events.Session, await CheckStopAsync(address, cancellationToken));
+            }
+
+            var ownView = await admin.ReadMembersAsync(address, cancellationToken);
+            return new NodeObservation.Restarted(RestartRules.FindCatchUpReason(node.NodeId, ownView, cluster.Current));
+        }
+        catch (DaprDynamoException failure)
+        {
+            return new NodeObservation.Unreachable(failure.Message);
+        }
+    }
+
+    private async Task<SafetyResponse> CheckStopAsync(NodeAddress address, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (local is not { LosesDataOnStop: true })
+            {
+                return await admin.CheckStopOnlyAsync(address, cancellationToken);
+            }
+
+            // Stopping a node that keeps its data in memory is like erasing its disk, so both verdicts must be "safe".
+            var verdicts = await admin.CheckOkToStopAsync(address, cancellationToken);
+            return verdicts.LoseDisk.Verdict == SafetyVerdict.Safe ? verdicts.Stop : verdicts.LoseDisk;
+        }
+        catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
+        {
+            return RestartRules.JudgeByMemberList(await admin.ReadMembersAsync(address, cancellationToken), cluster.Current);
+        }
+    }
+}

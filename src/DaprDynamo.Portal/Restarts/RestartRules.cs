@@ -1,0 +1,123 @@
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.Live;
+
+namespace DaprDynamo.Portal.Restarts;
+
+/// <summary>
+/// The decisions of a rolling restart, without I/O. A node's stage follows from the latest observation, so it also moves backwards: the
+/// permission to stop is withdrawn if another node fails, and a restarted node that crashes is down again.
+/// </summary>
+internal static class RestartRules
+{
+    /// <summary>How long a node may be down or catching up before the operator is asked to investigate.</summary>
+    internal static readonly TimeSpan OverdueAfter = TimeSpan.FromMinutes(5);
+
+    /// <summary>How long a node may stay in one stage before the rolling restart ends, so that a forgotten one stops polling.</summary>
+    internal static readonly TimeSpan AbandonAfter = TimeSpan.FromDays(1);
+
+    /// <summary>Applies an observation to the node whose turn it is.</summary>
+    internal static NodeRestart Advance(NodeRestart node, NodeObservation observation, DateTimeOffset now)
+    {
+        var cleared = node with { Reason = "", CanAcceptRisk = false };
+        var next = observation switch
+        {
+            NodeObservation.NotRestarted running => ApplyStopCheck(cleared with { OldProcessRunId = running.ProcessRunId }, running.Safety),
+            NodeObservation.Unreachable down => cleared with { Stage = RestartStage.Down, Reason = down.Error },
+            NodeObservation.Restarted { CatchUpReason: { } reason } => cleared with { Stage = RestartStage.CatchingUp, Reason = reason },
+            NodeObservation.Restarted => cleared with { Stage = RestartStage.Done },
+            _ => cleared with { Stage = RestartStage.Skipped, Reason = "It is no longer a member of the cluster." },
+        };
+        var since = next.Stage == node.Stage ? node.StageSince : now;
+        var isOutOfService = next.Stage is RestartStage.Down or RestartStage.CatchingUp;
+        return next with { StageSince = since, IsOverdue = isOutOfService && now - since >= OverdueAfter };
+    }
+
+    /// <summary>Decides whether a rolling restart that is in progress must end now.</summary>
+    /// <returns>The outcome; null if it continues.</returns>
+    internal static RestartOutcome? FindOutcome(RollingRestart restart, DateTimeOffset now) => restart.CurrentNode switch
+    {
+        null => RestartOutcome.Done,
+        var node when now - node.StageSince >= AbandonAfter => RestartOutcome.TimedOut,
+        _ => null,
+    };
+
+    /// <summary>Returns whether the member list says that a node has left or was removed.</summary>
+    /// <remarks>A node that is missing from the list does not count, because the list can come from a node that has just started.</remarks>
+    internal static bool HasDeparted(string nodeId, ClusterSnapshot cluster) =>
+        cluster.Members?.Members.Any(member => member.NodeId == nodeId && !member.IsPresent()) == true;
+
+    /// <summary>Decides whether a restarted node has caught up.</summary>
+    /// <param name="nodeId">The node's ID.</param>
+    /// <param name="ownView">The member list that the node itself has just returned.</param>
+    /// <param name="cluster">The portal's view, which includes the hints that the other nodes hold.</param>
+    /// <returns>What the node still lacks; null if it has caught up.</returns>
+    internal static string? FindCatchUpReason(string nodeId, MembersResponse ownView, ClusterSnapshot cluster)
+    {
+        if ((ownView.Trouble ?? ownView.NotReadyReason) is { } reason)
+        {
+            return reason;
+        }
+
+        if (!ownView.Members.Any(member => member.IsSelf && IsServing(member)))
+        {
+            return $"{nodeId} is not ready yet.";
+        }
+
+        // Ignore the hints of unreachable nodes. Their counts are out of date, and they cannot deliver the hints anyway.
+        var hintCount = cluster.Nodes.Values.Where(peer => peer.Feed == FeedState.Live)
+            .Sum(peer => peer.Stats?.Hints.Pending.GetValueOrDefault(nodeId) ?? 0);
+        if (hintCount > 0)
+        {
+            return FormattableString.Invariant($"Missed writes (hints) that other nodes must still deliver: {hintCount:N0}.");
+        }
+
+        var member = cluster.Members?.Members.FirstOrDefault(member => member.NodeId == nodeId);
+        return member?.IsResponsive(cluster.Nodes.GetValueOrDefault(nodeId)) == true
+            ? null
+            : $"The portal or another node still considers {nodeId} unreachable.";
+    }
+
+    /// <summary>
+    /// Replaces the stop check for a node of a release that has none, with the rule for manual upgrades: every member must be up and ready.
+    /// </summary>
+    /// <param name="ownView">The member list that the node has just returned.</param>
+    /// <param name="cluster">The portal's view, which supplies the quorums and says which nodes respond to the portal.</param>
+    internal static SafetyResponse JudgeByMemberList(MembersResponse ownView, ClusterSnapshot cluster)
+    {
+        var members = ownView.Members.Where(member => member.IsPresent()).ToList();
+        List<string> reasons =
+        [
+            .. members.Where(member => !IsServing(member) || !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)))
+                .Select(member => $"{member.NodeId} is not ready."),
+        ];
+        if (reasons.Count > 0 || ownView.Trouble is not null || cluster.Ring is not { } ring)
+        {
+            return CreateVerdict(SafetyVerdict.Unsafe, reasons.Count > 0 ? reasons : [ownView.Trouble ?? "The ring is not known yet."]);
+        }
+
+        var replicas = Math.Min(ring.Replicas, members.Count);
+        var needed = Math.Max((replicas / 2) + 1, Math.Max(ring.ReadQuorum, ring.WriteQuorum));
+        return replicas > needed
+            ? CreateVerdict(SafetyVerdict.Safe, ["This node's release has no stop check, but all members are up and ready."])
+            : CreateVerdict(SafetyVerdict.Unsafe, ["Too few replicas would remain for a quorum."]) with { NeedsMoreNodes = true };
+    }
+
+    private static NodeRestart ApplyStopCheck(NodeRestart node, SafetyResponse safety)
+    {
+        // An ordinary "unsafe" cannot be overridden, because it passes once the other nodes have recovered.
+        var canAcceptRisk = safety.Verdict == SafetyVerdict.Unknown || safety.NeedsMoreNodes;
+        var mayStop = safety.Verdict == SafetyVerdict.Safe || (canAcceptRisk && node.IsRiskAccepted);
+        return node with
+        {
+            Stage = mayStop ? RestartStage.MayStop : RestartStage.Blocked,
+            Reason = string.Join(' ', safety.Reasons),
+            CanAcceptRisk = canAcceptRisk,
+        };
+    }
+
+    private static bool IsServing(MemberResponse member) =>
+        member is { State: MemberState.Ready, Phase: ChangePhase.None, IsReady: not false };
+
+    private static SafetyResponse CreateVerdict(SafetyVerdict verdict, IReadOnlyList<string> reasons) =>
+        new() { Verdict = verdict, PartitionsAtRisk = [], Reasons = reasons };
+}

@@ -1,0 +1,10 @@
+namespace DaprDynamo.Portal.Restarts;
+
+/// <summary>Registers the services of the guided rolling restart.</summary>
+internal static class RestartSetup
+{
+    internal static IServiceCollection AddRollingRestart(this IServiceCollection services) => services
+        .AddSingleton<RestartGuide>()
+        .AddSingleton<RestartProbe>()
+        .AddHostedService<RestartDriver>();
+}
