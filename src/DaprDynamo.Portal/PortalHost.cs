@@ -7,7 +7,9 @@ using DaprDynamo.Portal.Components;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Components.Pages.Api;
 using DaprDynamo.Portal.Components.Pages.Cluster;
+using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Configuration;
@@ -171,6 +173,8 @@ public static class PortalHost
         services.AddScoped<PageVisibility>();
         services.AddScoped<CircuitHandler, CircuitConnectionHandler>();
         services.AddSingleton<PortalSearch>();
+        services.AddSingleton<MetricsViewCache>();
+        services.AddSingleton<TimelineCache>();
         services.AddProxy();
         services.AddApiDocs("DaprDynamo portal", Version, KeyApiDescription.PortalOperations);
         services.AddRazorComponents().AddInteractiveServerComponents()

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Playwright;
 using Xunit;
 
@@ -13,16 +14,17 @@ public sealed class MetricsPageTests(PortalFixture portal)
         await portal.CreateAsync($"metrics-{Guid.NewGuid():n}", 1);
         await using var tab = await portal.OpenAsync("/charts");
         var requests = tab.Page.GetByRole(AriaRole.Slider, new() { Name = "Requests", Exact = true });
-        await HoverUntilValueShownAsync(tab, requests);
+        await HoverUntilCrosshairShownAsync(tab, requests);
         Assert.All(await tab.Page.Locator(".pointed").AllTextContentsAsync(), value => Assert.NotEmpty(value));
         await Assertions.Expect(tab.Page.GetByText("· traces")).ToHaveCountAsync(1);
 
+        await Assertions.Expect(tab.Page.Locator(".legend").First).ToContainTextAsync("create");
         await requests.FocusAsync();
         await tab.Page.Keyboard.PressAsync("End");
         await Assertions.Expect(requests)
-            .ToHaveAttributeAsync("aria-valuetext", new System.Text.RegularExpressions.Regex(@"^\d\d:\d\d:\d\d: get "));
+            .ToHaveAttributeAsync("aria-valuetext", new System.Text.RegularExpressions.Regex(@"^\d\d:\d\d:\d\d: .*create "));
 
-        await requests.ClickAsync(new() { Position = new() { X = 300, Y = 40 } });
+        await requests.ClickAsync(new() { Position = new() { X = 300, Y = 20 } });
         await tab.ExpectUrlAsync(@"/traces\?from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z");
         tab.AssertNoErrors();
     }
@@ -39,7 +41,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
 
         // Dragging across a chart zooms to the selected time range.
         var latency = tab.Page.GetByRole(AriaRole.Slider, new() { Name = "Latency" });
-        await HoverUntilValueShownAsync(tab, latency);
+        await HoverUntilCrosshairShownAsync(tab, latency);
         var box = (await latency.BoundingBoxAsync())!;
         await tab.Page.Mouse.MoveAsync(box.X + (box.Width / 4), box.Y + 10);
         await tab.Page.Mouse.DownAsync();
@@ -53,19 +55,39 @@ public sealed class MetricsPageTests(PortalFixture portal)
         tab.AssertNoErrors();
     }
 
+    [Fact]
+    public async Task Keyboard_opens_the_failed_traces_of_a_point_in_the_browser_zone()
+    {
+        await using var tab = await portal.OpenAsync("/charts?node=node-1&operation=create");
+        var session = await tab.Page.Context.NewCDPSessionAsync(tab.Page);
+        await session.SendAsync("Emulation.setTimezoneOverride", new() { ["timezoneId"] = "Asia/Kolkata" });
+        var errors = tab.Page.GetByRole(AriaRole.Slider, new() { Name = "Errors by status" });
+        await HoverUntilCrosshairShownAsync(tab, errors);
+        await tab.Page.Mouse.MoveAsync(0, 0);
+        await errors.PressAsync("Home");
+        var shown = await tab.Page.Locator("[data-pointed] .moment").EvaluateAsync<string[]>(
+            "link => [link.textContent, new URL(link.href).searchParams.get('from')]");
+        var from = DateTimeOffset.Parse(shown[1], CultureInfo.InvariantCulture).ToOffset(TimeSpan.FromHours(5.5));
+        Assert.StartsWith(from.ToString("HH:mm:ss", CultureInfo.InvariantCulture), shown[0], StringComparison.Ordinal);
+
+        await errors.PressAsync("Enter");
+        await tab.ExpectUrlAsync(@"/traces\?node=node-1&operation=create&from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z&failures=1");
+        tab.AssertNoErrors();
+    }
+
     /// <summary>
-    /// Moves the pointer over a chart until a value is shown, because the chart's script attaches shortly after the page loads.
+    /// Moves the pointer over a chart until the crosshair is shown, because the chart's script attaches shortly after the page loads.
     /// </summary>
-    private static Task HoverUntilValueShownAsync(Tab tab, ILocator chart)
+    private static Task HoverUntilCrosshairShownAsync(Tab tab, ILocator chart)
     {
         var x = 300;
         return Poll.UntilAsync(
             async () =>
             {
                 x = x == 300 ? 301 : 300;
-                await chart.HoverAsync(new() { Position = new() { X = x, Y = 40 } });
-                return await tab.Page.Locator(".pointed").First.IsVisibleAsync();
+                await chart.HoverAsync(new() { Position = new() { X = x, Y = 20 } });
+                return await tab.Page.Locator(".crosshair").First.IsVisibleAsync();
             },
-            () => "No value is shown.");
+            () => "No crosshair is shown.");
     }
 }

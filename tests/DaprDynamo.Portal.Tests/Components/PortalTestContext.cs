@@ -2,7 +2,9 @@ using Bunit;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Components.Layout;
+using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Configuration;
@@ -56,6 +58,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton(health);
         Services.AddSingleton<PageVisibility>();
         Services.AddSingleton<PortalSearch>();
+        Services.AddSingleton<MetricsViewCache>();
+        Services.AddSingleton<TimelineCache>();
         Services.AddSingleton(new DaprDynamoAdminClient(Nodes));
         Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, NullLogger<FailoverHandler>.Instance));
         Services.AddSingleton<KeyService>();

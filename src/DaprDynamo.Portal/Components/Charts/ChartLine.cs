@@ -11,14 +11,17 @@ public sealed record ChartLine(string Name, IReadOnlyList<double?> Values)
     /// <summary>The width and height of the paths' SVG coordinate system. Charts scale it to the available space.</summary>
     internal const int ViewBoxSize = 1000;
 
+    /// <summary>The appearance; null to choose it by the position in the chart.</summary>
+    public SeriesStyle? Style { get; init; }
+
     /// <summary>The last value; null if it is missing.</summary>
     public double? Last => Values.Count == 0 ? null : Values[^1];
 
     /// <summary>Whether all values are missing or zero.</summary>
     public bool IsEmptyOrZero => Values.All(static value => value is null or 0);
 
-    /// <summary>Returns whether another series has the same name and values.</summary>
-    internal bool HasSameData(ChartLine other) => Name == other.Name && Values.SequenceEqual(other.Values);
+    /// <summary>Returns whether another series has the same name, style and values.</summary>
+    internal bool HasSameData(ChartLine other) => Name == other.Name && Style == other.Style && Values.SequenceEqual(other.Values);
 
     /// <summary>Returns the series as an SVG path, with gaps for missing data. An isolated value becomes a short dash.</summary>
     internal string ToSvgLinePath(ChartScale scale) => BuildPath(scale, static (path, run, scale) =>

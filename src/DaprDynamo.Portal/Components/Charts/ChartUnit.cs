@@ -16,6 +16,9 @@ public enum ChartUnit
 
     /// <summary>Bytes.</summary>
     Bytes,
+
+    /// <summary>A percentage, where 100 is the whole.</summary>
+    Percent,
 }
 
 /// <summary>Formats chart values for display.</summary>
@@ -28,6 +31,7 @@ public static class ChartUnits
         (ChartUnit.Milliseconds, { } ms) => DisplayFormat.Milliseconds(ms),
         (ChartUnit.Bytes, { } bytes) => DisplayFormat.Size(bytes),
         (ChartUnit.PerSecond, { } rate) => DisplayFormat.Rounded(rate) + "/s",
+        (ChartUnit.Percent, { } percent) => DisplayFormat.Rounded(percent) + " %",
         (_, { } count) => DisplayFormat.Rounded(count),
     };
 }

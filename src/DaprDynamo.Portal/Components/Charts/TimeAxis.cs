@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Portal.Components.Shared;
 
 namespace DaprDynamo.Portal.Components.Charts;
 
@@ -27,13 +28,28 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
     /// <summary>The total duration of the axis.</summary>
     public TimeSpan Length => Step * Count;
 
-    /// <summary>Formats a time for display, in the portal's time zone.</summary>
-    public string Format(DateTimeOffset at) =>
-        at.ToLocalTime().ToString(Length > TimeSpan.FromDays(1) ? "d MMM HH:mm" : "HH:mm:ss", CultureInfo.InvariantCulture);
+    /// <summary>The end of the last step.</summary>
+    public DateTimeOffset End => Start + Length;
+
+    /// <summary>
+    /// Formats a time for display. The text has a date if the axis is longer than half a day. It has the UTC offset if the clocks change
+    /// within the axis, because the same time of day can then occur twice.
+    /// </summary>
+    public string Format(DateTimeOffset at, BrowserZone zone)
+    {
+        ArgumentNullException.ThrowIfNull(zone);
+        var date = Length > TimeSpan.FromHours(12) ? "MMM d, " : "";
+        var offset = zone.OffsetAt(Start) == zone.OffsetAt(End) ? "" : " 'UTC'zzz";
+        return zone.Format(at, $"{date}HH:mm:ss{offset}");
+    }
+
+    /// <summary>Returns a time's position, from 0 at the first step to 1 at the last. Times outside the axis are clamped.</summary>
+    public double PositionOf(DateTimeOffset at) => Math.Clamp((at - Start) / Step / Math.Max(1, Count - 1), 0, 1);
 
     /// <summary>Returns the tick labels and their positions, from 0 at the first step to 1 at the last.</summary>
-    public IReadOnlyList<(double Position, string Text)> Ticks()
+    public IReadOnlyList<(double Position, string Text)> Ticks(BrowserZone zone)
     {
+        ArgumentNullException.ThrowIfNull(zone);
         var duration = Step * (Count - 1);
         if (duration <= TimeSpan.Zero)
         {
@@ -41,7 +57,7 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
         }
 
         var interval = TickIntervals.FirstOrDefault(span => duration / span <= MaxTicks, TickIntervals[^1]);
-        return EndsNow ? RelativeTicks(duration, interval) : AbsoluteTicks(duration, interval);
+        return EndsNow ? RelativeTicks(duration, interval) : AbsoluteTicks(duration, interval, zone);
     }
 
     private static List<(double Position, string Text)> RelativeTicks(TimeSpan duration, TimeSpan interval)
@@ -55,20 +71,27 @@ public sealed record TimeAxis(DateTimeOffset Start, TimeSpan Step, int Count, bo
         return ticks;
     }
 
-    private List<(double Position, string Text)> AbsoluteTicks(TimeSpan duration, TimeSpan interval)
+    private List<(double Position, string Text)> AbsoluteTicks(TimeSpan duration, TimeSpan interval, BrowserZone zone)
     {
         var ticks = new List<(double Position, string Text)>();
-        var start = Start.ToLocalTime();
         var format = interval switch
         {
             { TotalMinutes: < 1 } => "HH:mm:ss",
             { TotalDays: < 1 } => "HH:mm",
-            _ => "d MMM",
+            _ => "MMM d",
         };
-        for (var offset =
-            new TimeSpan((interval.Ticks - (start.Ticks % interval.Ticks)) % interval.Ticks); offset <= duration; offset += interval)
+
+        // Ticks are at round local times. A daylight saving change shifts those times, so each UTC offset gets its own run of ticks.
+        foreach (var utcOffset in new[] { zone.OffsetAt(Start), zone.OffsetAt(Start + duration) }.Distinct())
         {
-            ticks.Add((offset / duration, (start + offset).ToString(format, CultureInfo.InvariantCulture)));
+            var sinceRoundTime = (Start.UtcTicks + utcOffset.Ticks) % interval.Ticks;
+            for (var elapsed = new TimeSpan((interval.Ticks - sinceRoundTime) % interval.Ticks); elapsed <= duration; elapsed += interval)
+            {
+                if (zone.OffsetAt(Start + elapsed) == utcOffset)
+                {
+                    ticks.Add((elapsed / duration, zone.Format(Start + elapsed, format)));
+                }
+            }
         }
 
         return ticks;

@@ -1,5 +1,6 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Charts;
+using DaprDynamo.Portal.Components.Shared;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Charts;
@@ -57,11 +58,51 @@ public sealed class LineChartTests : PortalTestContext
         Assert.Equal(renderCount + 1, chart.RenderCount);
     }
 
+    [Fact]
+    public void Chart_outside_a_group_is_an_image_and_takes_no_focus()
+    {
+        var chart = Render<LineChart>(parameters => parameters
+            .Add(it => it.Title, "CPU").Add(it => it.Unit, ChartUnit.Percent).Add(it => it.Lines, [new("used", [1, 2])])
+            .Add(it => it.Times, TimesFrom(Start)));
+        Assert.Equal("CPU: used 2 %. Maximum: 2 %.", chart.Find(".plot[role=img]:not([tabindex])").GetAttribute("aria-label"));
+    }
+
+    [Fact]
+    public void Close_markers_share_one_flag_with_the_worst_severity_and_a_bounded_text()
+    {
+        var markers = Enumerable.Range(0, 10).Select(index => new ChartMarker(Start, index == 9 ? Tone.Bad : Tone.Good, "Event."));
+        var chart = RenderChart([new("get", [1, 2])], new([.. markers, new(Start.AddDays(-1), Tone.Bad, "Too early.")], []));
+        Assert.Equal("Bad", Assert.Single(chart.FindAll(".marker")).GetAttribute("data-tone"));
+        Assert.Equal(
+            [.. Enumerable.Repeat("03:00:00 Event.", 6), "And 4 more. The Events page lists all events."],
+            chart.FindAll(".marker-text p").Select(line => line.TextContent));
+    }
+
+    [Fact]
+    public void Thousands_of_markers_are_drawn_as_at_most_eleven_flags()
+    {
+        var markers = Enumerable.Range(0, 5000).Select(second => new ChartMarker(Start.AddSeconds(second), Tone.Bad, "Event."));
+        var clusters = new ChartAnnotations([.. markers], []).ClusterMarkers(new(Start, TimeSpan.FromSeconds(50), 100, EndsNow: false));
+        Assert.InRange(clusters.Count, 10, 11);
+        Assert.Equal(5000, clusters.Sum(cluster => cluster.Markers.Count));
+    }
+
+    [Fact]
+    public void Every_step_that_overlaps_a_gap_is_incomplete()
+    {
+        (int From, int To)[] seconds = [(-100, 1), (11, 12), (14, 20), (46, 900), (-20, -10)];
+        var gaps = seconds.Select(gap => new ChartGap(Start.AddSeconds(gap.From), Start.AddSeconds(gap.To)));
+        var annotations = new ChartAnnotations([], [.. gaps]);
+        Assert.Equal([(0, 0), (2, 3), (9, 9)], annotations.FindIncompleteSteps(new(Start, TimeSpan.FromSeconds(5), 10, EndsNow: false)));
+    }
+
     private static TimeAxis TimesFrom(DateTimeOffset start) => new(start, TimeSpan.FromSeconds(5), 2, EndsNow: true);
 
-    private IRenderedComponent<LineChart> RenderChart(ChartLine[] lines) => Render<LineChart>(parameters => parameters
-        .Add(it => it.Title, "Requests")
-        .Add(it => it.Unit, ChartUnit.PerSecond)
-        .Add(it => it.Lines, lines)
-        .Add(it => it.Times, TimesFrom(Start)));
+    private IRenderedComponent<LineChart> RenderChart(ChartLine[] lines, ChartAnnotations? annotations = null) =>
+        Render<LineChart>(parameters => parameters
+            .AddCascadingValue(annotations ?? ChartAnnotations.None)
+            .Add(it => it.Title, "Requests")
+            .Add(it => it.Unit, ChartUnit.PerSecond)
+            .Add(it => it.Lines, lines)
+            .Add(it => it.Times, TimesFrom(Start)));
 }

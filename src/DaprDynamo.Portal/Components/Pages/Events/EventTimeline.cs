@@ -56,10 +56,15 @@ public sealed class EventTimeline
     // How long after a ring change has finished further reports still count as part of it. Nodes learn of its steps at different times.
     private static readonly TimeSpan LateRingChangeReportWindow = TimeSpan.FromSeconds(10);
 
+    // An outage or a hint backlog that had ended this long before a new report is a separate event. The timeline spans a day, so without
+    // this limit it would merge unrelated incidents.
+    private static readonly TimeSpan NewIncidentAfter = TimeSpan.FromMinutes(5);
+
     private readonly List<TimelineEvent> _events = [];
     private readonly Dictionary<string, (int Index, string? Verb)> _ringChangesByNode = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _lastChangeFinishedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Index, HashSet<string> Reporters)> _outages = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _recoveringNodeIds = new(StringComparer.Ordinal);
     private readonly Dictionary<(string HolderId, string OwnerId), (int Index, long Peak)> _hintBacklogEvents = [];
 
     private EventTimeline()
@@ -163,6 +168,11 @@ public sealed class EventTimeline
     /// <summary>Merges a failure detector report into the node's outage, which ends when no reporter suspects the node any more.</summary>
     private void AddHealthReport(ClusterEvent clusterEvent, HealthEvent health)
     {
+        if (health.IsSuspect)
+        {
+            FinishStaleOutage(health);
+        }
+
         if (!_outages.TryGetValue(health.NodeId, out var outage))
         {
             if (!health.IsSuspect)
@@ -180,10 +190,12 @@ public sealed class EventTimeline
         if (health.IsSuspect)
         {
             reporters.Add(clusterEvent.NodeId);
+            _recoveringNodeIds.Remove(health.NodeId);
         }
         else
         {
             reporters.Remove(clusterEvent.NodeId);
+            _recoveringNodeIds.Add(health.NodeId);
         }
 
         var isFinished = reporters.Count == 0;
@@ -192,7 +204,7 @@ public sealed class EventTimeline
             UpdatedAt = health.At,
             Tone = isFinished ? Tone.Good : Tone.Bad,
             Message = isFinished
-                ? $"{health.NodeId} is reachable again after {DisplayFormat.Duration((health.At - _events[index].StartedAt).TotalSeconds)}."
+                ? DescribeRecovery(_events[index], health.At)
                 : $"{health.NodeId} is not responding to {string.Join(", ", reporters.Order(NodePalette.NaturalOrder))}.",
             Steps = [.. _events[index].Steps, (health.At, EventMessage.Format(clusterEvent)!)],
         };
@@ -203,13 +215,36 @@ public sealed class EventTimeline
     }
 
     /// <summary>
-    /// Records the number of hints that one node holds for another. The number changes constantly, so each pair of nodes has one timeline
+    /// Finishes an outage whose last report was a recovery long before a new suspicion. A reporter that restarts never withdraws its
+    /// suspicion, so the outage would otherwise stay open and absorb all later ones.
+    /// </summary>
+    private void FinishStaleOutage(HealthEvent suspicion)
+    {
+        if (!_recoveringNodeIds.Contains(suspicion.NodeId) || !_outages.TryGetValue(suspicion.NodeId, out var outage))
+        {
+            return;
+        }
+
+        var existing = _events[outage.Index];
+        if (suspicion.At - existing.UpdatedAt > NewIncidentAfter)
+        {
+            _events[outage.Index] = existing with { Tone = Tone.Good, Message = DescribeRecovery(existing, existing.UpdatedAt) };
+            _outages.Remove(suspicion.NodeId);
+        }
+    }
+
+    private static string DescribeRecovery(TimelineEvent outage, DateTimeOffset at) =>
+        $"{outage.NodeId} is reachable again after {DisplayFormat.Duration((at - outage.StartedAt).TotalSeconds)}.";
+
+    /// <summary>
+    /// Records the number of hints that one node holds for another. The number changes constantly, so each backlog has one timeline
     /// event that is updated in place.
     /// </summary>
     private void AddOrUpdateHintCountEvent(ClusterEvent clusterEvent, HintsEvent hints)
     {
         var pair = (clusterEvent.NodeId, hints.OwnerId);
-        if (!_hintBacklogEvents.TryGetValue(pair, out var line))
+        var hasBacklog = _hintBacklogEvents.TryGetValue(pair, out var line);
+        if (!hasBacklog || (_events[line.Index].Tone == Tone.Good && hints.At - _events[line.Index].UpdatedAt > NewIncidentAfter))
         {
             line = (_events.Count, 0);
             _events.Add(CreateEvent(clusterEvent, EventKind.Hints, hints.OwnerId) with { HintHolderId = clusterEvent.NodeId });

@@ -1,61 +1,66 @@
-using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Charts;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Metrics;
 
-/// <summary>The data series and totals that the metrics page shows for a time range.</summary>
+/// <summary>The data series that the metrics page shows for a time range.</summary>
 public sealed class MetricsCharts
 {
-    private readonly List<ActivityStep> _steps;
-
-    /// <summary>Computes the series from an activity window.</summary>
-    /// <param name="window">The nodes' activity in the range.</param>
-    /// <param name="verb">The verb to which requests are restricted; null for all verbs.</param>
-    /// <param name="endsNow">Whether the range ends at the current time.</param>
-    public MetricsCharts(ActivityWindow window, string? verb, bool endsNow)
+    /// <summary>Computes the series.</summary>
+    /// <param name="steps">The activity in the range, restricted to the selected node and operation.</param>
+    /// <param name="operations">The names of the operations that get a series.</param>
+    /// <param name="errors">The errors in the range. Each of their statuses and sources gets a series.</param>
+    internal MetricsCharts(List<ActivityStep> steps, IReadOnlyList<string> operations, ErrorTotals errors)
     {
-        ArgumentNullException.ThrowIfNull(window);
-        _steps = [.. window.Steps.Select(step => FilterByVerb(step, verb))];
-        TimeAxis = new TimeAxis(_steps.Count == 0 ? default : _steps[0].At, MetricsRange.StepOf(window), _steps.Count, endsNow);
-        TotalActivity = new ActivityStep(TimeAxis.Start,
-            [.. _steps.SelectMany(step => step.Nodes).GroupBy(node => node.NodeId, StringComparer.Ordinal).Select(NodeStep.Merge)]);
-        var verbs = verb is null ? RequestVerbs.All : [verb];
-        var latencies = _steps.ConvertAll(step => step.Latencies);
-        RequestRateLines = [.. verbs.Select(verb => CreateRateLine(verb, counters => OperationCountersOf(counters, verb).Count))];
+        // The portal reports only its errors. Without this filter, a step in which no node reported would show as zero and not as a gap.
+        var nodeSteps = steps.ConvertAll(step => step with { Nodes = [.. step.Nodes.Where(node => !node.IsPortal)] });
+        var latencies = steps.ConvertAll(step => step.Latencies);
+        Requests = [.. operations.Select(operation => CreateRequestLine(steps, operation))];
         Latencies =
         [
             new("p50", latencies.ConvertAll(all => all.PercentileMs(0.50))),
             new("p95", latencies.ConvertAll(all => all.PercentileMs(0.95))),
             new("p99", latencies.ConvertAll(all => all.PercentileMs(0.99))),
         ];
-        Failures = [.. verbs.Select(verb => CreateRateLine(verb, counters => OperationCountersOf(counters, verb).Failures))];
+        ErrorsByStatus = [.. errors.Statuses.Select(status => CreateStatusLine(steps, status))];
+        ErrorsBySource = [.. errors.Sources.Select(source => CreateSourceLine(steps, source.SourceId))];
         Siblings = [CreateRateLine("reads", counters => counters.ReadsWithSiblings)];
-        ReroutedRequests = [CreateRateLine(
-            "forwarded writes", counters => counters.Forwards), CreateRateLine("hedged requests", counters => counters.Hedges),
-            CreateRateLine("fallback writes", counters => counters.FallbackWrites)];
-        Repairs = [.. new[] { ("read repair", "read"), ("handoff", "handoff"), ("anti-entropy", "exchange") }
-            .Select(cause => CreateRateLine(cause.Item1, counters => counters.Repairs.GetValueOrDefault(cause.Item2)))];
+        ReroutedRequests =
+        [
+            CreateRateLine("forwarded writes", counters => counters.Forwards),
+            CreateRateLine("hedged requests", counters => counters.Hedges),
+            CreateRateLine("fallback writes", counters => counters.FallbackWrites),
+        ];
+        Repairs =
+        [
+            CreateRateLine("read repair", counters => counters.Repairs.GetValueOrDefault("read")),
+            CreateRateLine("handoff", counters => counters.Repairs.GetValueOrDefault("handoff")),
+            CreateRateLine("anti-entropy", counters => counters.Repairs.GetValueOrDefault("exchange")),
+        ];
         Hints = [CreateGaugeLine("pending", gauges => gauges.HintsPending)];
-        KeyAndTombstoneCounts =
-            [CreateGaugeLine("keys", gauges => gauges.LiveKeys), CreateGaugeLine("tombstones", gauges => gauges.Tombstones)];
-        StoreSizeLines = [CreateGaugeLine("size", gauges => gauges.SizeBytes)];
+        KeyCopies = [CreateGaugeLine("live", gauges => gauges.LiveKeys), CreateGaugeLine("tombstones", gauges => gauges.Tombstones)];
+        StoreSize = [CreateGaugeLine("size", gauges => gauges.SizeBytes)];
+        OpenWatches = [CreateGaugeLine("open", gauges => gauges.OpenWatches)];
+        HasNoReplicationActivity = new[] { Siblings, ReroutedRequests, Repairs, Hints }.All(lines => lines.All(line => line.IsEmptyOrZero));
+
+        ChartLine CreateRateLine(string name, Func<ActivityCounters, long> count) =>
+            new(name, nodeSteps.ConvertAll(step => step.PerSecond(count)));
+
+        ChartLine CreateGaugeLine(string name, Func<ActivityGauges, long> gauge) =>
+            new(name, nodeSteps.ConvertAll(step => step.SumGauge(gauge)));
     }
 
-    /// <summary>The time axis that all series share.</summary>
-    public TimeAxis TimeAxis { get; }
-
-    /// <summary>The total activity over the whole displayed time range, represented as a single time step.</summary>
-    public ActivityStep TotalActivity { get; }
-
-    /// <summary>Requests per second, by verb.</summary>
-    public IReadOnlyList<ChartLine> RequestRateLines { get; }
+    /// <summary>Requests per second, by operation.</summary>
+    public IReadOnlyList<ChartLine> Requests { get; }
 
     /// <summary>The 50th, 95th and 99th latency percentiles, in milliseconds.</summary>
     public IReadOnlyList<ChartLine> Latencies { get; }
 
-    /// <summary>Failures per second, by verb.</summary>
-    public IReadOnlyList<ChartLine> Failures { get; }
+    /// <summary>The number of failed and rejected requests in each step, by HTTP status.</summary>
+    public IReadOnlyList<ChartLine> ErrorsByStatus { get; }
+
+    /// <summary>The number of failed and rejected requests in each step, by the node or portal that returned the error.</summary>
+    public IReadOnlyList<ChartLine> ErrorsBySource { get; }
 
     /// <summary>Reads per second that returned siblings.</summary>
     public IReadOnlyList<ChartLine> Siblings { get; }
@@ -69,25 +74,39 @@ public sealed class MetricsCharts
     /// <summary>The number of pending hints.</summary>
     public IReadOnlyList<ChartLine> Hints { get; }
 
-    /// <summary>The numbers of live keys and tombstones, summed over all replicas.</summary>
-    public IReadOnlyList<ChartLine> KeyAndTombstoneCounts { get; }
+    /// <summary>The numbers of live keys and tombstones, counted once per replica.</summary>
+    public IReadOnlyList<ChartLine> KeyCopies { get; }
 
     /// <summary>The total size of the stores, in bytes.</summary>
-    public IReadOnlyList<ChartLine> StoreSizeLines { get; }
+    public IReadOnlyList<ChartLine> StoreSize { get; }
+
+    /// <summary>The number of open streams and long polls.</summary>
+    public IReadOnlyList<ChartLine> OpenWatches { get; }
 
     /// <summary>Whether the range has no siblings, rerouted requests, repairs or hints.</summary>
-    public bool HasNoReplicationActivity =>
-        new[] { Siblings, ReroutedRequests, Repairs, Hints }.All(lines => lines.All(line => line.IsEmptyOrZero));
+    public bool HasNoReplicationActivity { get; }
 
-    private ChartLine CreateRateLine(string name, Func<ActivityCounters, long> count) =>
-        new(name, _steps.ConvertAll(step => step.PerSecond(count)));
+    private static ChartLine CreateRequestLine(List<ActivityStep> steps, string operation)
+    {
+        var rates = steps.ConvertAll(step => step.PerSecond(counters => counters.Operations.GetValueOrDefault(operation)?.Count ?? 0));
+        return new(operation, rates) { Style = SeriesStyle.OfOperation(operation) };
+    }
 
-    private ChartLine CreateGaugeLine(string name, Func<ActivityGauges, long> gauge) =>
-        new(name, _steps.ConvertAll(step => step.SumGauge(gauge)));
+    private static ChartLine CreateStatusLine(List<ActivityStep> steps, int status)
+    {
+        var counts = steps.ConvertAll(step => (double?)step.Sum(counters => ErrorTotals.CountByStatus(counters).GetValueOrDefault(status)));
+        return new(ErrorTotals.LabelOf(status), counts) { Style = SeriesStyle.OfHttpStatus(status) };
+    }
 
-    private static OperationCounters OperationCountersOf(ActivityCounters counters, string verb) =>
-        counters.Operations.GetValueOrDefault(verb, OperationCounters.None);
-
-    private static ActivityStep FilterByVerb(ActivityStep step, string? verb) =>
-        step with { Nodes = [.. step.Nodes.Select(node => node with { Counters = node.Counters.FilterByVerb(verb) })] };
+    private static ChartLine CreateSourceLine(List<ActivityStep> steps, string sourceId)
+    {
+        // A node that is missing from a step did not report, so its count is unknown. The portal always knows its own count.
+        var isPortal = sourceId == NodeStep.PortalId;
+        var counts = steps.ConvertAll<double?>(step => step.Nodes.FirstOrDefault(node => node.NodeId == sourceId) switch
+        {
+            { Counters: var counters } => counters.Failures + counters.Rejected,
+            null => isPortal && step.Nodes.Count > 0 ? 0 : null,
+        });
+        return new(MetricsQuery.LabelOfSource(sourceId), counts) { Style = isPortal ? SeriesStyle.Neutral : SeriesStyle.OfNode(sourceId) };
+    }
 }

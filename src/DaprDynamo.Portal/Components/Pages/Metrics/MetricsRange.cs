@@ -12,8 +12,14 @@ public enum MetricsSpan
     /// <summary>The last 15 minutes.</summary>
     QuarterHour,
 
-    /// <summary>The whole time since the portal's first sample.</summary>
-    All,
+    /// <summary>The last hour.</summary>
+    Hour,
+
+    /// <summary>The last six hours.</summary>
+    SixHours,
+
+    /// <summary>The last 24 hours.</summary>
+    Day,
 
     /// <summary>A fixed start and end time.</summary>
     Custom,
@@ -25,55 +31,63 @@ public enum MetricsSpan
 /// <param name="To">The end of a <see cref="MetricsSpan.Custom"/> range.</param>
 public sealed record MetricsRange(MetricsSpan Span, DateTimeOffset From = default, DateTimeOffset To = default)
 {
-    // The minimum number of time steps in a chart. Empty steps at the start are trimmed, so that the short history of a newly started
-    // portal fills the chart, but at least this many steps remain.
-    private const int MinChartTimeSteps = 24;
-
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
+
+    // Links from release 0.2.0 use this value for everything that the portal has recorded.
+    private const string AllQueryValue = "all";
+
+    /// <summary>The ranges that end now. The default range has no value in the query string.</summary>
+    public static IReadOnlyList<(MetricsSpan Span, string Label, string? QueryValue, TimeSpan Length)> Presets { get; } =
+    [
+        (MetricsSpan.FiveMinutes, "5 min", "5m", TimeSpan.FromMinutes(5)),
+        (MetricsSpan.QuarterHour, "15 min", null, TimeSpan.FromMinutes(15)),
+        (MetricsSpan.Hour, "1 h", "1h", TimeSpan.FromHours(1)),
+        (MetricsSpan.SixHours, "6 h", "6h", TimeSpan.FromHours(6)),
+        (MetricsSpan.Day, "24 h", "24h", TimeSpan.FromDays(1)),
+    ];
 
     /// <summary>Whether the range ends at the current time.</summary>
     public bool EndsNow => Span != MetricsSpan.Custom;
 
+    /// <summary>The duration of the range.</summary>
+    public TimeSpan Length => EndsNow ? Presets.First(preset => preset.Span == Span).Length : To - From;
+
+    /// <summary>How often open charts are updated. A long range costs more to read, and changes less visibly.</summary>
+    public TimeSpan UpdateInterval => Length > TimeSpan.FromHours(1) ? TimeSpan.FromMinutes(1) : ActivityLog.StepDuration;
+
     /// <summary>Parses the query parameters. Missing or invalid values select the last 15 minutes.</summary>
-    public static MetricsRange Of(string? range, string? from, string? to) =>
-        ParseTime(from) is { } begin && ParseTime(to) is { } end && begin < end ? new MetricsRange(MetricsSpan.Custom, begin, end)
-        : new MetricsRange(range switch { "5m" => MetricsSpan.FiveMinutes, "all" => MetricsSpan.All, _ => MetricsSpan.QuarterHour });
+    public static MetricsRange Of(string? range, string? from, string? to)
+    {
+        if (ParseTime(from) is { } begin && ParseTime(to) is { } end && begin < end)
+        {
+            return new(MetricsSpan.Custom, begin, end);
+        }
+
+        var presets = Presets.Where(preset => preset.QueryValue == range).Select(preset => preset.Span);
+        return new(range == AllQueryValue ? MetricsSpan.Day : presets.FirstOrDefault(MetricsSpan.QuarterHour));
+    }
 
     /// <summary>Converts the range to query parameters. Unneeded parameters have null values.</summary>
     public IReadOnlyDictionary<string, object?> ToQuery() => new Dictionary<string, object?>(StringComparer.Ordinal)
     {
-        ["range"] = Span switch { MetricsSpan.FiveMinutes => "5m", MetricsSpan.All => "all", _ => null },
-        ["from"] = EndsNow ? null : From.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture),
-        ["to"] = EndsNow ? null : To.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture),
+        ["range"] = Presets.FirstOrDefault(preset => preset.Span == Span).QueryValue,
+        ["from"] = EndsNow ? null : FormatForUrl(From),
+        ["to"] = EndsNow ? null : FormatForUrl(To),
     };
 
-    /// <summary>Reads the activity in this range. The incomplete current step is omitted, because its values would fluctuate.</summary>
-    /// <param name="activity">The activity log.</param>
-    /// <param name="nodeId">The node's ID; null for the whole cluster.</param>
-    /// <param name="now">The current time.</param>
-    public ActivityWindow Read(ActivityLog activity, string? nodeId, DateTimeOffset now)
+    /// <summary>Returns the part of the range that can have data. The bounds are equal if there is none.</summary>
+    /// <param name="end">The end of the last complete step. The step in progress is omitted, because its values would fluctuate.</param>
+    /// <param name="retention">How long the history is kept.</param>
+    public (DateTimeOffset From, DateTimeOffset To) GetBounds(DateTimeOffset end, TimeSpan retention)
     {
-        ArgumentNullException.ThrowIfNull(activity);
-        var (from, to) = Span switch
-        {
-            MetricsSpan.FiveMinutes => (now.AddMinutes(-5), now),
-            MetricsSpan.QuarterHour => (now - (ActivityLog.StepDuration * ActivityLog.MaxRetainedTimeSteps), now),
-            MetricsSpan.All => (DateTimeOffset.MinValue, now),
-            _ => (From, To < now ? To : now),
-        };
-        var window = from >= now - (ActivityLog.StepDuration * ActivityLog.MaxRetainedTimeSteps)
-            ? activity.Read(nodeId, now)
-            : activity.ReadAll(nodeId, now);
-        var length = StepOf(window);
-        var steps = window.Steps.Where(step => step.At + length > from && step.At < to && step.At + length <= now).ToList();
-        var leadingEmpty = steps.TakeWhile(step => step.Nodes.Count == 0).Count();
-        var skipped = Math.Min(leadingEmpty, Math.Max(0, steps.Count - MinChartTimeSteps));
-        return new ActivityWindow([.. steps.Skip(skipped)], window.LatestNodeSamples);
+        var (from, to) = EndsNow ? (end - Length, end) : (From, To);
+        return (Clamp(from), Clamp(to));
+
+        DateTimeOffset Clamp(DateTimeOffset at) => new(Math.Clamp(at.UtcTicks, (end - retention).UtcTicks, end.UtcTicks), TimeSpan.Zero);
     }
 
-    /// <summary>Returns the duration of one step of a window.</summary>
-    internal static TimeSpan StepOf(ActivityWindow window) =>
-        window.Steps.Count < 2 ? ActivityLog.StepDuration : window.Steps[1].At - window.Steps[0].At;
+    /// <summary>Formats a time for the <c>from</c> and <c>to</c> query parameters, in UTC.</summary>
+    internal static string FormatForUrl(DateTimeOffset at) => at.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 
     private static DateTimeOffset? ParseTime(string? text) =>
         DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment : null;

@@ -77,6 +77,31 @@ public sealed class EventTimelineTests
     }
 
     [Fact]
+    public void Outage_that_one_reporter_never_ends_does_not_absorb_the_next_one()
+    {
+        AddEvent("node-1", new HealthEvent("node-3", true) { At = Start });
+        AddEvent("node-2", new HealthEvent("node-3", true) { At = Start });
+        AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(9) });
+        AddEvent("node-1", new HealthEvent("node-3", true) { At = Start.AddHours(5) });
+        Assert.Equal(
+            ["node-3 is not responding to node-1.", "node-3 is reachable again after 9 s."],
+            EventTimeline.Of(_events).Select(entry => entry.Message));
+    }
+
+    [Fact]
+    public void Hint_backlogs_that_are_hours_apart_are_separate_events()
+    {
+        foreach (var (minute, pending) in new[] { (0, 30), (1, 0), (300, 2), (301, 0) })
+        {
+            AddEvent("node-1", new HintsEvent("node-3", pending) { At = Start.AddMinutes(minute) });
+        }
+
+        Assert.Equal(
+            ["node-1 delivered all hints to node-3 (peak backlog: 2).", "node-1 delivered all hints to node-3 (peak backlog: 30)."],
+            EventTimeline.Of(_events).Select(entry => entry.Message));
+    }
+
+    [Fact]
     public void Filter_survives_a_round_trip_through_the_URL()
     {
         AddEvent("node-2", new HintsEvent("node-3", 1) { At = Start });

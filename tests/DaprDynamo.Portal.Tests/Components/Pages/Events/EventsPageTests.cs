@@ -12,6 +12,8 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Events;
 
 public sealed class EventsPageTests : PortalTestContext
 {
+    private readonly DateTimeOffset _start = DateTimeOffset.UtcNow.AddHours(-23);
+
     public EventsPageTests() => Render<MudPopoverProvider>();
 
     [Fact]
@@ -19,6 +21,7 @@ public sealed class EventsPageTests : PortalTestContext
     {
         AddMemberEvent("node-6");
         var page = Render<EventsPage>();
+        page.WaitForElement(".event", TestTimeout.Current);
         await page.FindComponent<LiveList>().Instance.SetReadingAsync(isReading: true);
         AddMemberEvent("node-7");
         page.WaitForAssertion(
@@ -36,8 +39,38 @@ public sealed class EventsPageTests : PortalTestContext
         AddMemberEvent("node-6");
         Services.GetRequiredService<NavigationManager>().NavigateTo("/events?node=node-1&severity=problem");
         var page = Render<EventsPage>();
+        page.WaitForElement(".empty-state", TestTimeout.Current);
         Assert.Empty(page.FindAll(".event"));
         Assert.Equal("events", page.Find(".empty-state a").GetAttribute("href"));
+    }
+
+    [Theory]
+    [InlineData("NODE-7", "node-7")]
+    [InlineData("ready node-6", "node-6")]
+    [InlineData("outages", "")]
+    public void Search_lists_the_events_that_contain_all_words(string search, string expected)
+    {
+        AddMemberEvent("node-6");
+        AddMemberEvent("node-7");
+        Services.GetRequiredService<NavigationManager>().NavigateTo($"/events?search={Uri.EscapeDataString(search)}");
+        var page = Render<EventsPage>();
+        page.WaitForState(() => page.FindAll(".event, .empty-state").Count > 0, TestTimeout.Current);
+        Assert.Equal(expected, string.Join(' ', page.FindAll(".event .node-name").Select(node => node.TextContent)));
+    }
+
+    [Fact]
+    public async Task Long_list_shows_older_events_on_request_in_the_browser_zone()
+    {
+        for (var number = 0; number < 201; number++)
+        {
+            AddMemberEvent($"node-{number}");
+        }
+
+        var india = BrowserZone.Of([new(0, 330)]);
+        var page = Render<EventsPage>(parameters => parameters.AddCascadingValue(india));
+        page.WaitForAssertion(() => Assert.Equal(200, page.FindAll(".event").Count), TestTimeout.Current);
+        await page.Find(".older button").ClickAsync();
+        Assert.Equal(india.Format(_start, "MMM d, HH:mm:ss"), page.FindAll(".event time")[200].TextContent);
     }
 
     private void AddMemberEvent(string nodeId) =>
@@ -45,6 +78,6 @@ public sealed class EventsPageTests : PortalTestContext
             "node-1",
             new MemberEvent(nodeId, MemberState.Ready, ChangePhase.None, false)
             {
-                At = DateTimeOffset.UnixEpoch.AddSeconds(Events.Version),
+                At = _start.AddSeconds(Events.Current.Count),
             });
 }

@@ -1,5 +1,7 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Metrics;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,9 +17,11 @@ public sealed class MetricsPageTests : PortalTestContext
     [Fact]
     public void Page_without_metrics_shows_a_message()
     {
-        Assert.Contains("No metrics yet", Render<MetricsPage>().Markup, StringComparison.Ordinal);
+        var emptyState = Render<MetricsPage>().WaitForElement(".empty-state", TestTimeout.Current);
+        Assert.Contains("No metrics yet", emptyState.TextContent, StringComparison.Ordinal);
         Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-9");
         var page = Render<MetricsPage>();
+        page.WaitForElement(".empty-state", TestTimeout.Current);
         Assert.Contains("No metrics for node-9 yet", page.Markup, StringComparison.Ordinal);
         Assert.EndsWith("/charts", page.Find(".empty-state a").GetAttribute("href"), StringComparison.Ordinal);
     }
@@ -35,30 +39,55 @@ public sealed class MetricsPageTests : PortalTestContext
 
         Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-2&verb=get");
         var page = Render<MetricsPage>();
+        page.WaitForElement(".tiles", TestTimeout.Current);
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();
-        Assert.Equal(["60", "64 ms", "2", "6", "10"], tiles);
-        Assert.EndsWith("traces?node=node-2&verb=get&failures=1", page.Find(".tiles a").GetAttribute("href"), StringComparison.Ordinal);
-        Assert.Equal("node-2", Assert.Single(page.FindAll("tbody .node-name")).TextContent);
+        Assert.Equal(["60", "64 ms", "2", "–", "6", "10"], tiles);
+        Assert.Matches(@"^traces\?node=node-2&operation=get&failures=1&from=.+Z&to=.+Z$", page.Find(".tiles a").GetAttribute("href"));
+        Assert.Equal("Key copies", page.FindAll(".tiles dt")[^1].TextContent);
+        Assert.Contains("The release of node-2 reports only", page.Find(".old-nodes").TextContent, StringComparison.Ordinal);
+        Assert.Equal("node-2", Assert.Single(page.FindComponent<NodeTotalsTable>().FindAll("tbody .node-name")).TextContent);
     }
 
     [Fact]
-    public void Replication_charts_are_collapsed_without_activity()
+    public void Keys_tile_shows_the_number_of_the_overview()
     {
         var now = DateTimeOffset.UtcNow;
-        Activity.Add("node-1", StatsWithoutReplication(100), now.AddSeconds(-22));
-        Activity.Add("node-1", StatsWithoutReplication(110), now.AddSeconds(-12));
-        var page = Render<MetricsPage>();
-        Assert.Contains("None in this time", page.Markup, StringComparison.Ordinal);
-        Assert.DoesNotContain(page.FindAll("h2"), title => title.TextContent == "Repairs");
-
-        Activity.Add("node-1", TestStats.Of(116), now.AddSeconds(-6));
-        page.WaitForAssertion(() => Assert.Contains(page.FindAll("h2"), title => title.TextContent == "Repairs"), TestTimeout.Current);
+        Activity.Add("node-1", TestStats.Of(100), now.AddSeconds(-12));
+        var snapshot = Publisher.Current;
+        var view = new MetricsView(new(new(MetricsSpan.Hour)), snapshot.Activity, [], now) { DistinctKeys = 4 };
+        var tiles = Render<MetricsTiles>(parameters => parameters.Add(it => it.View, view));
+        Assert.Equal("Keys", tiles.FindAll("dt")[^1].TextContent);
+        Assert.Equal("4", tiles.FindAll("dd")[^1].FirstChild!.TextContent.Trim());
     }
 
-    private static Contracts.Admin.StatsResponse StatsWithoutReplication(double uptimeSeconds) => TestStats.Of(uptimeSeconds) with
+    [Fact]
+    public void Hot_keys_link_to_keys_and_traces_and_show_inexact_rates_as_ranges()
     {
-        Replication = new(new Dictionary<string, long>(), 0, 0, 0, 0, 0, 0, 0, 0, 0),
-        ReadsWithSiblings = 0,
-        Hints = new(new Dictionary<string, long>(), 100, 0, 0, 0, 1),
-    };
+        var list = Render<HotList>(parameters => parameters
+            .Add(it => it.Title, "Hot keys").Add(it => it.KeysParameter, "key").Add(it => it.TracesParameter, "key")
+            .Add(it => it.Items, [new HotItem("<b>&a", 12, 0, 0.5), new HotItem("b", 3, 1.5, 0.004)]));
+        Assert.Equal(["12/s 50 %", "3–4.5/s < 1 %"], list.FindAll("td.numeric").Select(cell => cell.TextContent));
+        Assert.Equal(
+            ["keys?key=%3Cb%3E%26a", "traces?key=%3Cb%3E%26a"], list.FindAll("a").Take(2).Select(link => link.GetAttribute("href")));
+        Assert.Empty(list.FindAll("b"));
+    }
+
+    [Theory]
+    [InlineData("2026-10-25T00:30:00", "from=2026-10-24T22%3A30%3A00Z&to=2026-10-25T01%3A30%3A00Z", null)]
+    [InlineData("2026-10-25T05:00:00", "/", "The start must be before the end.")]
+    [InlineData("", "/", "Enter two complete times that exist in your time zone.")]
+    public async Task Custom_range_is_entered_in_the_browser_zone(string from, string urlEnd, string? error)
+    {
+        // The end is the second 02:30 of the night in which the clocks go back, and must stay so.
+        var change = new DateTimeOffset(2026, 10, 25, 1, 0, 0, TimeSpan.Zero);
+        var picker = Render<RangePicker>(parameters => parameters
+            .AddCascadingValue(BrowserZone.Of([new(0, 120), new(change.ToUnixTimeMilliseconds(), 60)]))
+            .Add(it => it.Range, new MetricsRange(MetricsSpan.Custom, change.AddHours(-5), change.AddMinutes(30))));
+        Assert.Equal(
+            ["2026-10-24T22:00:00", "2026-10-25T02:30:00"], picker.FindComponents<TextField>().Select(field => field.Instance.Text));
+
+        await picker.Find("input").ChangeAsync(new() { Value = from });
+        Assert.EndsWith(urlEnd, Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
+        Assert.Equal(error, picker.FindAll("[role=alert]").SingleOrDefault()?.TextContent.Trim());
+    }
 }

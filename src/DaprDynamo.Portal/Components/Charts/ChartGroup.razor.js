@@ -1,11 +1,13 @@
-// The crosshair that all charts on the page share. It runs entirely in the browser, so pointer movements cause no round trips.
+// The crosshair that all charts of a group share. It runs entirely in the browser, so pointer movements cause no round trips.
 
 /** Handles mouse, touch and keyboard input for the charts inside an element. */
-export function attach(page) {
+export function attach(group) {
+    if (!group) return; // The group was removed while this script was loading.
+
     let index = null; // The time step under the crosshair.
     let dragStart = null; // The time step at which a drag started.
 
-    const number = name => Number(page.dataset[name]);
+    const number = name => Number(group.dataset[name]);
     const timeOf = step => number("start") + step * number("step");
     const plotOf = event => event.target instanceof Element ? event.target.closest("[role=slider]") : null;
     const percentOf = step => `${100 * step / Math.max(1, number("count") - 1)}%`;
@@ -15,9 +17,13 @@ export function attach(page) {
         return Math.round(Math.min(1, Math.max(0, (event.clientX - left) / width)) * (number("count") - 1));
     };
 
+    // Formats a step's start in the browser's time zone, with the same rules as TimeAxis.Format.
     const formatTime = step => {
-        const time = new Date(timeOf(step) + number("clock")).toISOString();
-        return number("count") * number("step") > 86400000 ? time.slice(5, 16).replace("T", " ") : time.slice(11, 19);
+        const offsetOf = someStep => new Date(timeOf(someStep)).getTimezoneOffset();
+        const date = number("count") * number("step") > 12 * 3_600_000 ? { month: "short", day: "numeric" } : {};
+        const offset = offsetOf(0) === offsetOf(number("count")) ? {} : { timeZoneName: "longOffset" };
+        const time = { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" };
+        return new Date(timeOf(step)).toLocaleString("en-US", { ...date, ...time, ...offset }).replace("GMT", "UTC");
     };
 
     const withTimeRange = (href, first, last) => {
@@ -29,46 +35,48 @@ export function attach(page) {
 
     const show = (step, plot) => {
         index = Math.min(number("count") - 1, Math.max(0, step));
-        page.dataset.pointing = "";
-        page.style.setProperty("--at", percentOf(index));
-        for (const value of page.querySelectorAll("[data-values]")) {
+        group.dataset.pointing = "";
+        group.style.setProperty("--at", percentOf(index));
+        for (const value of group.querySelectorAll("[data-values]")) {
             value.textContent = value.dataset.values.split("|")[index] ?? "";
         }
 
         if (plot) {
-            page.querySelector("[data-pointed]")?.removeAttribute("data-pointed");
+            group.querySelector("[data-pointed]")?.removeAttribute("data-pointed");
             plot.parentElement.dataset.pointed = "";
             const link = plot.nextElementSibling;
-            const url = withTimeRange(page.dataset.traces, index, index);
+            const url = withTimeRange(group.dataset.traces, index, index);
             new URLSearchParams(plot.dataset.query ?? "").forEach((value, name) => url.searchParams.set(name, value));
             link.href = url.href;
-            link.textContent = `${formatTime(index)} · traces`;
+            const isIncomplete = [...plot.querySelectorAll(".unknown")].some(gap => gap.dataset.first <= index && index <= gap.dataset.last);
+            const moment = isIncomplete ? `${formatTime(index)} (incomplete)` : formatTime(index);
+            link.textContent = `${moment} · traces`;
             plot.ariaValueNow = index;
             const values = [...plot.closest("figure").querySelectorAll("li")].map(line => line.innerText.replace(/\s+/g, " "));
-            plot.ariaValueText = `${formatTime(index)}: ${values.join(", ")}`;
+            plot.ariaValueText = `${moment}: ${values.join(", ")}`;
         }
     };
 
     const hide = () => {
         index = dragStart = null;
-        delete page.dataset.pointing;
-        delete page.dataset.dragging;
-        page.querySelector("[data-pointed]")?.removeAttribute("data-pointed");
+        delete group.dataset.pointing;
+        delete group.dataset.dragging;
+        group.querySelector("[data-pointed]")?.removeAttribute("data-pointed");
     };
 
-    page.addEventListener("pointermove", event => {
+    group.addEventListener("pointermove", event => {
         const plot = plotOf(event);
         if (plot) {
             show(stepAt(event, plot), event.pointerType === "mouse" ? plot : null);
-            if (dragStart !== null && dragStart !== index) {
-                page.dataset.dragging = "";
-                page.style.setProperty("--from", percentOf(Math.min(dragStart, index)));
-                page.style.setProperty("--to", percentOf(Math.max(dragStart, index)));
+            if (dragStart !== null && dragStart !== index && "zoom" in group.dataset) {
+                group.dataset.dragging = "";
+                group.style.setProperty("--from", percentOf(Math.min(dragStart, index)));
+                group.style.setProperty("--to", percentOf(Math.max(dragStart, index)));
             }
         }
     });
 
-    page.addEventListener("pointerdown", event => {
+    group.addEventListener("pointerdown", event => {
         const plot = plotOf(event);
         if (plot && event.pointerType === "mouse") {
             show(stepAt(event, plot), plot);
@@ -79,7 +87,7 @@ export function attach(page) {
     });
 
     // A tap only shows the values. Show the traces link after the finger lifts, so that the same tap cannot activate it.
-    page.addEventListener("click", event => {
+    group.addEventListener("click", event => {
         const plot = plotOf(event);
         if (plot && event.pointerType === "touch") {
             show(stepAt(event, plot), plot);
@@ -87,11 +95,11 @@ export function attach(page) {
     });
 
     // A drag zooms to the selected range. A click opens the traces of that time step.
-    page.addEventListener("pointerup", event => {
+    group.addEventListener("pointerup", event => {
         const plot = plotOf(event);
         if (plot && dragStart !== null) {
             const [first, last] = [Math.min(dragStart, index), Math.max(dragStart, index)];
-            const isDragged = "dragging" in page.dataset && last > first;
+            const isDragged = "dragging" in group.dataset && last > first;
             const range = withTimeRange(location.href, first, last);
             range.searchParams.delete("range");
             const target = isDragged ? range.href : plot.nextElementSibling.href;
@@ -100,9 +108,9 @@ export function attach(page) {
         }
     });
 
-    page.addEventListener("pointerleave", event => event.pointerType === "mouse" && hide());
+    group.addEventListener("pointerleave", event => event.pointerType === "mouse" && hide());
 
-    page.addEventListener("keydown", event => {
+    group.addEventListener("keydown", event => {
         const plot = plotOf(event);
         const last = number("count") - 1;
         const step = {
@@ -116,14 +124,28 @@ export function attach(page) {
         if (plot && step !== undefined) {
             event.preventDefault();
             show(step, plot);
-        } else if (plot && event.key === "Enter" && index !== null) {
+        } else if (plot && event.key === "Enter") {
+            show(index ?? last, plot);
             Blazor.navigateTo(plot.nextElementSibling.href);
-        } else if (event.key === "Escape") {
+        } else if (event.key === "Escape" || event.key === "Tab") {
             hide();
+        }
+
+        // Escape also closes the text of a marker. The focus moves to the marker's chart, so that the user's place is kept.
+        if (event.key === "Escape" && event.target.matches(".flag")) {
+            event.target.closest(".frame").querySelector("[role=slider]")?.focus();
+        }
+    });
+
+    // A chart that gets the focus from the keyboard shows its latest step, so that Enter has a target.
+    group.addEventListener("focusin", event => {
+        const plot = plotOf(event);
+        if (plot?.matches(":focus-visible")) {
+            show(index ?? number("count") - 1, plot);
         }
     });
 
     // Refresh the crosshair's values when new data shifts the charts.
-    new MutationObserver(() => index !== null && show(index, page.querySelector("[data-pointed] > [role=slider]")))
-        .observe(page, { attributes: true, subtree: true, attributeFilter: ["data-values", "data-start"] });
+    new MutationObserver(() => index !== null && show(index, group.querySelector("[data-pointed] > [role=slider]")))
+        .observe(group, { attributes: true, subtree: true, attributeFilter: ["data-values", "data-start"] });
 }

@@ -1,0 +1,104 @@
+using DaprDynamo.Portal.Components.Charts;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
+
+namespace DaprDynamo.Portal.Components.Pages.Metrics;
+
+/// <summary>Everything that the metrics page shows for one query. It is immutable, so that open pages can share it.</summary>
+public sealed class MetricsView
+{
+    /// <summary>Computes the view.</summary>
+    /// <param name="query">The selected range, node and operation.</param>
+    /// <param name="window">The activity of the selected node, or of all nodes, in the range.</param>
+    /// <param name="events">The events of all nodes in the range, oldest first.</param>
+    /// <param name="to">The end of the range.</param>
+    public MetricsView(MetricsQuery query, ActivityWindow window, IReadOnlyList<ClusterEvent> events, DateTimeOffset to)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        ArgumentNullException.ThrowIfNull(window);
+        List<ActivityStep> steps = [.. window.Steps.Select(step => FilterByOperation(step, query.Operation))];
+        var unfilteredTotal = window.MergeLatestSteps(steps.Count);
+        Query = query;
+        Times = new TimeAxis(steps.Count == 0 ? to : steps[0].At, StepDurationOf(steps), steps.Count, EndsNow: false);
+        To = query.Range.EndsNow && to < Times.End ? to : Times.End;
+        Total = FilterByOperation(unfilteredTotal, query.Operation);
+        Counters = ActivityCounters.Sum([.. Total.Nodes.Select(node => node.Counters)]);
+        Latencies = Counters.Latencies;
+        Operations =
+        [
+            .. unfilteredTotal.Nodes.SelectMany(node => node.Counters.Operations).Where(operation => operation.Value.Count > 0)
+                .Select(operation => operation.Key).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
+        ];
+        Errors = ErrorTotals.Of(Total);
+        Charts = new MetricsCharts(steps, query.Operation is null ? Operations : [query.Operation], Errors);
+        Nodes = [.. window.LatestNodeSamples.OrderBy(node => node.NodeId, NodePalette.NaturalOrder)];
+        OldNodeIds = [.. Nodes.Where(node => !node.CountsAllRequests).Select(node => node.NodeId)];
+        Gauges = query.Range.EndsNow ? window.Gauges : FindLastGauges(steps);
+        UnknownIntervals = [.. window.UnknownIntervals.Where(interval => interval.To > Times.Start && interval.From < To)];
+        Annotations = MetricsAnnotations.Of(events, UnknownIntervals, Times.Start);
+    }
+
+    /// <summary>The selected range, node and operation.</summary>
+    public MetricsQuery Query { get; }
+
+    /// <summary>The time axis that all series share. The totals start where it starts.</summary>
+    public TimeAxis Times { get; }
+
+    /// <summary>The time up to which the totals count.</summary>
+    public DateTimeOffset To { get; }
+
+    /// <summary>Each source's activity over the whole range, represented as a single time step.</summary>
+    public ActivityStep Total { get; }
+
+    /// <summary>The sum of all sources' counters over the whole range.</summary>
+    public ActivityCounters Counters { get; }
+
+    /// <summary>The latency histogram of the whole range.</summary>
+    public LatencyDistribution Latencies { get; }
+
+    /// <summary>The names of the operations that occur in the range, regardless of the selected operation.</summary>
+    public IReadOnlyList<string> Operations { get; }
+
+    /// <summary>The failed and rejected requests in the range.</summary>
+    public ErrorTotals Errors { get; }
+
+    /// <summary>The data series.</summary>
+    public MetricsCharts Charts { get; }
+
+    /// <summary>The latest statistics of each node.</summary>
+    public IReadOnlyList<NodeActivity> Nodes { get; }
+
+    /// <summary>The IDs of the nodes whose release reports only the four verbs, and no statuses, rejections or watches.</summary>
+    public IReadOnlyList<string> OldNodeIds { get; }
+
+    /// <summary>Whether all nodes are in <see cref="OldNodeIds"/>.</summary>
+    public bool AreAllNodesOld => Nodes.Count > 0 && OldNodeIds.Count == Nodes.Count;
+
+    /// <summary>The gauges at the end of the range; null if no node reported any.</summary>
+    public ActivityGauges? Gauges { get; }
+
+    /// <summary>The number of keys that the overview shows; null for a single node or a fixed range, and while it is unknown.</summary>
+    public double? DistinctKeys { get; init; }
+
+    /// <summary>The times within the range for which a node's counts are missing.</summary>
+    public IReadOnlyList<UnknownInterval> UnknownIntervals { get; }
+
+    /// <summary>The events and missing counts, as the charts mark them.</summary>
+    public ChartAnnotations Annotations { get; }
+
+    /// <summary>The URL of the traces of the failed and rejected requests that the totals count.</summary>
+    public string ErrorTracesHref => Query.GetErrorTracesHref(Times.Start, To);
+
+    /// <summary>Returns the duration of one of several consecutive steps.</summary>
+    internal static TimeSpan StepDurationOf(IReadOnlyList<ActivityStep> steps) =>
+        steps is [var first, var second, ..] ? second.At - first.At : ActivityLog.StepDuration;
+
+    private static ActivityGauges? FindLastGauges(List<ActivityStep> steps) =>
+        steps.FindLast(step => step.Nodes.Any(node => !node.IsPortal)) is { } last
+            ? ActivityGauges.Sum([.. last.Nodes.Select(node => node.Gauges)])
+            : null;
+
+    private static ActivityStep FilterByOperation(ActivityStep step, string? operation) => operation is null
+        ? step
+        : step with { Nodes = [.. step.Nodes.Select(node => node with { Counters = node.Counters.FilterByVerb(operation) })] };
+}

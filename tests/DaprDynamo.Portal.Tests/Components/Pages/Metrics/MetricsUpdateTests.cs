@@ -1,0 +1,139 @@
+using Bunit;
+using DaprDynamo.Portal.Components.Pages.Metrics;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Live;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using MudBlazor;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Pages.Metrics;
+
+/// <summary>Tests what the metrics page reads and when it renders, with a clock that the test advances.</summary>
+public sealed class MetricsUpdateTests : PortalTestContext
+{
+    private static readonly DateTimeOffset Start =
+        MetricsProgress.RoundDown(DateTimeOffset.UtcNow.AddMinutes(-12), TimeSpan.FromMinutes(1));
+
+    private readonly FakeTimeProvider _time;
+    private long _requests;
+
+    public MetricsUpdateTests()
+        : this(new FakeTimeProvider(Start))
+    {
+    }
+
+    private MetricsUpdateTests(FakeTimeProvider time)
+        : base(services => services.AddSingleton<TimeProvider>(time)) => _time = time;
+
+    private MetricsViewCache Views => Services.GetRequiredService<MetricsViewCache>();
+
+    [Fact]
+    public async Task Fifty_pages_with_the_same_URL_share_one_view_per_step()
+    {
+        RunNode(seconds: 20, requestsPerSecond: 1);
+        var views = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => Views.GetAsync(new(new(MetricsSpan.Hour)))));
+        Assert.Single(views.Distinct());
+
+        RunNode(seconds: 5, requestsPerSecond: 1);
+        Assert.NotSame(views[0], await Views.GetAsync(new(new(MetricsSpan.Hour))));
+    }
+
+    [Fact]
+    public async Task Time_range_excludes_the_step_that_is_still_in_progress()
+    {
+        RunNode(seconds: 403, requestsPerSecond: 1);
+        var view = await Views.GetAsync(new(new(MetricsSpan.FiveMinutes)));
+        Assert.Equal((Start.AddSeconds(100), Start.AddSeconds(400)), (view.Times.Start, view.Times.End));
+        Assert.Equal(300, view.Counters.Requests);
+    }
+
+    [Theory]
+    [InlineData(MetricsSpan.QuarterHour)]
+    [InlineData(MetricsSpan.Day)]
+    public async Task Time_range_shrinks_to_two_minutes_if_only_30_seconds_were_recorded(MetricsSpan span)
+    {
+        RunNode(seconds: 30, requestsPerSecond: 1);
+        var times = (await Views.GetAsync(new(new(span)))).Times;
+        Assert.Equal((24, ActivityLog.StepDuration), (times.Count, times.Step));
+    }
+
+    [Fact]
+    public async Task Custom_time_range_has_only_the_recorded_steps_within_it()
+    {
+        RunNode(seconds: 100, requestsPerSecond: 1);
+        var view = await Views.GetAsync(new(new(MetricsSpan.Custom, Start.AddSeconds(20), Start.AddSeconds(60))));
+        Assert.Equal((Start.AddSeconds(20), Start.AddSeconds(60), 40), (view.Times.Start, view.To, view.Counters.Requests));
+        Assert.Empty((await Views.GetAsync(new(new(MetricsSpan.Custom, Start.AddDays(-3), Start.AddDays(-2))))).Total.Nodes);
+    }
+
+    [Fact]
+    public async Task Keys_are_the_number_that_the_overview_shows()
+    {
+        RunNode(seconds: 20, requestsPerSecond: 1);
+        Assert.Equal(Publisher.Current.Metrics.Keys[^1], (await Views.GetAsync(new(new(MetricsSpan.Hour)))).DistinctKeys);
+        Assert.Null((await Views.GetAsync(new(new(MetricsSpan.Hour), "node-1"))).DistinctKeys);
+    }
+
+    [Fact]
+    public async Task Idle_cluster_renders_nothing_until_the_next_request()
+    {
+        Render<MudPopoverProvider>();
+        RunNode(seconds: 10, requestsPerSecond: 1);
+        RunNode(seconds: 60, requestsPerSecond: 0);
+        var page = Render<MetricsPage>();
+        page.WaitForElement(".paused", TestTimeout.Current);
+        var tiles = page.FindComponent<MetricsTiles>();
+        var renderCount = tiles.RenderCount;
+        for (var step = 0; step < 20; step++)
+        {
+            RunNode(seconds: 5, requestsPerSecond: 0);
+            await page.InvokeAsync(() => { });
+        }
+
+        Assert.Equal(renderCount, tiles.RenderCount);
+        await Poll.UntilAsync(
+            () =>
+            {
+                RunNode(seconds: 5, requestsPerSecond: 1);
+                return page.FindAll(".paused").Count == 0;
+            },
+            () => "The charts did not resume.");
+    }
+
+    [Fact]
+    public async Task Replication_charts_are_collapsed_without_activity()
+    {
+        Render<MudPopoverProvider>();
+        RunNode(seconds: 10, requestsPerSecond: 0, hasHints: false);
+        var page = Render<MetricsPage>();
+        Assert.Contains("None in this time", page.WaitForElement(".group", TestTimeout.Current).TextContent, StringComparison.Ordinal);
+        Assert.DoesNotContain(page.FindAll("h2"), title => title.TextContent == "Repairs");
+
+        await Poll.UntilAsync(
+            () =>
+            {
+                RunNode(seconds: 5, requestsPerSecond: 0);
+                return page.FindAll("h2").Any(title => title.TextContent == "Repairs");
+            },
+            () => "The replication charts stayed collapsed.");
+    }
+
+    /// <summary>Advances the clock while a node reports its statistics once per second.</summary>
+    private void RunNode(int seconds, int requestsPerSecond, bool hasHints = true)
+    {
+        for (var second = 0; second < seconds; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            _requests += requestsPerSecond;
+            var now = _time.GetUtcNow();
+            var stats = TestStats.Of((now - Start).TotalSeconds, 0, (1, _requests)) with
+            {
+                Replication = new(new Dictionary<string, long>(), 0, 0, 0, 0, 0, 0, 0, 0, 0),
+                ReadsWithSiblings = 0,
+                Hints = new(new Dictionary<string, long> { ["node-2"] = hasHints ? 5 : 0 }, 100, 0, 0, 0, 1),
+            };
+            Activity.Add("node-1", stats, now);
+        }
+    }
+}
