@@ -23,12 +23,22 @@ public enum HealthLevel
 /// <param name="Href">The relative URL of the page with details.</param>
 public sealed record HealthReason(string Text, string Href);
 
-/// <summary>The cluster's health level and the reasons for it.</summary>
+/// <summary>
+/// The cluster's health level and the reasons for it. Keys with conflicting values are no reason: concurrent writes create them in a
+/// faultless cluster. Instances are equal if their content is.
+/// </summary>
 /// <param name="Level">The overall health.</param>
 /// <param name="Reasons">The reasons, most severe first; empty if the cluster is healthy.</param>
 public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason> Reasons)
 {
     private const string ClusterPagePath = "cluster";
+    private const string OverviewPagePath = "./";
+
+    /// <summary>Whether a node can fail without making keys unavailable.</summary>
+    public DataSafety Safety { get; init; } = DataSafety.Checking;
+
+    /// <summary>Where and why conditional writes fail; empty if the portal knows of no obstacle.</summary>
+    public IReadOnlyList<ConditionalWriteOutage> ConditionalWriteOutages { get; init; } = [];
 
     /// <summary>Evaluates the cluster's health; returns null until a node has reported the cluster's state.</summary>
     /// <param name="cluster">The current snapshot.</param>
@@ -38,7 +48,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         ArgumentNullException.ThrowIfNull(cluster);
         if (cluster.Error is { } error)
         {
-            return new(HealthLevel.Unreachable, [new(error.TrimEnd('.'), ClusterPagePath)]);
+            return new(HealthLevel.Unreachable, [new(error.TrimEnd('.'), ClusterPagePath)]) { Safety = DataSafety.Of(cluster) };
         }
 
         if (cluster is not { Ring: { } ring, Members: { } members })
@@ -46,98 +56,92 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             return null;
         }
 
-        var present = members.Members.Where(member => member.IsPresent()).ToList();
-        var unresponsive = present.Where(member => !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)))
-            .Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
-        if (unresponsive.Count == present.Count)
+        if (!members.Members.Any(member => member.IsPresent() && member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId))))
         {
-            return new(HealthLevel.Unreachable, [new("No node is responding", ClusterPagePath)]);
+            return new(HealthLevel.Unreachable, [new("No node is responding", ClusterPagePath)]) { Safety = DataSafety.Of(cluster) };
         }
 
-        // Count removed members as unusable replicas. They stay in the preference lists until other nodes have copied their partitions.
-        var removed = members.Members.Where(member => member is { IsRemoved: true, State: not MemberState.Left })
-            .Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
-        var impaired =
-            present.Where(member => !unresponsive.Contains(member.NodeId) && member.GetHealthProblemLabel() is not null).ToList();
-        var unusable = unresponsive.Concat(removed).Concat(impaired.Select(member => member.NodeId)).ToHashSet(StringComparer.Ordinal);
-        var reasons = new List<HealthReason>();
-        var minCopies = ring.PreferenceLists.Count == 0
-            ? 0
-            : ring.PreferenceLists.Min(owners => owners.Count(owner => !unusable.Contains(owner)));
+        var minCopies = ReplicaAvailability.Of(cluster).CountCopies(ring.PreferenceLists).DefaultIfEmpty(0).Min();
+        var outages = ConditionalWriteOutage.FindAll(cluster, ring, members);
+        List<HealthReason> reasons =
+        [
+            .. ListMissingReplicas(cluster, ring, members, minCopies),
+            .. outages.Select(outage => new HealthReason(outage.Headline, OverviewPagePath)),
+            .. members.Members.SelectMany(member => ListMemberProblems(member, cluster.Nodes.GetValueOrDefault(member.NodeId))),
+            .. ListPendingWork(cluster, failuresLastMinute),
+        ];
+        var levelWithQuorums = reasons.Count > 0 ? HealthLevel.Degraded : HealthLevel.Healthy;
+        var level = minCopies < Math.Max(ring.ReadQuorum, ring.WriteQuorum) ? HealthLevel.AtRisk : levelWithQuorums;
+        return new(level, reasons) { Safety = DataSafety.Of(cluster), ConditionalWriteOutages = outages };
+    }
+
+    /// <inheritdoc/>
+    public bool Equals(ClusterHealth? other) => other is not null && Level == other.Level && Safety == other.Safety
+        && Reasons.SequenceEqual(other.Reasons) && ConditionalWriteOutages.SequenceEqual(other.ConditionalWriteOutages);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Level, Safety, Reasons.Count);
+
+    private static IEnumerable<HealthReason> ListMissingReplicas(
+        ClusterSnapshot cluster, RingResponse ring, MembersResponse members, int minCopies)
+    {
         if (ring.Members.Count < ring.Replicas)
         {
-            reasons.Add(
-                new($"Every key has {FormatReplicas(ring.Members.Count)} instead of the configured {ring.Replicas}", ClusterPagePath));
+            var replicas = HealthWording.Count(ring.Members.Count, "replica");
+            yield return new($"Every key has {replicas} instead of the configured {ring.Replicas}", ClusterPagePath);
         }
 
-        if (unresponsive.Count > 0)
+        var unresponsiveIds = members.Members
+            .Where(member => member.IsPresent() && !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)))
+            .Select(member => member.NodeId).ToList();
+        if (unresponsiveIds.Count > 0)
         {
-            var names = string.Join(", ", unresponsive.Order(StringComparer.Ordinal));
-            reasons.Add(new($"{names} {(unresponsive.Count == 1 ? "is" : "are")} not responding", ClusterPagePath));
-            reasons.Add(new($"Some keys have {FormatReplicas(minCopies)} available", ClusterPagePath));
+            yield return new($"{HealthWording.Subject(unresponsiveIds, "is", "are")} not responding", ClusterPagePath);
+            yield return new($"Some keys have {HealthWording.Count(minCopies, "replica")} available", ClusterPagePath);
         }
-
-        reasons.AddRange(impaired.Select(member =>
-            new HealthReason(
-                $"{member.NodeId}: {member.GetHealthProblemLabel()}", $"{ClusterPagePath}/{Uri.EscapeDataString(member.NodeId)}")));
-        reasons.AddRange(removed.Select(nodeId => new HealthReason(
-            $"{nodeId} is being removed: other nodes are copying its data", $"{ClusterPagePath}/{Uri.EscapeDataString(nodeId)}")));
-        reasons.AddRange(
-            present.Where(IsMemberInTransition).Select(member =>
-                new HealthReason($"{member.NodeId} {DescribeChange(member)}", $"{ClusterPagePath}/{Uri.EscapeDataString(member.NodeId)}")));
-        AddPendingWorkReasons(reasons, cluster, failuresLastMinute);
-        var isAtRisk = minCopies < Math.Max(ring.ReadQuorum, ring.WriteQuorum);
-        if (isAtRisk)
-        {
-            return new(HealthLevel.AtRisk, reasons);
-        }
-
-        return new(reasons.Count > 0 ? HealthLevel.Degraded : HealthLevel.Healthy, reasons);
     }
 
-    /// <summary>Estimates the number of keys with siblings: the sum of the nodes' counts, divided by the replication factor.</summary>
-    public static long EstimateConflicts(ClusterSnapshot cluster)
+    private static IEnumerable<HealthReason> ListMemberProblems(MemberResponse member, NodeSnapshot? node)
     {
-        ArgumentNullException.ThrowIfNull(cluster);
-        var counted = cluster.Nodes.Values.Sum(node => node.Stats?.Store.Conflicts ?? 0);
-        var copies = Math.Clamp(cluster.Ring?.Members.Count ?? 1, 1, cluster.Ring?.Replicas ?? 1);
+        var href = $"{ClusterPagePath}/{Uri.EscapeDataString(member.NodeId)}";
+        if (member is { IsRemoved: true, State: not MemberState.Left })
+        {
+            yield return new($"{HealthWording.DescribeChange(member)}: other nodes are copying its data", href);
+        }
 
-        // Divide the nodes' total by the number of replicas, so that each conflicting key is counted once. Round up, so that a conflict on
-        // only one replica still counts.
-        return (counted + copies - 1) / copies;
+        if (!member.IsPresent())
+        {
+            yield break;
+        }
+
+        if (member.IsResponsive(node) && member.GetHealthProblemLabel() is { } problem)
+        {
+            yield return new($"{member.NodeId}: {problem}", href);
+        }
+
+        if (member.IsResponsive(node) && node?.Stats?.ConditionalWrites is { IncompletePartitions.Count: > 0 and var count })
+        {
+            yield return new($"{member.NodeId} lacks data of {HealthWording.Count(count, "partition")}", href);
+        }
+
+        if (member is not { State: MemberState.Ready, Phase: ChangePhase.None })
+        {
+            yield return new(HealthWording.DescribeChange(member), href);
+        }
     }
 
-    private static void AddPendingWorkReasons(List<HealthReason> reasons, ClusterSnapshot cluster, long failuresLastMinute)
+    private static IEnumerable<HealthReason> ListPendingWork(ClusterSnapshot cluster, long failuresLastMinute)
     {
         if (failuresLastMinute > 0)
         {
-            reasons.Add(new($"{FormatCount(failuresLastMinute, "request")} failed in the last minute", "traces?failures=1"));
+            yield return new($"{HealthWording.Count(failuresLastMinute, "request")} failed in the last minute", "traces?failures=1");
         }
 
         var hints = cluster.Nodes.Values.Where(node => node.Feed == FeedState.Live)
             .Sum(node => node.Stats?.Hints.Pending.Values.Sum() ?? 0);
         if (hints > 0)
         {
-            reasons.Add(new($"{FormatCount(hints, "hint")} pending delivery", ClusterPagePath));
-        }
-
-        if (EstimateConflicts(cluster) is > 0 and var conflicts)
-        {
-            reasons.Add(new($"{FormatCount(conflicts, "key")} {(conflicts == 1 ? "has" : "have")} conflicting values", "keys?conflicts=1"));
+            yield return new($"{HealthWording.Count(hints, "hint")} pending delivery", ClusterPagePath);
         }
     }
-
-    private static bool IsMemberInTransition(MemberResponse member) => member is not { State: MemberState.Ready, Phase: ChangePhase.None };
-
-    private static string DescribeChange(MemberResponse member) => member.State switch
-    {
-        MemberState.Leaving => "is leaving",
-        MemberState.Ready => "is rebalancing",
-        _ => "is joining",
-    };
-
-    private static string FormatReplicas(int count) => count == 1 ? "1 replica" : $"{count} replicas";
-
-    private static string FormatCount(long count, string noun) =>
-        FormattableString.Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 }

@@ -82,7 +82,7 @@ internal sealed class SafetyPoller(LiveCluster cluster, DaprDynamoAdminClient ap
         {
             return new(conditions, await api.CheckStopOnlyAsync(node, cancellationToken));
         }
-        catch (DaprDynamoRequestException failure) when (failure.Status == HttpStatusCode.NotFound)
+        catch (DaprDynamoException failure) when (failure.Status == HttpStatusCode.NotFound)
         {
             return CreateUnknown(conditions, $"{node.Name} runs a release before 0.3.0.") with { IsUnsupported = true };
         }

@@ -176,7 +176,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
         await tab.ExpectUrlAsync(@"/\?key=abcdefgh");
         await Expect(locator).ToHaveValueAsync("abcdefgh");
 
-        var slider = tab.Field("Time shown, in seconds before now");
+        var slider = tab.Field("Past time to show");
         var last = 0;
         for (var press = 0; press < 8; press++)
         {

@@ -32,7 +32,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         var readout = tab.Page.Locator(".readout");
         var box = (await ring.BoundingBoxAsync())!;
         var x = box.X + (box.Width / 2) + 40;
-        var y = box.Y + (box.Height / 2) - (Math.Min(box.Width, box.Height) * 272 / 640);
+        var y = box.Y + (box.Height / 2) - (Math.Min(box.Width, box.Height) * 232 / 640);
         await Poll.UntilAsync(
             async () =>
             {
@@ -77,11 +77,18 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await using var tab = await portal.OpenAsync("/");
         var node = tab.Page.Locator("[data-node=node-3]");
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
+        var safety = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Is my data safe?" });
+        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail", new() { Timeout = TestTimeout.CurrentMs });
         await portal.Cluster.Node("node-3").KillAsync();
         try
         {
             await Assertions.Expect(node.Locator(".state"))
                 .ToHaveTextAsync(UnreachableOrSuspect(), new() { Timeout = FailureShownTimeoutMs * (float)TestTimeout.Slowdown });
+            await Assertions.Expect(safety)
+                .ToContainTextAsync("Do not stop any node: 256 partitions would have one copy", new() { Timeout = TestTimeout.CurrentMs });
+            await tab.Page.Locator("[data-node=node-1]").FocusAsync();
+            await Assertions.Expect(tab.Page.Locator(".readout")).ToContainTextAsync("256 partitions would have one copy");
+            await Assertions.Expect(tab.Page.Locator("path.below-quorum")).ToHaveCountAsync(1);
         }
         finally
         {
@@ -89,6 +96,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         }
 
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good", new() { Timeout = TestTimeout.CurrentMs });
+        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail", new() { Timeout = TestTimeout.CurrentMs });
         tab.AssertNoErrors();
     }
 
@@ -164,6 +172,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
 
         await tab.GoToAsync($"/?at={before:yyyy-MM-ddTHH:mm:ssZ}");
         await Assertions.Expect(tab.Page.Locator("[data-node]")).ToHaveCountAsync(3);
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "3 nodes" })).ToBeVisibleAsync();
         await ClickAsync("Back to now");
         await Assertions.Expect(tab.Page.Locator("[data-node]")).ToHaveCountAsync(4);
         tab.AssertNoErrors();

@@ -55,11 +55,13 @@ public sealed class ClusterHealthTests
         var cluster = TestSnapshots.Of(5)
             .With("node-2", node => node with { Feed = FeedState.Lost })
             .With("node-3", node => node with { Feed = FeedState.Lost });
-        Assert.Equal((HealthLevel.AtRisk, "node-2, node-3 are not responding; Some keys have 1 replica available"), Evaluate(cluster));
+        const string Reasons = "node-2 and node-3 are not responding; Some keys have 1 replica available; "
+            + "Conditional writes are unavailable for 7 of 16 partitions";
+        Assert.Equal((HealthLevel.AtRisk, Reasons), Evaluate(cluster));
     }
 
     [Fact]
-    public void Recent_failures_and_conflicts_degrade_the_cluster()
+    public void Recent_failures_degrade_the_cluster_but_conflicts_do_not()
     {
         var cluster = TestSnapshots.Of(5).With("node-2", node => node with
         {
@@ -69,8 +71,17 @@ public sealed class ClusterHealthTests
                 Hints = new(new Dictionary<string, long>(), 100, 0, 0, 0, 1),
             }
         });
-        Assert.Equal(
-            (HealthLevel.Degraded, "2 requests failed in the last minute; 1 key has conflicting values"), Evaluate(cluster, failures: 2));
+        Assert.Equal((HealthLevel.Healthy, ""), Evaluate(cluster));
+        Assert.Equal((HealthLevel.Degraded, "2 requests failed in the last minute"), Evaluate(cluster, failures: 2));
+    }
+
+    [Fact]
+    public void Health_is_equal_only_if_its_reasons_and_its_safety_are()
+    {
+        var cluster = TestSnapshots.Of(5);
+        Assert.Equal(ClusterHealth.Evaluate(cluster, 1), ClusterHealth.Evaluate(cluster, 1));
+        Assert.NotEqual(ClusterHealth.Evaluate(cluster, 1), ClusterHealth.Evaluate(cluster, 2));
+        Assert.NotEqual(ClusterHealth.Evaluate(cluster, 1), ClusterHealth.Evaluate(cluster.WithVerdicts(), 1));
     }
 
     private static (HealthLevel, string) Evaluate(ClusterSnapshot cluster, long failures = 0)

@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using MudBlazor;
 
@@ -15,17 +16,22 @@ namespace DaprDynamo.Portal.Components.Layout;
 public sealed record SearchResult(string Title, string Kind, string Icon, string Href);
 
 /// <summary>Searches pages, nodes, partitions, admin operations, traces and keys by partial name.</summary>
-public sealed class PortalSearch(LiveCluster cluster, TraceLog traces, DaprDynamoAdminClient nodes)
+public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory history, DaprDynamoAdminClient nodes)
 {
+    /// <summary>The <see cref="SearchResult.Kind"/> of a key.</summary>
+    public const string KeyKind = "key";
+
     private const int MaxKeys = 8;
     private const int MaxTraces = 3;
     private const int MaxRingChangeResults = 3;
     private const int MinTraceIdPartLength = 6;
+    private const int TraceIdLength = 32;
 
     private static readonly SearchResult[] Shortcuts =
     [
         new("Keys in conflict", "filter", Icons.Material.Outlined.CallSplit, "keys?conflicts=1"),
         new("Failed requests", "filter", Icons.Material.Outlined.ErrorOutline, "traces?failures=1"),
+        new("Rolling restart", "page", Icons.Material.Outlined.RestartAlt, "cluster/actions/restart"),
     ];
 
     // The membership operations that the search box offers. Each one's Synonyms are additional search terms for it, such as the names that
@@ -33,11 +39,13 @@ public sealed class PortalSearch(LiveCluster cluster, TraceLog traces, DaprDynam
     private static readonly (RingChange Change, string Icon, string Synonyms)[] SearchableRingChanges =
     [
         (new(RingChangeKind.Join), Icons.Material.Outlined.Add, "join start scale out"),
-        (new(RingChangeKind.Leave), Icons.Material.Outlined.Logout, "stop decommission scale in"),
+        (new(RingChangeKind.Leave), Icons.Material.Outlined.Logout, "leave stop decommission scale in"),
         (new(RingChangeKind.Replace), Icons.Material.Outlined.SwapHoriz, "stop"),
         (new(RingChangeKind.Remove), Icons.Material.Outlined.RemoveCircleOutline, "stop delete"),
         (new(RingChangeKind.Rebalance), Icons.Material.Outlined.Balance, "rebalance"),
     ];
+
+    private ClusterSnapshot Cluster => snapshots.Current.Cluster;
 
     /// <summary>Returns the results for a search text, most likely match first.</summary>
     /// <param name="text">The search text.</param>
@@ -55,40 +63,58 @@ public sealed class PortalSearch(LiveCluster cluster, TraceLog traces, DaprDynam
             return [.. pages, .. changes];
         }
 
-        return [.. pages, .. FindNodes(term), .. FindPartitions(term), .. changes, .. FindTraces(term),
-            .. await FindKeysAsync(text, cancellationToken)];
+        return [.. pages, .. FindNodes(term), .. FindPartitions(term), .. changes,
+            .. await FindTracesAsync(term, cancellationToken), .. await FindKeysAsync(text, cancellationToken)];
     }
 
     private IEnumerable<SearchResult> FindRingChanges(string term)
     {
         var nodeChanges = term.Length == 0
             ? []
-            : MemberView.Of(cluster.Current).SelectMany(member => member.AvailableChanges).Where(change => Matches(change.Title, term))
+            : MemberView.Of(Cluster).SelectMany(member => member.AvailableChanges).Where(change => MatchesAllWords(change, term))
                 .Take(MaxRingChangeResults);
-        return SearchableRingChanges.Where(candidate => Matches(candidate.Change.Title, term) || Matches(candidate.Synonyms, term))
-            .Select(candidate => ToSearchResult(candidate.Change)).Concat(nodeChanges.Select(ToSearchResult));
+        return SearchableRingChanges.Select(candidate => candidate.Change).Where(change => MatchesAllWords(change, term))
+            .Concat(nodeChanges).Select(ToSearchResult);
+    }
+
+    private static bool MatchesAllWords(RingChange change, string term)
+    {
+        var words = $"{change.Title} {SearchableRingChanges.First(candidate => candidate.Change.Kind == change.Kind).Synonyms}";
+        return term.Split(' ').All(word => Matches(words, word));
     }
 
     private static SearchResult ToSearchResult(RingChange change) =>
         new(change.Title, "action", SearchableRingChanges.First(candidate => candidate.Change.Kind == change.Kind).Icon, change.Href);
 
-    private IEnumerable<SearchResult> FindNodes(string term) => cluster.Current.Nodes.Keys.Where(nodeId => Matches(nodeId, term))
+    private IEnumerable<SearchResult> FindNodes(string term) => Cluster.Nodes.Keys.Where(nodeId => Matches(nodeId, term))
         .Select(nodeId => new SearchResult(nodeId, "node", Icons.Material.Outlined.Dns, $"cluster/{Uri.EscapeDataString(nodeId)}"));
 
     private IEnumerable<SearchResult> FindPartitions(string term)
     {
         var number = term.StartsWith("partition ", StringComparison.OrdinalIgnoreCase) ? term["partition ".Length..] : term;
         if (int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
-            && partition < cluster.Current.Ring?.Partitions)
+            && partition < Cluster.Ring?.Partitions)
         {
             yield return new($"Partition {partition}", "partition", Icons.Material.Outlined.PieChartOutline, $"?partition={partition}");
         }
     }
 
-    private IEnumerable<SearchResult> FindTraces(string term) => term.Length < MinTraceIdPartLength || !term.All(char.IsAsciiHexDigit)
-        ? []
-        : traces.Read(trace => trace.TraceId?.StartsWith(term, StringComparison.OrdinalIgnoreCase) == true, MaxTraces)
-            .Select(trace => new SearchResult(trace.TraceId!, "trace", Icons.Material.Outlined.Timeline, $"traces/{trace.TraceId}"));
+    /// <summary>Finds a complete trace ID in the whole history, and the beginning of one among the latest traces.</summary>
+    private async Task<IEnumerable<SearchResult>> FindTracesAsync(string term, CancellationToken cancellationToken)
+    {
+        // Error responses of other services often show a whole traceparent, "00-TRACEID-SPANID-01".
+        var idPart = term.Split('-') is ["00", var traceId, _, _] ? traceId : term;
+        if (idPart.Length is < MinTraceIdPartLength or > TraceIdLength || !idPart.All(char.IsAsciiHexDigit))
+        {
+            return [];
+        }
+
+        var traces = idPart.Length == TraceIdLength
+            ? await history.FindTracesAsync(Convert.ToHexStringLower(Convert.FromHexString(idPart)), cancellationToken)
+            : snapshots.Current.Traces.Where(trace => trace.TraceId?.StartsWith(idPart, StringComparison.OrdinalIgnoreCase) == true);
+        return traces.Select(trace => trace.TraceId!).Distinct(StringComparer.Ordinal).TakeLast(MaxTraces)
+            .Select(id => new SearchResult(id, "trace", Icons.Material.Outlined.Timeline, $"traces/{id}"));
+    }
 
     /// <summary>Returns the keys that start with the text, and the text itself, which may be a key that does not exist yet.</summary>
     private async Task<IEnumerable<SearchResult>> FindKeysAsync(string text, CancellationToken cancellationToken)
@@ -96,7 +122,7 @@ public sealed class PortalSearch(LiveCluster cluster, TraceLog traces, DaprDynam
         IEnumerable<string> found = [];
         try
         {
-            if (cluster.Current.ReachableNodes.FirstOrDefault() is { } node)
+            if (Cluster.ReachableNodes.FirstOrDefault() is { } node)
             {
                 found = (await nodes.ReadKeysAsync(node, text, after: "", MaxKeys, cancellationToken)).Keys.Select(listed => listed.Key);
             }
@@ -107,7 +133,7 @@ public sealed class PortalSearch(LiveCluster cluster, TraceLog traces, DaprDynam
         }
 
         return found.Append(text).Distinct(StringComparer.Ordinal)
-            .Select(key => new SearchResult(key, "key", Icons.Material.Outlined.Key, $"keys?key={Uri.EscapeDataString(key)}"));
+            .Select(key => new SearchResult(key, KeyKind, Icons.Material.Outlined.Key, $"keys?key={Uri.EscapeDataString(key)}"));
     }
 
     private static bool Matches(string name, string term) => name.Contains(term, StringComparison.OrdinalIgnoreCase);

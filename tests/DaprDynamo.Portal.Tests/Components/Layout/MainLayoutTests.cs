@@ -6,6 +6,15 @@ namespace DaprDynamo.Portal.Tests.Components.Layout;
 
 public sealed class MainLayoutTests : PortalTestContext
 {
+    [Theory]
+    [InlineData("daprdynamo", 0)]
+    [InlineData("orders", 1)]
+    public void Cluster_name_is_shown_unless_it_repeats_the_name_of_the_product(string name, int count)
+    {
+        Cluster.Update(cluster => cluster with { Ring = cluster.Ring! with { ClusterName = name } });
+        Assert.Equal(count, Render<ClusterName>().FindAll(".cluster-name").Count);
+    }
+
     [Fact]
     public void Error_in_one_page_is_cleared_when_the_next_page_renders()
     {

@@ -15,7 +15,7 @@ public sealed class PortalSearchTests : PortalTestContext
     [InlineData("add a", "Add a node", "cluster?change=join")]
     [InlineData("rebalance", "Rebalance", "cluster?change=rebalance")]
     [InlineData("stop", "Remove a dead node", "cluster?change=remove")]
-    [InlineData("node-2 leave", "Let node-2 leave", "cluster?change=leave&node=node-2")]
+    [InlineData("rolling", "Rolling restart", "cluster/actions/restart")]
     [InlineData("not there/yet", "not there/yet", "keys?key=not%20there%2Fyet")]
     public async Task Search_finds_pages_nodes_and_partitions(string text, string title, string href) =>
         Assert.Contains((title, href), (await FindAsync(text)).Select(found => (found.Title, found.Href)));
@@ -34,6 +34,21 @@ public sealed class PortalSearchTests : PortalTestContext
         Traces.Add("node-1", [TestRequests.Put(1)]);
         Assert.Contains("traces/" + TestRequests.TraceId, (await FindAsync(TestRequests.TraceId[..8])).Select(found => found.Href));
     }
+
+    [Theory]
+    [InlineData("4BF92F3577B34DA6A3CE929D0E0E4736")]
+    [InlineData("00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")]
+    public async Task Search_finds_a_complete_trace_ID_in_the_history(string text)
+    {
+        Traces.Add("node-1", [TestRequests.Put(1)]);
+        Assert.Contains("traces/" + TestRequests.TraceId, (await FindAsync(text)).Select(found => found.Href));
+    }
+
+    [Theory]
+    [InlineData("node-2 leave")]
+    [InlineData("decommission node-2")]
+    public async Task Search_finds_the_action_of_a_node_by_its_words_in_any_order(string text) =>
+        Assert.Contains("cluster?change=leave&node=node-2", (await FindAsync(text)).Select(found => found.Href));
 
     [Fact]
     public async Task Search_finds_keys_by_prefix()

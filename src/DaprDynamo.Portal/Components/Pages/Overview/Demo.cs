@@ -3,14 +3,20 @@ using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
+
+/// <summary>The state of the portal's demo.</summary>
+/// <param name="IsRunning">Whether it is writing keys or generating traffic.</param>
+/// <param name="Error">The error that aborted the last run; null if there was none.</param>
+internal sealed record DemoState(bool IsRunning, string? Error);
 
 /// <summary>
 /// Writes sample keys under <c>demo/</c> and generates light traffic for one minute, for first-time users. Only one run is active per
 /// portal. Thread-safe.
 /// </summary>
-internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) : IDisposable
+internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) : IChangeSource, IDisposable
 {
     internal const string ConflictKey = Prefix + "cart/ada";
     internal const int KeyCount = 200;
@@ -24,25 +30,14 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
     private static readonly string[] SampleKeyCategories = ["cart", "user", "order", "inventory"];
 
     private readonly Lock _lock = new();
+    private readonly ChangeNotifier _subscribers = new();
     private CancellationTokenSource? _runCancellation;
-    private long _version;
+    private volatile DemoState _state = new(IsRunning: false, Error: null);
 
-    /// <summary>A counter that increases when a run starts, finishes or fails.</summary>
-    internal long Version => Interlocked.Read(ref _version);
+    internal DemoState State => _state;
 
-    internal bool IsRunning
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _runCancellation is not null;
-            }
-        }
-    }
-
-    /// <summary>The error that aborted the last run; null if there was none.</summary>
-    internal string? Error { get; private set; }
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Starts a run in the background, unless one is already active.</summary>
     internal async Task BeginAsync(ClaimsPrincipal user)
@@ -57,10 +52,10 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
             }
 
             _runCancellation = run;
-            Error = null;
+            _state = new(IsRunning: true, Error: null);
         }
 
-        Interlocked.Increment(ref _version);
+        _subscribers.Notify();
         await audit.WriteAsync(user, $"load {KeyCount} sample keys under {Prefix} and generate traffic", "started");
         _ = RunAsync(run);
     }
@@ -113,6 +108,7 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
 
     private async Task RunAsync(CancellationTokenSource run)
     {
+        string? error = null;
         try
         {
             await Parallel.ForEachAsync(
@@ -131,17 +127,18 @@ internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) :
         }
         catch (DaprDynamoException failure)
         {
-            Error = failure.Message;
+            error = failure.Message;
         }
         finally
         {
             lock (_lock)
             {
                 _runCancellation = null;
+                _state = new(IsRunning: false, error);
                 run.Dispose();
             }
 
-            Interlocked.Increment(ref _version);
+            _subscribers.Notify();
         }
     }
 

@@ -31,6 +31,10 @@ public sealed record RingAnimation
     /// <summary>The total number of replicas shown as arrived.</summary>
     public int ArrivedReplicaCount => ArrivedReplicaCountByNode.Values.Sum();
 
+    /// <summary>Returns the partitions that have a replica that is not yet shown as arrived.</summary>
+    public IReadOnlySet<int> FindMovingPartitions() =>
+        Moves.SelectMany(node => node.Value.Skip(ArrivedReplicaCountByNode[node.Key])).Select(move => move.Partition).ToHashSet();
+
     /// <summary>Computes the moves between two sets of preference lists; returns null if nothing moves.</summary>
     public static RingAnimation? Between(IReadOnlyList<IReadOnlyList<string>> before, IReadOnlyList<IReadOnlyList<string>> after)
     {

@@ -30,6 +30,7 @@ public sealed class RingAnimator
     public void Advance(ClusterSnapshot cluster, TimeSpan frameInterval)
     {
         ArgumentNullException.ThrowIfNull(cluster);
+        LagsBehindCluster = false;
         if (cluster.Ring is not { } ring)
         {
             return;
@@ -51,7 +52,6 @@ public sealed class RingAnimator
             Animation = null;
             _preferenceListsBeforeChange = target;
             RingChangeSecondsLeft = null;
-            LagsBehindCluster = false;
             return;
         }
 

@@ -9,6 +9,11 @@ public readonly record struct RingPoint(double X, double Y)
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Math.Round(X, 1)} {Math.Round(Y, 1)}");
 }
 
+/// <summary>A circular band of the ring diagram.</summary>
+/// <param name="Radius">The radius of the band's center line.</param>
+/// <param name="Width">The band's width.</param>
+public readonly record struct RingTrack(double Radius, double Width);
+
 /// <summary>
 /// The geometry of the ring diagram. Angles are in turns, clockwise: 0 is at the top and 0.25 is at the right. Lengths are in SVG units,
 /// within a square whose side is <see cref="DiagramSideLength"/>.
@@ -21,8 +26,20 @@ public static class RingGeometry
     /// <summary>The x and y coordinate of the diagram's center.</summary>
     public const double Centre = DiagramSideLength / 2;
 
-    /// <summary>The radius of the circle along which the nodes' arcs are drawn.</summary>
-    public const double NodeArcRadius = 276;
+    /// <summary>The extra width on either side of the square, for the nodes' labels.</summary>
+    public const double LabelMargin = 24;
+
+    /// <summary>The outer edge of the tracks, which show the copies of the partitions.</summary>
+    public const double OuterRadius = 250;
+
+    /// <summary>The inner edge of the tracks.</summary>
+    public const double InnerRadius = 178;
+
+    private const double PrimaryTrackWidth = 28;
+    private const double GapBetweenTracks = 2;
+
+    // The nodes' labels begin at this radius, outside the lines that mark missing copies.
+    private const double LabelStartRadius = OuterRadius + 18;
 
     // How strongly a curve between two points on the ring bends toward the center, from 0 to 1. It is scaled by their distance, so short
     // curves stay near the ring.
@@ -35,13 +52,30 @@ public static class RingGeometry
         return new(Centre + (radius * sine), Centre - (radius * cosine));
     }
 
+    /// <summary>Returns the track of a position in the preference lists. The primary's track is the outermost.</summary>
+    /// <param name="position">The position; 0 for the primary.</param>
+    /// <param name="trackCount">The length of the longest preference list.</param>
+    public static RingTrack TrackOf(int position, int trackCount)
+    {
+        var primaryWidth = trackCount == 1 ? OuterRadius - InnerRadius : PrimaryTrackWidth;
+        var pitch = (OuterRadius - PrimaryTrackWidth - InnerRadius) / Math.Max(1, trackCount - 1);
+        var width = Math.Max(pitch - GapBetweenTracks, pitch / 2);
+        return position == 0
+            ? new(OuterRadius - (primaryWidth / 2), primaryWidth)
+            : new(OuterRadius - PrimaryTrackWidth - (position * pitch) + (width / 2), width);
+    }
+
+    /// <summary>Returns the center of a pill-shaped label that touches the ring from outside at an angle.</summary>
+    public static RingPoint LabelCentreAt(double turn, double width, double height) =>
+        PointAt(turn, LabelStartRadius + (height / 2) + (Math.Abs(Math.Sin(2 * Math.PI * turn)) * Math.Max(0, width - height) / 2));
+
     /// <summary>
     /// Returns an SVG curve between two points. The farther apart they are, the more it bends toward the center. RingDiagram.razor.js uses
     /// the same formula.
     /// </summary>
     public static string CurveBetween(RingPoint from, RingPoint to)
     {
-        var distance = Math.Sqrt(Math.Pow(from.X - to.X, 2) + Math.Pow(from.Y - to.Y, 2)) / (2 * NodeArcRadius);
+        var distance = Math.Sqrt(Math.Pow(from.X - to.X, 2) + Math.Pow(from.Y - to.Y, 2)) / (2 * InnerRadius);
         var radiusFactor = 1 - (CurveBendTowardCenter * Math.Min(1, distance));
         var controlPoint = new RingPoint(
             Centre + ((((from.X + to.X) / 2) - Centre) * radiusFactor), Centre + ((((from.Y + to.Y) / 2) - Centre) * radiusFactor));

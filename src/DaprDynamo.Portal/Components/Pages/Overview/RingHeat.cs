@@ -17,9 +17,9 @@ public static class RingHeat
     {
         ArgumentNullException.ThrowIfNull(requests);
         var counts = new double[partitions];
-        foreach (var request in requests)
+        foreach (var operation in requests.SelectMany(request => request.KeyOperations))
         {
-            counts[PartitionOf(request.Request.Key, partitions)]++;
+            counts[PartitionOf(operation.Key, partitions)]++;
         }
 
         return ToHeatLevels(counts);

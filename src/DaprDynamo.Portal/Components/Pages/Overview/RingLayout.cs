@@ -18,8 +18,8 @@ public sealed record NodeArc(string NodeId, double Start, double Length, int Par
 /// <summary>A section of the ring diagram that covers adjacent partitions with the same highlight level, and is drawn as one arc.</summary>
 /// <param name="Start">The start angle, as a fraction of a full circle.</param>
 /// <param name="Length">The angular length, as a fraction of a full circle.</param>
-/// <param name="HeatLevel">The level in the heat map, or 1 for a plain highlight.</param>
-public readonly record struct RingRun(double Start, double Length, int HeatLevel);
+/// <param name="Level">What the partitions have in common, such as their heat level; 1 for a plain highlight.</param>
+public readonly record struct RingRun(double Start, double Length, int Level);
 
 /// <summary>
 /// Positions nodes and partitions on the ring diagram. In hash order, the nodes' partitions would interleave and hide each node's share.

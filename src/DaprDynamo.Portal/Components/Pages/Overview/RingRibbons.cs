@@ -13,7 +13,7 @@ public static class RingRibbons
     /// <summary>The maximum number of lines. If more replicas move, each line represents several.</summary>
     public const int MaxRibbons = 240;
 
-    private const double Radius = RingGeometry.NodeArcRadius - 14;
+    private const double Radius = RingGeometry.InnerRadius - 10;
 
     /// <summary>Computes the lines for a ring change.</summary>
     public static IReadOnlyList<RingRibbon> Of(RingAnimation motion, RingLayout layout)

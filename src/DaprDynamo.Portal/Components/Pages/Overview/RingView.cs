@@ -11,11 +11,15 @@ namespace DaprDynamo.Portal.Components.Pages.Overview;
 /// <param name="IsUnresponsive">Whether the node is unresponsive.</param>
 /// <param name="Primaries">The number of partitions for which the node is the primary replica.</param>
 /// <param name="Replicas">The number of partitions that the node stores.</param>
-/// <param name="Keys">The number of live keys; null until the node has reported statistics.</param>
+/// <param name="KeyCopies">The number of live keys that the node stores; null until the node has reported statistics.</param>
 /// <param name="SizeBytes">The store's size; null until the node has reported statistics.</param>
 /// <param name="Hints">The number of hints that other nodes hold for this node.</param>
 public sealed record RingNode(
-    string NodeId, Tone Tone, string State, bool IsUnresponsive, int Primaries, int Replicas, long? Keys, long? SizeBytes, long Hints);
+    string NodeId, Tone Tone, string State, bool IsUnresponsive, int Primaries, int Replicas, long? KeyCopies, long? SizeBytes, long Hints)
+{
+    /// <summary>Whether the node can stop; unknown if the node does not respond or its verdict is outdated.</summary>
+    public SafetyVerdict StopVerdict { get; init; } = SafetyVerdict.Unknown;
+}
 
 /// <summary>The view model of the overview's ring, derived from a cluster snapshot.</summary>
 public sealed record RingView
@@ -35,10 +39,25 @@ public sealed record RingView
     /// <summary>The animated ring change; null for none.</summary>
     public RingAnimation? Animation { get; init; }
 
+    /// <summary>The available copies of the displayed partitions.</summary>
+    public required RingStatus Status { get; init; }
+
+    /// <summary>The number of tracks, which is the length of the longest preference list; at least 1.</summary>
+    public required int TrackCount { get; init; }
+
+    /// <summary>Whether the portal is cut off from the cluster, so that it cannot know which copies are available.</summary>
+    public bool IsStale { get; init; }
+
+    /// <summary>Returns the node at a position of a partition's preference list; null if the list is shorter.</summary>
+    public string? ReplicaAt(int partition, int position) => PreferenceLists[partition].ElementAtOrDefault(position);
+
+    /// <summary>Returns the displayed node with an ID; null if there is none.</summary>
+    public RingNode? FindNode(string? nodeId) => Nodes.FirstOrDefault(node => node.NodeId == nodeId);
+
     /// <summary>Creates the view model; returns null until the ring is known.</summary>
     /// <param name="snapshot">The cluster snapshot.</param>
     /// <param name="animation">The animated ring change; null for none.</param>
-    /// <param name="before">The previous view model, whose layout is reused if it is still valid.</param>
+    /// <param name="before">The previous view model, whose layout and status are reused if they are still valid.</param>
     public static RingView? Of(ClusterSnapshot snapshot, RingAnimation? animation = null, RingView? before = null)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -53,6 +72,7 @@ public sealed record RingView
             .SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
             .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
             .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
+        var safety = snapshot.GetCurrentSafety();
         var present = members.Members.Where(member => member.IsPresent())
             .Select(member => Of(
                 member,
@@ -60,16 +80,23 @@ public sealed record RingView
                 snapshot.Nodes.GetValueOrDefault(member.NodeId),
                 hints.GetValueOrDefault(member.NodeId),
                 animation))
+            .Select(node => node.IsUnresponsive || safety.GetValueOrDefault(node.NodeId) is not { } result
+                ? node
+                : node with { StopVerdict = result.Stop.Verdict })
             .ToList();
-        // Keep showing a node that has already left until the animation of its partitions has finished.
-        var departed = (animation?.PreferenceListsBefore ?? []).SelectMany(list => list).Distinct(StringComparer.Ordinal)
-            .Except(present.Select(node => node.NodeId), StringComparer.Ordinal)
-            .Select(nodeId => new RingNode(nodeId, Tone.Busy, "leaving", IsUnresponsive: false, 0, 0, null, null, 0));
+        var availability = ReplicaAvailability.Of(snapshot);
+
+        // Keep showing a node that was removed or has left for as long as the displayed preference lists name it.
+        var departed = lists.SelectMany(list => list).Except(present.Select(node => node.NodeId), StringComparer.Ordinal)
+            .Select(nodeId => availability.IsUnavailable(nodeId)
+                ? new RingNode(nodeId, Tone.Unknown, "removed", IsUnresponsive: true, 0, 0, null, null, 0)
+                : new RingNode(nodeId, Tone.Busy, "leaving", IsUnresponsive: false, 0, 0, null, null, 0));
         var nodes = present.Concat(departed).OrderBy(node => node.NodeId, NodePalette.NaturalOrder).ToList();
         var canReuseLayout = before is not null
             && ReferenceEquals(before.PreferenceLists, lists)
             && ReferenceEquals(before.Animation?.PreferenceListsAfter, animation?.PreferenceListsAfter)
             && before.Nodes.Select(node => node.NodeId).SequenceEqual(nodes.Select(node => node.NodeId));
+        var canReuseStatus = canReuseLayout && before!.Status.Availability.HasSameContentAs(availability);
         return new RingView
         {
             Ring = ring,
@@ -79,6 +106,9 @@ public sealed record RingView
             Layout = canReuseLayout
                 ? before!.Layout
                 : RingLayout.Of([.. nodes.Select(node => node.NodeId)], lists, animation?.PreferenceListsAfter),
+            Status = canReuseStatus ? before!.Status : new RingStatus(ring, lists, availability),
+            TrackCount = lists.Select(list => list.Count).Append(1).Max(),
+            IsStale = snapshot.Error is not null || present.TrueForAll(node => node.IsUnresponsive),
         };
     }
 

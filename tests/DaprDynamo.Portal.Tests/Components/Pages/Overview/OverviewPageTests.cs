@@ -1,5 +1,6 @@
 using Bunit;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
@@ -45,14 +46,82 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Time_in_the_URL_shows_the_ring_as_it_was_then()
+    public void Time_in_the_URL_moves_the_whole_page()
     {
-        History.Add(TestSnapshots.Of(2), DateTimeOffset.UtcNow.AddMinutes(-5));
-        History.Add(TestSnapshots.Of(3), DateTimeOffset.UtcNow.AddMinutes(-1));
-        var page = Open($"?at={DateTimeOffset.UtcNow.AddMinutes(-3):yyyy-MM-ddTHH:mm:ssZ}");
-        Assert.Equal(2, page.FindAll("g.node").Count);
+        var then = TestSnapshots.Of(5).With("node-2", node => node with { Feed = FeedState.Lost }).WithVerdicts("node-2");
+        var snapshot = new PortalSnapshot { Cluster = then, Health = ClusterHealth.Evaluate(then, 0) };
+        AddPastSnapshot(snapshot, DateTimeOffset.UtcNow.AddMinutes(-3.1));
+        AddPastSnapshot(new PortalSnapshot { Cluster = TestSnapshots.Of(3) }, DateTimeOffset.UtcNow.AddMinutes(-1));
+        Cluster.Update(cluster => cluster.WithVerdicts());
+        Events.Add("node-1", new HealthEvent("node-3", IsSuspect: false) { At = DateTimeOffset.UtcNow });
+
+        var page = Open($"?at={TimeTravel.FormatForUrl(DateTimeOffset.UtcNow.AddMinutes(-3))}");
+        page.WaitForAssertion(() => Assert.Equal(5, page.FindAll("g.node").Count));
+        Assert.Equal(5, page.FindAll(".nodes tbody tr").Count);
+        Assert.StartsWith("Do not stop any node", page.Find(".safety h2").TextContent, StringComparison.Ordinal);
+        Assert.Empty(page.FindAll(".events li"));
+        Assert.Contains("&to=", page.FindAll("a.tile")[1].GetAttribute("href"), StringComparison.Ordinal);
+        Assert.Contains("The health in the header stays live", page.Find(".past-notice").TextContent, StringComparison.Ordinal);
+
         page.FindAll("button").Single(button => button.TextContent.Trim() == "Back to now").Click();
-        Assert.Equal(3, page.FindAll("g.node").Count);
+        page.WaitForAssertion(() => Assert.Equal(3, page.FindAll("g.node").Count));
+        Assert.Equal("Any one node can fail", page.Find(".safety h2").TextContent);
+        Assert.Single(page.FindAll(".events li"));
+    }
+
+    [Fact]
+    public void Time_without_a_record_shows_no_live_data()
+    {
+        var page = Open("?at=2001-01-01T00:00:00Z");
+        page.WaitForAssertion(() => Assert.Equal("Nothing was recorded at this time", page.Find(".waiting h2").TextContent));
+        Assert.Empty(page.FindAll(".safety, g.node, .tile"));
+    }
+
+    [Fact]
+    public void Previous_event_button_goes_to_just_after_the_last_failure()
+    {
+        var failedAt = DateTimeOffset.UtcNow.AddMinutes(-2);
+        AddPastSnapshot(new PortalSnapshot { Cluster = TestSnapshots.Of(3) }, failedAt.AddSeconds(-1));
+        Events.Add("node-1", new HealthEvent("node-3", IsSuspect: true) { At = failedAt });
+        var page = Open("");
+        page.Find("[aria-label='Previous node event']").Click();
+        var expectedQuery = $"at={Uri.EscapeDataString(TimeTravel.FormatForUrl(failedAt.AddSeconds(3)))}";
+        page.WaitForAssertion(() =>
+            Assert.EndsWith(expectedQuery, Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Focusing_a_row_of_the_node_list_previews_the_loss_of_its_node()
+    {
+        Cluster.Update(cluster => cluster.WithVerdicts());
+        var page = Open("");
+        page.FindAll(".nodes tbody tr")[1].FocusIn();
+        Assert.Equal("16 partitions would have 2 copies", page.Find(".readout .preview p").TextContent);
+        Assert.Equal("Safe to stop", page.Find(".readout .state-mark").TextContent.Trim());
+        Assert.Single(page.FindAll("path.under-replicated"));
+        page.FindAll(".nodes tbody tr")[1].FocusOut();
+        Assert.Empty(page.FindAll("path.under-replicated"));
+    }
+
+    [Fact]
+    public void Outdated_verdicts_are_shown_as_unknown()
+    {
+        Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
+        var page = Open("");
+        Assert.Equal(DataSafety.Checking.Headline, page.Find(".safety h2").TextContent);
+        Assert.All(page.FindAll(".verdict"), cell => Assert.Equal("unknown", cell.TextContent));
+    }
+
+    [Theory]
+    [InlineData(0.0, "0 %", false)]
+    [InlineData(0.00001, "< 0.1 %", true)]
+    [InlineData(0.125, "12.5 %", true)]
+    [InlineData(null, "–", false)]
+    public void Error_rate_links_to_the_failures(double? share, string text, bool isWarning)
+    {
+        var tiles = Render<MetricTiles>(parameters => parameters.Add(it => it.Metrics, KeyMetrics.None with { ErrorRate = [share] }));
+        var tile = tiles.Find("a[href='traces?failures=1']");
+        Assert.Equal((text, isWarning), (tile.QuerySelector("b")!.TextContent.Trim(), tile.ClassList.Contains("warning")));
     }
 
     [Fact]

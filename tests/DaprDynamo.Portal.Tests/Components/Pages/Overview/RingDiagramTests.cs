@@ -1,4 +1,5 @@
 using Bunit;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
@@ -20,17 +21,46 @@ public sealed class RingDiagramTests : PortalTestContext
         var diagram = RenderDiagram(RingView.Of(TestSnapshots.Of(nodes, 256))!);
         Assert.Equal(nodes, diagram.FindAll("g.node").Count);
         Assert.Equal(nodes, diagram.FindAll("circle.arc").Count);
-        Assert.Empty(diagram.FindAll("circle.replica"));
+        Assert.Equal(nodes == 1 ? 0 : nodes, diagram.FindAll(".copies path").Count);
+        Assert.Empty(diagram.FindAll("path.unavailable, path.below-quorum, path.in-transit"));
     }
 
     [Fact]
-    public void Unreachable_node_is_labelled_and_its_arc_is_dimmed()
+    public void Large_ring_needs_few_elements_even_if_no_partitions_share_their_replicas()
+    {
+        var cluster = TestSnapshots.Of(50, 1024).With("node-2", node => node with { Feed = FeedState.Lost });
+        var random = new Random(1);
+        var lists = Enumerable.Range(0, 1024)
+            .Select(_ => (IReadOnlyList<string>)[.. cluster.Nodes.Keys.OrderBy(_ => random.Next()).Take(3)]).ToList();
+        var view = RingView.Of(cluster with { Ring = cluster.Ring! with { PreferenceLists = lists } })!;
+        var diagram = RenderDiagram(view, new RingFocus(null, "node-3"));
+        Assert.InRange(diagram.FindAll("svg *").Count, 50, 600);
+        Assert.InRange(diagram.Markup.Length, 1, 150_000);
+    }
+
+    [Fact]
+    public void New_statistics_redraw_neither_the_copies_nor_the_marks()
+    {
+        var cluster = TestSnapshots.Of(5, 256);
+        var view = RingView.Of(cluster)!;
+        var diagram = RenderDiagram(view);
+        var next = RingView.Of(cluster.With("node-1", node => node with { Stats = TestStats.Of(1) }), animation: null, view)!;
+        var (bands, marks) = (diagram.FindComponent<RingBands>(), diagram.FindComponent<RingMarks>());
+        var renderCounts = (bands.RenderCount, marks.RenderCount);
+        diagram.Render(parameters => parameters.Add(ring => ring.View, next));
+        Assert.Equal(renderCounts, (bands.RenderCount, marks.RenderCount));
+    }
+
+    [Fact]
+    public void Unreachable_node_is_labelled_and_its_copies_are_hatched()
     {
         var diagram = RenderDiagram(RingView.Of(TestSnapshots.Of(4).With("node-2", node => node with { Feed = FeedState.Lost }))!);
         var node = diagram.Find("g.node[data-tone=Bad]");
         Assert.Equal("node-2: unreachable", node.QuerySelector("title")!.TextContent);
         Assert.Equal("unreachable", node.QuerySelector(".state")!.TextContent);
-        Assert.Single(diagram.FindAll("circle.away"));
+        Assert.Equal(3, diagram.FindAll("path.unavailable").Count);
+        Assert.Single(diagram.FindAll("path.under-replicated"));
+        Assert.Empty(diagram.FindAll("path.below-quorum"));
     }
 
     [Fact]
@@ -46,14 +76,30 @@ public sealed class RingDiagramTests : PortalTestContext
     }
 
     [Fact]
-    public void Selecting_a_node_marks_the_arcs_for_which_it_is_a_secondary_replica()
+    public void Focusing_a_node_marks_the_partitions_that_its_loss_would_leave_below_quorum()
     {
-        var view = RingView.Of(TestSnapshots.Of(5, 256))!;
+        var view = RingView.Of(TestSnapshots.Of(5, 20).With("node-2", node => node with { Feed = FeedState.Lost }))!;
         var diagram = RenderDiagram(view, new RingFocus(null, "node-3"));
 
-        // node-3 is the second replica in node-2's arc and the third replica in node-1's arc.
-        Assert.Equal(2, diagram.FindAll("circle.replica").Count);
-        Assert.Equal(4, diagram.FindAll("g.aside").Count);
+        // node-2 and node-3 share the partitions of two arcs: those of node-1 and node-2.
+        Assert.Equal(2, diagram.Find("path.below-quorum").GetAttribute("d")!.Count(letter => letter == 'M'));
+        Assert.Equal([(1, 8), (2, 4)], view.Status.CountRemainingCopiesWithout("node-3"));
+    }
+
+    [Fact]
+    public void Portal_without_contact_marks_no_partition_as_below_quorum()
+    {
+        var cluster = TestSnapshots.Of(1).With("node-1", node => node with { Feed = FeedState.Lost });
+        Assert.Empty(RenderDiagram(RingView.Of(cluster)!).FindAll("path.below-quorum"));
+    }
+
+    [Fact]
+    public void Removed_node_keeps_its_arc_while_the_ring_names_it()
+    {
+        var cluster = TestSnapshots.Of(3).With("node-2", member => member with { IsRemoved = true, State = MemberState.Leaving });
+        var diagram = RenderDiagram(RingView.Of(cluster)!);
+        Assert.Equal("removed", diagram.Find("[data-node=node-2] .state").TextContent);
+        Assert.Equal(3, diagram.FindAll("path.unavailable").Count);
     }
 
     [Fact]
@@ -64,6 +110,7 @@ public sealed class RingDiagramTests : PortalTestContext
         var diagram = RenderDiagram(RingView.Of(TestSnapshots.Of(4), animation)!);
         Assert.Equal(animation.MoveCount, diagram.FindAll(".moves path").Count);
         Assert.Equal(3, diagram.FindAll(".moves path.arrived.node-hue-3").Count);
+        Assert.Single(diagram.FindAll("path.in-transit"));
         Assert.Equal("joining", diagram.Find("[data-node=node-4] .state").TextContent);
     }
 

@@ -1,0 +1,95 @@
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Components;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Live;
+
+public sealed class SafetyPollerTests : IDisposable
+{
+    private static readonly SafetyResponse Safe = new() { Verdict = SafetyVerdict.Safe, PartitionsAtRisk = [], Reasons = [] };
+
+    private readonly FakeNodes _nodes = new() { Respond = RespondSafe };
+    private readonly FakeTimeProvider _time = new();
+    private readonly LiveCluster _cluster = new();
+    private readonly DaprDynamoAdminClient _api;
+    private readonly SafetyPoller _poller;
+
+    public SafetyPollerTests()
+    {
+        _cluster.Update(_ => TestSnapshots.Of(3));
+        _api = new DaprDynamoAdminClient(_nodes);
+        _poller = new SafetyPoller(_cluster, _api, _time, NullLogger<SafetyPoller>.Instance);
+    }
+
+    public void Dispose()
+    {
+        _poller.Dispose();
+        _api.Dispose();
+        _nodes.Dispose();
+    }
+
+    [Fact]
+    public async Task Idle_cluster_gets_only_periodic_cheap_checks_that_keep_the_snapshot()
+    {
+        await PollAsync();
+        var confirmed = _cluster.Current;
+        await PollAsync();
+        Assert.Equal(3, _nodes.Requests.Count);
+        _time.Advance(SafetyPoller.CheckInterval);
+        await PollAsync();
+        Assert.Equal(Enumerable.Repeat("GET /admin/ok-to-stop?check=stop", 6), _nodes.Requests);
+        Assert.Same(confirmed, _cluster.Current);
+        Assert.Equal(SafetyLevel.Safe, DataSafety.Of(confirmed).Level);
+    }
+
+    [Fact]
+    public async Task Verdict_that_arrives_after_a_change_does_not_count_and_is_requested_again()
+    {
+        var release = new TaskCompletionSource();
+        _nodes.Respond = async request =>
+        {
+            await release.Task;
+            return await RespondSafe(request);
+        };
+        var checks = PollAsync();
+        _cluster.Update(cluster => cluster.With("node-2", member => member with { IsReady = true }));
+        release.SetResult();
+        await checks;
+        Assert.Empty(_cluster.Current.GetCurrentSafety());
+        await PollAsync();
+        Assert.Equal(3, _cluster.Current.GetCurrentSafety().Count);
+    }
+
+    [Theory]
+    [InlineData(HttpStatusCode.NotFound, true)]
+    [InlineData(HttpStatusCode.InternalServerError, false)]
+    [InlineData(HttpStatusCode.OK, false)]
+    public async Task Response_without_a_verdict_replaces_a_safe_one(HttpStatusCode status, bool isUnsupported)
+    {
+        await PollAsync();
+        _nodes.Respond = _ => Task.FromResult(FakeNodes.Json(new { }, status));
+        _time.Advance(SafetyPoller.CheckInterval);
+        await PollAsync();
+        var result = _cluster.Current.Safety["node-1"];
+        Assert.Equal((SafetyVerdict.Unknown, isUnsupported), (result.Stop.Verdict, result.IsUnsupported));
+    }
+
+    [Fact]
+    public async Task Verdict_of_a_former_member_is_discarded()
+    {
+        await PollAsync();
+        _cluster.Update(cluster => cluster with { Nodes = cluster.Nodes.Remove("node-3") });
+        await PollAsync();
+        Assert.Equal(["node-1", "node-2"], _cluster.Current.Safety.Keys);
+    }
+
+    private static Task<HttpResponseMessage> RespondSafe(HttpRequestMessage request) =>
+        Task.FromResult(FakeNodes.Json(new OkToStopResponse { NodeId = request.RequestUri!.Host, Stop = Safe, LoseDisk = Safe }));
+
+    private Task PollAsync() => _poller.StartDueChecks(CancellationToken.None);
+}
