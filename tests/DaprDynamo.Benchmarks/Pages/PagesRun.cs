@@ -19,7 +19,16 @@ internal sealed class PagesRun(PagesOptions options)
     private const int Mebibyte = 1024 * 1024;
     private const string MarkedPrefix = "marked/";
 
-    private static readonly string[] Paths = [$"/traces?key={MarkedPrefix}", "/", "/keys", "/charts", "/cluster", "/events"];
+    // What the portal may use with 50 open pages at 1,000 requests per second.
+    private const int MemoryBudgetMebibytes = 300;
+    private const double CpuBudgetCores = 1.0 / 3;
+
+    // The open pages are spread evenly over these. Only the first shows the marker keys.
+    private static readonly string[] Paths =
+    [
+        $"/traces?key={MarkedPrefix}", "/", "/keys", "/charts", "/cluster", "/events", "/traces", "/cluster/node-1", "/charts?range=24h",
+        "/cluster/actions/restart",
+    ];
 
     // The time to run before measuring. It is long because, after 20 s, JIT compilation still takes half of the portal's CPU time, which
     // would not be representative of a long-running portal.
@@ -44,25 +53,29 @@ internal sealed class PagesRun(PagesOptions options)
 
         await SendAsync(cluster, WarmUp);
         var before = portal.Usage;
-        var receivedBefore = pages.Sum(page => page.ReceivedBytes);
+        var receivedBefore = pages.ToDictionary(page => page, page => page.ReceivedBytes);
         var marking = WriteMarkersAsync(cluster);
         var tally = await SendAsync(cluster, TimeSpan.FromSeconds(options.Seconds));
         var after = portal.Usage;
-        var received = pages.Sum(page => page.ReceivedBytes) - receivedBefore;
-        var lags = await MeasureDisplayDelaysAsync(pages, await marking);
+        var received = pages.ToDictionary(page => page, page => page.ReceivedBytes - receivedBefore[page]);
+        var cores = (after.ProcessorTime - before.ProcessorTime) / (after.At - before.At);
+        var isWithinBudget = cores < CpuBudgetCores && after.MemorySizeBytes < MemoryBudgetMebibytes * Mebibyte;
         Console.WriteLine($"requests: {tally}");
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"portal: {(after.ProcessorTime - before.ProcessorTime) / (after.At - before.At) * 100:0.0} % of a core, "
-            + $"{after.MemorySizeBytes / Mebibyte} MiB; {before.MemorySizeBytes / Mebibyte} MiB {options.Seconds} s before"));
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"pages are behind by {lags[lags.Count / 2]} ms at the median, {lags[^1]} ms at most, in {lags.Count} samples"));
-        Console.WriteLine(
-            string.Create(
+            $"portal: {cores * 100:0.0} % of a core, {after.MemorySizeBytes / Mebibyte} MiB; "
+            + $"{before.MemorySizeBytes / Mebibyte} MiB {options.Seconds} s before; "
+            + $"{(isWithinBudget ? "within" : "over")} the budget of {CpuBudgetCores * 100:0} % and {MemoryBudgetMebibytes} MiB"));
+        foreach (var group in received.GroupBy(page => page.Key.Address.PathAndQuery, StringComparer.Ordinal))
+        {
+            Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"each is sent {received / 1024.0 / options.Seconds / pages.Count:0.0} KiB/s; "
-                + $"{pages.Count(page => page.IsOpen)} of {pages.Count} are still open"));
+                $"{group.Key}: each is sent {group.Average(page => page.Value) / 1024 / options.Seconds:0.0} KiB/s; "
+                + $"{group.Count(page => page.Key.IsOpen)} of {group.Count()} are still open"));
+        }
+
+        var lags = await MeasureDisplayDelaysAsync(pages, await marking);
+        Console.WriteLine($"pages are behind by {lags[lags.Count / 2]} ms at the median, {lags[^1]} ms at most, in {lags.Count} samples");
         return tally.Failures == 0 && pages.TrueForAll(page => page.IsOpen) ? 0 : 1;
     }
 
@@ -120,7 +133,7 @@ internal sealed class PagesRun(PagesOptions options)
     {
         var lags = new List<long>();
         await Task.Delay(DrainDelay);
-        foreach (var page in pages.Where(page => page.Address.Query.Length > 0))
+        foreach (var page in pages.Where(page => page.Address.Query.Contains(MarkedPrefix, StringComparison.Ordinal)))
         {
             await Poll.UntilAsync(
                 () => page.MarkerFirstSeenAtMs.Count >= responseTimesMs.Count / 10,
