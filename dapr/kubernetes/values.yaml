@@ -93,8 +93,8 @@ portal:
   # Settings for the portal, without the "Portal:" prefix, such as {ReadOnly: true}. See src/docs/portal-settings.md.
   settings: {}
   env: []
-  # An existing persistent volume claim for the audit log and sign-in sessions. If empty, the log and the sessions are lost when the portal
-  # restarts.
+  # An existing persistent volume claim (256 MiB or more) for the history, the audit log and sign-in sessions. If empty, they are lost
+  # when the portal's pod is replaced.
   existingClaim: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}

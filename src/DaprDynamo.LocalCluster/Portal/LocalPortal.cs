@@ -91,7 +91,7 @@ internal sealed class LocalPortal : IAsyncDisposable
     {
         // Read the nodes' tokens from the environment, as the nodes do, so that the portal sends the tokens that they expect.
         var environment = new ConfigurationBuilder().AddEnvironmentVariables().Build().GetSection(NodeOptions.Section);
-        return new Dictionary<string, string?>
+        var settings = new Dictionary<string, string?>
         {
             [WebHostDefaults.ServerUrlsKey] = options.PortalAddress,
             [$"{PortalOptions.Section}:{nameof(PortalOptions.DataDirectory)}"] = folder,
@@ -101,5 +101,12 @@ internal sealed class LocalPortal : IAsyncDisposable
             [$"{PortalOptions.Section}:{nameof(PortalOptions.ClusterToken)}"] = environment[nameof(NodeOptions.ClusterToken)] ?? "",
             [$"{PortalOptions.Section}:{nameof(PortalOptions.ApiToken)}"] = environment[nameof(NodeOptions.ApiToken)] ?? "",
         };
+        if (options.DataDirectory is null)
+        {
+            // The history holds keys, which an ephemeral cluster must not write to disk.
+            settings[$"{PortalOptions.Section}:{nameof(PortalOptions.HistoryHours)}"] = "0";
+        }
+
+        return settings;
     }
 }

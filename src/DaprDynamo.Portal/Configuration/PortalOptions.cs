@@ -21,6 +21,9 @@ public sealed record PortalOptions : IValidatableObject
     /// <summary>The section's name.</summary>
     public const string Section = "Portal";
 
+    /// <summary>The longest history that the portal can keep, in hours.</summary>
+    internal const int MaxHistoryHours = 24;
+
     private const string FirstLocalNode = "http://127.0.0.1:5081";
     private const string FirstDaprNode = "node-1";
 
@@ -89,10 +92,17 @@ public sealed record PortalOptions : IValidatableObject
     public bool RememberNodes { get; init; } = true;
 
     /// <summary>
-    /// Directory for the audit log (<c>audit.jsonl</c>), <c>nodes.json</c> and the keys that protect sign-in cookies. If empty, the portal
-    /// uses <c>data/portal</c> in the working directory.
+    /// Directory for the audit log (<c>audit.jsonl</c>), the history (<c>history.db</c>), <c>nodes.json</c> and the keys that protect
+    /// sign-in cookies. If empty, the portal uses <c>data/portal</c> in the working directory.
     /// </summary>
     public string DataDirectory { get; init; } = "";
+
+    /// <summary>
+    /// How long the portal keeps traces, events, charts and the ring in <c>history.db</c>, in hours. With 0, it deletes that file and keeps
+    /// a day of history in memory only.
+    /// </summary>
+    [Range(0, MaxHistoryHours)]
+    public int HistoryHours { get; init; } = MaxHistoryHours;
 
     /// <summary>
     /// URL of the Seq server that stores the nodes' logs, such as <c>http://localhost:5341</c>. If set, logged requests link to Seq.

@@ -13,6 +13,9 @@ public sealed record HistoryRetention(TimeSpan Duration, bool IsOnDisk)
     /// <summary>The maximum number of stored traces of rejected requests (401, 403 and 429).</summary>
     public const int MaxRejectedTraces = 5000;
 
+    /// <summary>The maximum number of stored cluster events.</summary>
+    public const int MaxEvents = 5000;
+
     /// <summary>The number of slowest requests, and also of sampled requests, that are stored per <see cref="SamplingInterval"/>.</summary>
     public const int TracesPerInterval = 10;
 
@@ -22,7 +25,7 @@ public sealed record HistoryRetention(TimeSpan Duration, bool IsOnDisk)
     /// <summary>Why history is not on disk or cannot be written, as a sentence; null if it works as configured.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>The number of traces and events since the portal started that were lost because they could not be written in time.</summary>
+    /// <summary>The number of traces and events that could not be written since the portal started.</summary>
     public long DroppedRecords { get; init; }
 
     /// <summary>Sentences for users that say how long and where history is kept, and what is wrong with it.</summary>

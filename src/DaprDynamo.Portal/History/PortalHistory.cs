@@ -1,44 +1,155 @@
+using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.History;
 
-/// <summary>Reads past traces, events, activity and snapshots. Results include the latest data. Thread-safe.</summary>
-public sealed class PortalHistory(LiveStores stores, ClusterHistory clusters, TimeProvider time)
+/// <summary>
+/// The portal's record of past traces, events, activity and snapshots. Results include the data that is not stored yet, so a page needs
+/// only one call. Every time range includes its start and excludes its end. Thread-safe.
+/// </summary>
+public sealed class PortalHistory : IDisposable
 {
+    private const int EventsPerSnapshot = 100;
+    private const int TracesPerSnapshot = 200;
+
+    private static readonly TimeSpan ActivityPerSnapshot = ActivityLog.StepDuration * (ActivityLog.MaxRetainedTimeSteps - 1);
+
+    private readonly TimeProvider _time;
+    private readonly ClockJumpDetector _clockJumpDetector;
+    private readonly TraceArchive _traces;
+    private readonly EventArchive _events;
+    private readonly ActivityArchive _activity;
+    private readonly SnapshotArchive _snapshots;
+    private string? _clusterId;
+
+    /// <summary>Opens the history in the portal's data directory, or in memory if that fails.</summary>
+    public PortalHistory(LiveStores stores, PortalOptions options, TimeProvider time, ILogger<PortalHistory> logger)
+    {
+        ArgumentNullException.ThrowIfNull(stores);
+        ArgumentNullException.ThrowIfNull(options);
+        _time = time;
+        _clockJumpDetector = new ClockJumpDetector(time);
+        Database = new HistoryDatabase(options, time, logger);
+        _traces = new TraceArchive(stores.Traces, Database, time);
+        _events = new EventArchive(stores.Events, Database, time);
+        _activity = new ActivityArchive(stores.Activity, Database, time);
+        _snapshots = new SnapshotArchive(Database);
+    }
+
     /// <summary>The time of the oldest snapshot; null if there is none.</summary>
-    public DateTimeOffset? Oldest => clusters.OldestTime;
+    public DateTimeOffset? Oldest => Database.OldestSnapshotTime;
 
     /// <summary>What is kept, for how long and where.</summary>
-    public HistoryRetention Retention { get; } = new(TimeSpan.FromDays(1), IsOnDisk: false);
+    public HistoryRetention Retention => Database.Retention;
 
-    /// <summary>Returns the traces that started in a time range and match a filter, newest first.</summary>
+    internal HistoryDatabase Database { get; }
+
+    /// <summary>
+    /// Returns the newest traces that started in a time range and match a filter, newest first. A filter that matches little makes this
+    /// method decode every stored trace in the range, so do not call it for each live update. Stored traces have negative IDs.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="limit"/> is not positive.</exception>
     public Task<IReadOnlyList<RequestTrace>> ReadTracesAsync(
-        DateTimeOffset from, DateTimeOffset to, Func<RequestTrace, bool> filter, int limit, CancellationToken cancellationToken) =>
-        Task.FromResult(stores.Traces.Read(trace => trace.At >= from && trace.At < to && filter(trace), limit));
+        DateTimeOffset from, DateTimeOffset to, Func<RequestTrace, bool> filter, int limit, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
+        return _traces.ReadAsync(new TimeRange(from, to), isErrorsOnly: false, filter, limit, cancellationToken);
+    }
 
     /// <summary>Like <see cref="ReadTracesAsync"/>, but reads only failed and rejected requests, which is much faster.</summary>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="limit"/> is not positive.</exception>
     public Task<IReadOnlyList<RequestTrace>> ReadErrorTracesAsync(
-        DateTimeOffset from, DateTimeOffset to, Func<RequestTrace, bool> filter, int limit, CancellationToken cancellationToken) =>
-        ReadTracesAsync(from, to, filter, limit, cancellationToken);
+        DateTimeOffset from, DateTimeOffset to, Func<RequestTrace, bool> filter, int limit, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
+        return _traces.ReadAsync(new TimeRange(from, to), isErrorsOnly: true, filter, limit, cancellationToken);
+    }
 
     /// <summary>Returns the traces that have a W3C trace ID, oldest first.</summary>
     public Task<IReadOnlyList<RequestTrace>> FindTracesAsync(string traceId, CancellationToken cancellationToken) =>
-        Task.FromResult(stores.Traces.Find(traceId));
+        _traces.FindAsync(traceId, cancellationToken);
 
-    /// <summary>Returns the activity of a node, or of all nodes if the ID is null, as consecutive steps of equal duration.</summary>
+    /// <summary>
+    /// Returns the activity of a node, or of all nodes if the ID is null, in a few hundred consecutive steps at most. The steps last five
+    /// seconds to five minutes, depending on the range's length and age. The nodes' latest samples are the current ones.
+    /// </summary>
     public Task<ActivityWindow> ReadActivityAsync(
-        string? nodeId, DateTimeOffset from, DateTimeOffset to, CancellationToken cancellationToken)
+        string? nodeId, DateTimeOffset from, DateTimeOffset to, CancellationToken cancellationToken) =>
+        _activity.ReadAsync(nodeId, new TimeRange(from, to), cancellationToken);
+
+    /// <summary>Returns the events in a time range, oldest first. Stored events have negative IDs.</summary>
+    public Task<IReadOnlyList<ClusterEvent>> ReadEventsAsync(DateTimeOffset from, DateTimeOffset to, CancellationToken cancellationToken) =>
+        _events.ReadAsync(new TimeRange(from, to), int.MaxValue, cancellationToken);
+
+    /// <summary>
+    /// Returns the snapshot that pages showed at a past time. Its traces are the retained ones of the minute before, and its activity has
+    /// no latest samples of the nodes.
+    /// </summary>
+    /// <returns>Null if the portal was not running at that time, or the time is no longer retained.</returns>
+    public async Task<PortalSnapshot?> ReadSnapshotAsync(DateTimeOffset at, CancellationToken cancellationToken)
     {
-        var window = stores.Activity.Read(nodeId, time.GetUtcNow());
-        return Task.FromResult(new ActivityWindow(
-            [.. window.Steps.Where(step => step.At + ActivityLog.StepDuration > from && step.At < to)], window.LatestNodeSamples));
+        if (await _snapshots.ReadAsync(at, cancellationToken) is not { } snapshot)
+        {
+            return null;
+        }
+
+        var activity = await _activity.ReadAsync(nodeId: null, TimeRange.EndingAt(at, ActivityPerSnapshot), cancellationToken);
+        var events = await _events.ReadAsync(TimeRange.EndingAt(at, Retention.Duration), EventsPerSnapshot, cancellationToken);
+        var traces = await _traces.ReadAsync(
+            TimeRange.EndingAt(at, TimeSpan.FromMinutes(1)), isErrorsOnly: false, static _ => true, TracesPerSnapshot, cancellationToken);
+        return snapshot with
+        {
+            Activity = new ActivityWindow(activity.Steps, []) { UnknownIntervals = activity.UnknownIntervals },
+            Events = events,
+            Traces = [.. traces.Reverse()],
+        };
     }
 
-    /// <summary>Returns the events in a time range, oldest first.</summary>
-    public Task<IReadOnlyList<ClusterEvent>> ReadEventsAsync(DateTimeOffset from, DateTimeOffset to, CancellationToken cancellationToken) =>
-        Task.FromResult<IReadOnlyList<ClusterEvent>>([.. stores.Events.Current.Where(one => one.Payload.At >= from && one.Payload.At < to)]);
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _traces.Dispose();
+        Database.Dispose();
+    }
 
-    /// <summary>Returns the snapshot that pages showed at a past time; null if the portal recorded nothing then.</summary>
-    public Task<PortalSnapshot?> ReadSnapshotAsync(DateTimeOffset at, CancellationToken cancellationToken) =>
-        Task.FromResult(clusters.SnapshotAt(at) is { } cluster ? new PortalSnapshot { Cluster = cluster } : null);
+    /// <summary>Stores everything that is new since the previous call. Calls must not overlap.</summary>
+    /// <param name="current">The snapshot that pages show now.</param>
+    /// <param name="isFinal">Whether to include unfinished intervals, because the portal is stopping.</param>
+    internal async Task SaveAsync(PortalSnapshot current, bool isFinal = false)
+    {
+        await FollowClockJumpAsync();
+        await FollowClusterAsync(current.Cluster.Members?.Formation);
+        await _traces.SaveAsync(isFinal);
+        await _events.SaveAsync();
+        await _activity.SaveAsync(isFinal);
+        await SaveSnapshotAsync(current, _time.GetUtcNow());
+    }
+
+    /// <summary>Stores a snapshot as the state at a time, unless it adds too little to the previous one.</summary>
+    internal Task SaveSnapshotAsync(PortalSnapshot snapshot, DateTimeOffset at) => _snapshots.SaveAsync(snapshot, at);
+
+    private async Task FollowClockJumpAsync()
+    {
+        var jump = ActivityLog.StepDuration * Math.Round(_clockJumpDetector.DetectJump() / ActivityLog.StepDuration);
+        if (jump != TimeSpan.Zero)
+        {
+            await Database.ShiftTimesAsync(jump, () => _activity.ShiftTimes(jump));
+        }
+    }
+
+    /// <summary>Starts a separate history if another cluster appears at the same addresses. The old one expires as usual.</summary>
+    private async Task FollowClusterAsync(string? clusterId)
+    {
+        if (clusterId is null || clusterId == _clusterId)
+        {
+            return;
+        }
+
+        var isWritten = await Database.WriteAsync(table =>
+        {
+            table.ClusterId = clusterId;
+            table.AdoptEntriesWithoutCluster();
+        });
+        _clusterId = isWritten ? clusterId : _clusterId;
+    }
 }

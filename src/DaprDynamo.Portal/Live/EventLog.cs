@@ -8,8 +8,10 @@ public sealed class EventLog : IChangeSource
 {
     private const int Capacity = 500;
 
-    // The interval within which identical reports of a membership change count as duplicates. Nodes learn of the change at different times.
-    private static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// The interval within which identical reports of a membership change are duplicates. Nodes learn of the change at different times.
+    /// </summary>
+    internal static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
@@ -43,7 +45,8 @@ public sealed class EventLog : IChangeSource
         _subscribers.Notify();
     }
 
-    private static bool IsDuplicate(ClusterEvent existing, MemberEvent changed) =>
+    /// <summary>Returns whether an existing event already reports a membership change.</summary>
+    internal static bool IsDuplicate(ClusterEvent existing, MemberEvent changed) =>
         existing.Payload is MemberEvent member
         && (member.At - changed.At).Duration() < DuplicateWindow
         && (member.NodeId, member.State, member.Phase, member.IsRemoved)

@@ -2,15 +2,20 @@ using DaprDynamo.Client;
 
 namespace DaprDynamo.Portal.Live;
 
-/// <summary>Holds the latest cluster snapshot. Readers take no lock, and poll a version counter to detect changes.</summary>
+/// <summary>Holds the latest cluster snapshot. Readers take no lock. Thread-safe.</summary>
 public sealed class LiveCluster : IChangeSource
 {
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
-    private volatile State _state = new(ClusterSnapshot.Empty, 0, 0);
+    private volatile State _state = new(ClusterSnapshot.Empty, ClusterSnapshot.Empty, 0, 0);
 
     /// <summary>The latest snapshot.</summary>
     public ClusterSnapshot Current => _state.Snapshot;
+
+    /// <summary>
+    /// The snapshot after the latest change that pages display. It stays the same instance while only counters such as the uptime advance.
+    /// </summary>
+    public ClusterSnapshot Displayed => _state.Displayed;
 
     /// <summary>A counter that increases with every snapshot that changes what pages display.</summary>
     public long Version => _state.Version;
@@ -24,34 +29,33 @@ public sealed class LiveCluster : IChangeSource
     /// <summary>Atomically replaces the snapshot.</summary>
     /// <param name="change">Derives the next snapshot from the current one. Returning the same instance changes nothing.</param>
     /// <param name="isVisibleChange">
-    /// Given the current and the next snapshot, decides whether <see cref="Version"/> increases. If null, it always does.
+    /// Given the current and the next snapshot, decides whether <see cref="Displayed"/> changes. If null, it always does.
     /// </param>
     public void Update(Func<ClusterSnapshot, ClusterSnapshot> change, Func<ClusterSnapshot, ClusterSnapshot, bool>? isVisibleChange = null)
     {
         ArgumentNullException.ThrowIfNull(change);
         lock (_lock)
         {
-            var (snapshot, version, topologyVersion) = _state;
+            var (snapshot, displayed, version, topologyVersion) = _state;
             var next = change(snapshot);
             if (!ReferenceEquals(next, snapshot))
             {
                 var isVisible = isVisibleChange is null || isVisibleChange(snapshot, next);
                 _state =
-                    new(next, isVisible ? version + 1 : version, DifferOnlyInStats(snapshot, next) ? topologyVersion : topologyVersion + 1);
+                    new(next, isVisible ? next : displayed, isVisible ? version + 1 : version, DifferOnlyInStats(snapshot, next) ? topologyVersion : topologyVersion + 1);
             }
         }
 
         _subscribers.Notify();
     }
 
-    private static bool DifferOnlyInStats(ClusterSnapshot one, ClusterSnapshot other) =>
-        ReferenceEquals(one.Ring, other.Ring)
-        && ReferenceEquals(one.Members, other.Members)
-        && one.Error == other.Error
+    /// <summary>Returns whether two snapshots have the same ring, members, safety and node connections.</summary>
+    internal static bool DifferOnlyInStats(ClusterSnapshot one, ClusterSnapshot other) =>
+        (one with { Nodes = other.Nodes }) == other
         && one.Nodes.Values.Select(ConnectionStateOf).SequenceEqual(other.Nodes.Values.Select(ConnectionStateOf));
 
     private static (NodeAddress Address, FeedState Feed, bool HasStats) ConnectionStateOf(NodeSnapshot node) =>
         (node.Address, node.Feed, node.Stats is not null);
 
-    private sealed record State(ClusterSnapshot Snapshot, long Version, long TopologyVersion);
+    private sealed record State(ClusterSnapshot Snapshot, ClusterSnapshot Displayed, long Version, long TopologyVersion);
 }

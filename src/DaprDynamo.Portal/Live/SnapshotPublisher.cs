@@ -1,19 +1,21 @@
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
-/// Builds a new <see cref="PortalSnapshot"/> when the polled data has changed, and notifies the open pages. Derived data, such as the
-/// health, is computed here once for all pages.
+/// Builds a new <see cref="PortalSnapshot"/> when the polled data has changed, and notifies the open pages. The stores hold immutable
+/// state, so a change is a new instance. Derived data, such as the health, is computed here once for all pages.
 /// </summary>
-public sealed class SnapshotPublisher(LiveStores stores, ClusterHealthCache health, KeyMetricsCache metrics, TimeProvider time)
+public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILogger<SnapshotPublisher> logger)
     : BackgroundService, IChangeSource
 {
     private static readonly TimeSpan MinPublishInterval = TimeSpan.FromMilliseconds(250);
 
+    // The minimum interval between updates of statistics. They arrive many times per second, which is faster than users can read them.
+    private static readonly TimeSpan MinStatisticsInterval = TimeSpan.FromSeconds(1);
+
     private readonly ChangeNotifier _subscribers = new();
     private readonly Lock _lock = new();
     private volatile PortalSnapshot _current = PortalSnapshot.Empty;
-    private long _clusterVersion = -1;
-    private long _activityVersion = -1;
+    private bool _isFailing;
     private long _tracesVersion = -1;
 
     /// <summary>The latest snapshot.</summary>
@@ -23,11 +25,76 @@ public sealed class SnapshotPublisher(LiveStores stores, ClusterHealthCache heal
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Builds a snapshot now, and notifies the subscribers if it differs from the previous one.</summary>
-    internal void Publish()
+    internal void Publish() => Publish(includeStatistics: true);
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var signal = new ChangeSignal();
+        using var subscription = stores.Subscribe(signal.Set);
+        long? statisticsTimestamp = null;
+        while (true)
+        {
+            var includeStatistics = statisticsTimestamp is not { } last || time.GetElapsedTime(last) >= MinStatisticsInterval;
+            statisticsTimestamp = includeStatistics ? time.GetTimestamp() : statisticsTimestamp;
+            var pause = Task.Delay(MinPublishInterval, time, stoppingToken);
+            PublishOrLog(includeStatistics);
+            await pause;
+
+            // If statistics were held back, continue without a signal, because no further change may come to publish them.
+            if (includeStatistics)
+            {
+                await signal.WaitAsync(stoppingToken);
+            }
+        }
+    }
+
+    /// <summary>Recomputes the derived parts if their inputs have changed. A part whose content is unchanged keeps its instance.</summary>
+    private static PortalSnapshot WithDerivedParts(PortalSnapshot next, PortalSnapshot previous)
+    {
+        var hasNewActivity = !ReferenceEquals(next.Activity, previous.Activity);
+        var hasNewRing = !ReferenceEquals(next.Cluster.Ring, previous.Cluster.Ring);
+        if (next.Activity.Steps.Count > 0 && (hasNewActivity || hasNewRing))
+        {
+            var members = Math.Max(1, next.Cluster.Ring?.Members.Count ?? 1);
+            var metrics = KeyMetrics.Of(next.Activity, members, copies: Math.Min(members, next.Cluster.Ring?.Replicas ?? 1));
+            next = metrics.IsSameAs(previous.Metrics) ? next : next with { Metrics = metrics };
+        }
+
+        if (hasNewActivity || !ReferenceEquals(next.Cluster, previous.Cluster))
+        {
+            var health = ClusterHealth.Evaluate(next.Cluster, next.Activity.LastMinute.Sum(counters => counters.Failures) ?? 0);
+            next = health == previous.Health ? next : next with { Health = health };
+        }
+
+        return next;
+    }
+
+    private void PublishOrLog(bool includeStatistics)
+    {
+        try
+        {
+            Publish(includeStatistics);
+            _isFailing &= !includeStatistics;
+        }
+#pragma warning disable CA1031 // Logged and retried after the next change, because a node's unexpected report must not stop the portal.
+        catch (Exception failure)
+        {
+            if (!_isFailing)
+            {
+                logger.LogError(failure, "Failed to update the data that pages show; retrying");
+            }
+
+            _isFailing = true;
+        }
+#pragma warning restore CA1031
+    }
+
+    private void Publish(bool includeStatistics)
     {
         lock (_lock)
         {
-            var next = Build(_current);
+            var next = Build(_current, includeStatistics);
             if (next == _current)
             {
                 return;
@@ -39,37 +106,26 @@ public sealed class SnapshotPublisher(LiveStores stores, ClusterHealthCache heal
         _subscribers.Notify();
     }
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)
     {
-        var signal = new ChangeSignal();
-        using var subscription = stores.Subscribe(signal.Set);
-        while (true)
-        {
-            Publish();
-            await Task.Delay(MinPublishInterval, time, stoppingToken);
-            await signal.WaitAsync(stoppingToken);
-        }
-    }
-
-    private PortalSnapshot Build(PortalSnapshot previous)
-    {
-        var clusterVersion = stores.Cluster.Version;
-        var activityVersion = stores.Activity.Version;
         var tracesVersion = stores.Traces.Version;
         var next = previous with
         {
-            Cluster = clusterVersion == _clusterVersion ? previous.Cluster : stores.Cluster.Current,
-            Health = health.Current,
-            Activity = activityVersion == _activityVersion ? previous.Activity : stores.Activity.Read(nodeId: null, time.GetUtcNow()),
-            Metrics = metrics.Read().Metrics,
-            Hot = stores.Activity.Hot,
             Events = stores.Events.Current,
             Traces = tracesVersion == _tracesVersion ? previous.Traces : stores.Traces.Snapshot(),
         };
-        _clusterVersion = clusterVersion;
-        _activityVersion = activityVersion;
         _tracesVersion = tracesVersion;
-        return next;
+        var cluster = stores.Cluster.Displayed;
+        if (includeStatistics)
+        {
+            next = next with { Cluster = cluster, Activity = stores.Activity.Current, Hot = stores.Activity.Hot };
+        }
+        else if (!LiveCluster.DifferOnlyInStats(previous.Cluster, cluster))
+        {
+            // A failed node or a changed ring must not wait for the statistics.
+            next = next with { Cluster = cluster };
+        }
+
+        return WithDerivedParts(next, previous);
     }
 }

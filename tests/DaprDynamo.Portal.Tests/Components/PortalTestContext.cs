@@ -49,7 +49,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton(Audit);
         var stores = new LiveStores(Cluster, Traces, Events, Activity);
         var health = new ClusterHealthCache(Cluster, Activity, TimeProvider.System);
-        Publisher = new SnapshotPublisher(stores, health, new KeyMetricsCache(Cluster, Activity, TimeProvider.System), TimeProvider.System);
+        Publisher = new SnapshotPublisher(stores, TimeProvider.System, NullLogger<SnapshotPublisher>.Instance);
 
         // Publish every change synchronously, so that a test can change a store and then render.
         _storeSubscription = stores.Subscribe(Publisher.Publish);
@@ -67,7 +67,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddScoped<AuditedKeyWriter>();
         Services.AddScoped<KeyScript>();
         Services.AddSingleton(History);
-        Services.AddSingleton(provider => new PortalHistory(stores, History, provider.GetRequiredService<TimeProvider>()));
+        Services.AddSingleton(provider => new PortalHistory(
+            stores, options with { HistoryHours = 0 }, provider.GetRequiredService<TimeProvider>(), NullLogger<PortalHistory>.Instance));
         Services.AddSingleton<KeyMetricsCache>();
         Services.AddSingleton<Demo>();
         // Register the service that starts nodes. It is null unless a test sets it, because only a local cluster has one.
@@ -98,7 +99,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     private protected FakeUser User { get; }
 
     /// <summary>Stores a snapshot in the history as the state at a past time. It counts as current for two minutes at most.</summary>
-    private protected void AddPastSnapshot(PortalSnapshot snapshot, DateTimeOffset at) => History.Add(snapshot.Cluster, at);
+    private protected void AddPastSnapshot(PortalSnapshot snapshot, DateTimeOffset at) =>
+        Services.GetRequiredService<PortalHistory>().SaveSnapshotAsync(snapshot, at).GetAwaiter().GetResult();
 
     /// <summary>Returns the latest ten audit entries as "who: what: outcome", newest first.</summary>
     private protected async Task<IEnumerable<string>> ReadAuditAsync() =>

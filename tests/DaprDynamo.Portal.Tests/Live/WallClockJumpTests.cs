@@ -79,24 +79,4 @@ public sealed class WallClockJumpTests
             log.Add("node-1", TestStats.Of(_time.Uptime.TotalSeconds), _time.Now);
         }
     }
-
-    /// <summary>A time provider whose wall clock can be set independently of its monotonic clock.</summary>
-    private sealed class SettableClock : TimeProvider
-    {
-        internal DateTimeOffset Now { get; set; } = TestRequests.Start;
-
-        internal TimeSpan Uptime { get; private set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Uptime.Ticks;
-
-        public override DateTimeOffset GetUtcNow() => Now;
-
-        internal void Advance(TimeSpan time)
-        {
-            Now += time;
-            Uptime += time;
-        }
-    }
 }

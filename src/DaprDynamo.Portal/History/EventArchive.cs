@@ -1,0 +1,83 @@
+using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Live;
+
+namespace DaprDynamo.Portal.History;
+
+/// <summary>Stores cluster events, and combines them with those in <see cref="EventLog"/> for queries. Saves must not overlap.</summary>
+internal sealed class EventArchive(EventLog log, HistoryDatabase database, TimeProvider time)
+{
+    // Progress reports are frequent and supersede each other, so they are deleted before any change of a member's state or health.
+    private const int ProgressRankOffset = 1000;
+
+    private readonly MinuteRanker<Type> _ranker = new();
+    private readonly DecodedEntryCache<ClusterEvent> _cache = new(maxEncodedBytes: 1024 * 1024);
+    private long _lastSavedId;
+
+    /// <summary>Stores the new events. If the write fails, the next call tries again with those that the log still holds.</summary>
+    internal async Task SaveAsync()
+    {
+        var events = log.Current.Where(clusterEvent => clusterEvent.Id > _lastSavedId).ToList();
+        if (events.Count == 0)
+        {
+            return;
+        }
+
+        var now = time.GetUtcNow();
+        var entries = events.ConvertAll(clusterEvent => ToEntry(clusterEvent, now));
+        var isWritten = await database.WriteAsync(table => entries.ForEach(entry => table.PutIfNew(entry, now)));
+        if (isWritten)
+        {
+            database.CountDropped(events[0].Id - _lastSavedId - 1);
+            _lastSavedId = events[^1].Id;
+        }
+    }
+
+    /// <summary>Returns the newest events in a time range, oldest first. Stored events have negative IDs.</summary>
+    internal async Task<IReadOnlyList<ClusterEvent>> ReadAsync(TimeRange range, int limit, CancellationToken cancellationToken)
+    {
+        var recent = log.Current.Where(clusterEvent => range.Contains(clusterEvent.Payload.At));
+        var entries = await database.ReadAsync(table => table.Read(EntryKind.Event, range.From, range.To, limit), cancellationToken) ?? [];
+        var stored =
+            from entry in entries.AsEnumerable().Reverse()
+            let clusterEvent = _cache.Decode(entry)
+            where clusterEvent is not null
+            select clusterEvent with { Id = -entry.Id };
+        var events = recent.Concat(stored).DistinctBy(clusterEvent => (clusterEvent.NodeId, clusterEvent.Payload))
+            .OrderBy(clusterEvent => clusterEvent.Payload.At);
+        return [.. WithoutRepeatedMemberChanges(events).TakeLast(limit)];
+    }
+
+    /// <summary>
+    /// Omits further reports of a membership change. The log keeps the first one that arrives, which after a restart of the portal may come
+    /// from another node than the stored one.
+    /// </summary>
+    private static IEnumerable<ClusterEvent> WithoutRepeatedMemberChanges(IEnumerable<ClusterEvent> oldestFirst)
+    {
+        var recentChanges = new List<ClusterEvent>();
+        foreach (var clusterEvent in oldestFirst)
+        {
+            if (clusterEvent.Payload is MemberEvent change)
+            {
+                recentChanges.RemoveAll(earlier => change.At - earlier.Payload.At >= EventLog.DuplicateWindow);
+                if (recentChanges.Exists(earlier => EventLog.IsDuplicate(earlier, change)))
+                {
+                    continue;
+                }
+
+                recentChanges.Add(clusterEvent);
+            }
+
+            yield return clusterEvent;
+        }
+    }
+
+    private NewEntry ToEntry(ClusterEvent clusterEvent, DateTimeOffset now)
+    {
+        var payload = clusterEvent.Payload;
+        return new NewEntry(EntryKind.Event, payload.At, HistoryJson.Encode(clusterEvent))
+        {
+            Rank = _ranker.NextRank(payload.GetType(), now) + (payload is HintsEvent or TransferEvent ? ProgressRankOffset : 0),
+            Identities = [HistoryJson.Hash($"event {clusterEvent.NodeId} {payload.Sequence} {payload.At.UtcTicks}")],
+        };
+    }
+}

@@ -1,0 +1,52 @@
+using DaprDynamo.Portal.Live;
+
+namespace DaprDynamo.Portal.History;
+
+/// <summary>
+/// Saves <see cref="PortalHistory"/> periodically and at shutdown. It has its own loop, so a slow disk never delays the polling of nodes.
+/// </summary>
+internal sealed class HistoryRecorder(
+    PortalHistory history, ClusterHistory clusters, SnapshotPublisher publisher, TimeProvider time, ILogger<HistoryRecorder> logger)
+    : BackgroundService
+{
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(2);
+
+    private bool _isFailing;
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(SaveInterval, time);
+        try
+        {
+            while (await timer.WaitForNextTickAsync(stoppingToken))
+            {
+                await SaveAsync(isFinal: false);
+            }
+        }
+        finally
+        {
+            await SaveAsync(isFinal: true);
+        }
+    }
+
+    private async Task SaveAsync(bool isFinal)
+    {
+        try
+        {
+            clusters.Add(publisher.Current.Cluster, time.GetUtcNow());
+            await history.SaveAsync(publisher.Current, isFinal);
+            _isFailing = false;
+        }
+#pragma warning disable CA1031 // Logged and retried, because an unhandled exception would stop the portal.
+        catch (Exception failure)
+        {
+            if (!_isFailing)
+            {
+                logger.LogError(failure, "Failed to save history; retrying");
+            }
+
+            _isFailing = true;
+        }
+#pragma warning restore CA1031
+    }
+}

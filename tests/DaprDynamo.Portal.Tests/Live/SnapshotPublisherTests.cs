@@ -1,0 +1,88 @@
+using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Live;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Live;
+
+public sealed class SnapshotPublisherTests : IDisposable
+{
+    private static readonly TimeSpan PublishInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly FakeTimeProvider _time = new(TestRequests.Start);
+    private readonly LiveStores _stores = new(new LiveCluster(), new TraceLog(), new EventLog(), new ActivityLog());
+    private readonly SnapshotPublisher _publisher;
+
+    public SnapshotPublisherTests()
+    {
+        _stores.Cluster.Update(_ => TestSnapshots.Of(3).With("node-1", node => node with { Stats = TestStats.Of(1) }));
+        _publisher = new SnapshotPublisher(_stores, _time, NullLogger<SnapshotPublisher>.Instance);
+    }
+
+    public void Dispose() => _publisher.Dispose();
+
+    [Fact]
+    public async Task Statistics_wait_for_their_interval_and_the_last_change_is_published()
+    {
+        await StartAsync();
+        var first = _publisher.Current;
+        _stores.Cluster.Update(cluster => cluster.With("node-1", node => node with { Stats = TestStats.Of(2) }));
+        _stores.Events.Add("node-1", new HealthEvent("node-2", IsSuspect: true) { At = TestRequests.Start });
+
+        _time.Advance(PublishInterval);
+        await Poll.UntilAsync(() => _publisher.Current.Events.Count == 1, () => "The event was not published.");
+        Assert.Same(first.Cluster, _publisher.Current.Cluster);
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Poll.UntilAsync(() => _publisher.Current.Cluster.Nodes["node-1"].Stats!.UptimeSeconds == 2, () => "No statistics.");
+    }
+
+    [Fact]
+    public async Task Lost_node_is_published_without_waiting_for_the_statistics()
+    {
+        await StartAsync();
+        _stores.Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
+
+        _time.Advance(PublishInterval);
+
+        await Poll.UntilAsync(() => _publisher.Current.Cluster.Nodes["node-2"].Feed == FeedState.Lost, () => "The loss was not published.");
+    }
+
+    [Fact]
+    public void Unchanged_parts_keep_their_instances()
+    {
+        _publisher.Publish();
+        var first = _publisher.Current;
+        _publisher.Publish();
+        Assert.Same(first, _publisher.Current);
+
+        _stores.Cluster.Update(cluster => cluster.With("node-1", node => node with { Stats = TestStats.Of(2) }));
+        _publisher.Publish();
+
+        Assert.NotSame(first.Cluster, _publisher.Current.Cluster);
+        Assert.Same(first.Metrics, _publisher.Current.Metrics);
+        Assert.Same(first.Traces, _publisher.Current.Traces);
+    }
+
+    [Fact]
+    public void Failure_leaves_the_health_after_a_minute_without_requests()
+    {
+        for (var second = 2; second <= 80; second += 2)
+        {
+            _stores.Activity.Add("node-1", TestStats.Of(second, failures: 1, (1, 10)), TestRequests.Start.AddSeconds(second));
+            _publisher.Publish();
+            if (second is 2 or 80)
+            {
+                var isReported = _publisher.Current.Health!.Reasons.Any(reason => reason.Text.Contains("failed", StringComparison.Ordinal));
+                Assert.Equal(second == 2, isReported);
+            }
+        }
+    }
+
+    private async Task StartAsync()
+    {
+        await _publisher.StartAsync(CancellationToken.None);
+        await Poll.UntilAsync(() => _publisher.Current.Health is not null, () => "Nothing was published.");
+    }
+}
