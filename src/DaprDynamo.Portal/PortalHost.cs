@@ -140,6 +140,9 @@ public static class PortalHost
             NodeHttp.CreateClient(provider.GetRequiredService<PortalOptions>(), provider.GetRequiredService<DaprSettings>()));
         services.AddSingleton<KeyService>();
         services.AddSingleton<ReplicaReader>();
+        services.AddSingleton<KeyPageReader>();
+        services.AddSingleton<KeyEventReader>();
+        services.AddSingleton<KeyWatchHub>();
         services.AddScoped<AuditedKeyWriter>();
         services.AddScoped<KeyScript>();
         services.AddSingleton<LiveCluster>();

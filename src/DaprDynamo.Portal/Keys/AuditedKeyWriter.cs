@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Access;
@@ -16,7 +17,9 @@ namespace DaprDynamo.Portal.Keys;
 /// <param name="audit">The audit log.</param>
 /// <param name="users">Identifies the current user.</param>
 /// <param name="access">Checks the user's permissions.</param>
-internal sealed class AuditedKeyWriter(KeyService keys, AuditLog audit, AuthenticationStateProvider users, IAuthorizationService access)
+/// <param name="time">The clock that decides whether a copied value has already expired.</param>
+internal sealed class AuditedKeyWriter(
+    KeyService keys, AuditLog audit, AuthenticationStateProvider users, IAuthorizationService access, TimeProvider time)
 {
     private const int MaxConcurrentDeletes = 8;
 
@@ -26,59 +29,77 @@ internal sealed class AuditedKeyWriter(KeyService keys, AuditLog audit, Authenti
 
     /// <summary>Creates a key.</summary>
     /// <exception cref="KeyChangedException">The key already has a value.</exception>
-    public Task CreateAsync(string key, JsonElement value) =>
-        RunAuditedAsync($"create key {AuditLog.TruncateKey(key)}", () => CreateOrThrowAsync(key, value));
+    public Task CreateAsync(string key, JsonElement value, ExpiryChoice expiry) => RunAuditedAsync(
+        $"create key {AuditLog.TruncateKey(key)}", () => CreateOrThrowAsync(key, value, expiry.ToValueExpiry(isNewKey: true)));
 
     /// <summary>Replaces the values that were read, with compare-and-swap.</summary>
     /// <exception cref="KeyChangedException">The key has changed since it was read.</exception>
-    public Task SaveAsync(string key, JsonElement value, Versioned<JsonElement> read) =>
+    public Task SaveAsync(string key, JsonElement value, Versioned<JsonElement> read, ExpiryChoice expiry) =>
         RunAuditedAsync($"put key {AuditLog.TruncateKey(key)}", async () =>
         {
-            if (await keys.TryReplaceAsync(key, value, read) is { Replaced: false } rejected)
+            var result = await keys.TryReplaceAsync(key, value, read, expiry.ToValueExpiry(isNewKey: false));
+            if (!result.Replaced)
             {
                 throw new KeyChangedException(
-                    $"Another client has changed the key {AuditLog.TruncateKey(key)} since it was read.", rejected.Current);
+                    $"Another client has changed the key {AuditLog.TruncateKey(key)} since it was read.", result.Current);
             }
         });
 
     /// <summary>Deletes a key unless it has changed since it was read.</summary>
-    public Task DeleteAsync(
-        string key, Versioned<JsonElement> read) => RunAuditedAsync($"delete key {AuditLog.TruncateKey(key)}", async () =>
+    /// <returns>The deleted values with their latest expiry, for <see cref="RestoreAsync"/>.</returns>
+    public async Task<Versioned<JsonElement>> DeleteAsync(string key, Versioned<JsonElement> read)
     {
-        if (!await keys.TryDeleteAsync(key, read))
+        var deleted = read;
+        await RunAuditedAsync($"delete key {AuditLog.TruncateKey(key)}", async () =>
         {
-            throw new DaprDynamoException(
-                $"The key {AuditLog.TruncateKey(key)} was not deleted, because another client has changed it. "
-                + $"Review the new value and try again.");
-        }
-    });
+            // Read the expiry again, because a renewal changes no ETag and causes no event.
+            var latest = await keys.GetAsync(key, quorum: null, CancellationToken.None);
+            deleted = latest.ETag == read.ETag ? read with { ExpiresAt = latest.ExpiresAt } : read;
+            var isDeleted = await keys.TryDeleteAsync(key, read);
+            if (!isDeleted)
+            {
+                throw new DaprDynamoException(
+                    $"The key {AuditLog.TruncateKey(key)} was not deleted, because another client has changed it. "
+                    + "Review the new value and try again.");
+            }
+        });
+        return deleted;
+    }
 
-    /// <summary>Undoes a delete by writing the key's previous values again, including all siblings.</summary>
-    public Task RestoreAsync(
-        string key, Versioned<JsonElement> read) => RunAuditedAsync($"restore key {AuditLog.TruncateKey(key)}", async () =>
-    {
-        if (!read.HasConflict)
+    /// <summary>Undoes a delete by writing the key's previous values again, including all siblings and the expiry.</summary>
+    public Task RestoreAsync(string key, Versioned<JsonElement> deleted) =>
+        RunAuditedAsync($"restore key {AuditLog.TruncateKey(key)}", async () =>
         {
-            await CreateOrThrowAsync(key, read.Value);
-            return;
-        }
+            if (!deleted.HasConflict)
+            {
+                await WriteWithExpiryOfAsync(deleted, expiry => CreateOrThrowAsync(key, deleted.Value, expiry));
+                return;
+            }
 
-        // Write every deleted sibling with the same vector clock, read before the delete. The writes are then concurrent, so all values
-        // become siblings again.
-        foreach (var value in read.Siblings)
-        {
-            await keys.PutAsync(key, value, read.Clock!, quorum: null);
-        }
-    });
+            // Write every deleted sibling with the same vector clock, read before the delete. The writes are then concurrent, so all values
+            // become siblings again.
+            foreach (var value in deleted.Siblings)
+            {
+                await WriteWithExpiryOfAsync(deleted, expiry => keys.PutAsync(key, value, deleted.Clock!, expiry));
+            }
+        });
 
     /// <summary>
-    /// Copies a value to a new key, and then deletes it from the old key. A value that another client concurrently writes to the old key
-    /// remains there.
+    /// Copies a key's current value and expiry to a new key, and then deletes that value from the old key. A value that another client
+    /// concurrently writes to the old key remains there.
     /// </summary>
-    public Task RenameAsync(string key, string name, Versioned<JsonElement> read) =>
-        RunAuditedAsync($"rename key {AuditLog.TruncateKey(key)} to {AuditLog.TruncateKey(name)}", async () =>
+    public Task RenameAsync(string key, string newKey) =>
+        RunAuditedAsync($"rename key {AuditLog.TruncateKey(key)} to {AuditLog.TruncateKey(newKey)}", async () =>
         {
-            await CreateOrThrowAsync(name, read.Value);
+            var read = await keys.GetAsync(key, quorum: null, CancellationToken.None);
+            if (read.Siblings.Count != 1)
+            {
+                throw new DaprDynamoException(read.Exists
+                    ? "The key was not renamed, because it now has several values. Resolve the conflict first."
+                    : "The key was not renamed, because it has been deleted or has expired.");
+            }
+
+            await WriteWithExpiryOfAsync(read, expiry => CreateOrThrowAsync(newKey, read.Value, expiry));
             await keys.DeleteAsync(key, read.Clock, quorum: null);
         });
 
@@ -103,11 +124,32 @@ internal sealed class AuditedKeyWriter(KeyService keys, AuditLog audit, Authenti
             outcome => string.Create(CultureInfo.InvariantCulture, $"{outcome}: {deleted} of {names.Count} keys"));
     }
 
-    private async Task CreateOrThrowAsync(string key, JsonElement value)
+    /// <summary>Writes a copy of a value, so that the copy expires when the original does.</summary>
+    private async Task WriteWithExpiryOfAsync(Versioned<JsonElement> original, Func<ValueExpiry, Task> write)
     {
-        if (await keys.TryCreateAsync(key, value) is { Created: false } rejected)
+        var remaining = original.ExpiresAt - time.GetUtcNow();
+        if (remaining <= TimeSpan.Zero)
         {
-            throw new KeyChangedException($"The key {AuditLog.TruncateKey(key)} already has a value.", rejected.Current);
+            throw new DaprDynamoException("Nothing was written, because the value's expiry has passed.");
+        }
+
+        try
+        {
+            await write(ValueExpiry.At(original.ExpiresAt));
+        }
+        catch (DaprDynamoRequestException rejected) when (rejected.Status == HttpStatusCode.BadRequest && remaining is not null)
+        {
+            // Nodes of release 0.2.0 accept only a time to live. If something else was invalid, this attempt reports it.
+            await write(ValueExpiry.After(remaining.Value));
+        }
+    }
+
+    private async Task CreateOrThrowAsync(string key, JsonElement value, ValueExpiry expiry)
+    {
+        var result = await keys.TryCreateAsync(key, value, expiry);
+        if (!result.Created)
+        {
+            throw new KeyChangedException($"The key {AuditLog.TruncateKey(key)} already has a value.", result.Current);
         }
     }
 

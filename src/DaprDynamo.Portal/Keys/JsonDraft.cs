@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -17,6 +18,9 @@ public sealed record JsonDraft(JsonElement? Value, string? Error, int SizeBytes)
     /// <summary>The maximum size of a value, in bytes of JSON without insignificant white space.</summary>
     public const int MaxSizeBytes = KeyApi.MaxValueSizeBytes;
 
+    // The maximum size of everything but the base64 text in a binary value, in bytes.
+    private const int MaxEnvelopeSizeBytes = 1024;
+
     /// <summary>Parses and validates the text.</summary>
     public static JsonDraft Of(string text)
     {
@@ -34,11 +38,15 @@ public sealed record JsonDraft(JsonElement? Value, string? Error, int SizeBytes)
 
         var value = JsonElement.Parse(utf8, ApiJson.DocumentOptions);
         var sizeBytes = CompactJson.Of(value).Length;
-        var sizeError = sizeBytes > MaxSizeBytes
+        var sizeError = sizeBytes > MaxSizeBytes && !IsBinaryWithinLimit(value, sizeBytes)
             ? FormatInvariant($"The value has {sizeBytes:N0} bytes; the limit is {MaxSizeBytes:N0}.")
             : null;
         return new(value, sizeError, sizeBytes);
     }
+
+    // Nodes measure a value that consists almost entirely of one data URL by its decoded size.
+    private static bool IsBinaryWithinLimit(JsonElement value, int sizeBytes) => BinaryValue.FindIn(value).Any(binary =>
+        binary.Bytes.Length <= MaxSizeBytes && sizeBytes - Base64.GetMaxEncodedToUtf8Length(binary.Bytes.Length) <= MaxEnvelopeSizeBytes);
 
     private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

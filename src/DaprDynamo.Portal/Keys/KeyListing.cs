@@ -4,72 +4,37 @@ using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Keys;
 
-/// <summary>The progress of a key listing.</summary>
-public enum ListingState
-{
-    /// <summary>More keys are being read.</summary>
-    Reading,
-
-    /// <summary>All keys were read.</summary>
-    Complete,
-
-    /// <summary>The user stopped the listing, or it reached its size limit. It can be resumed.</summary>
-    Paused,
-
-    /// <summary>No node responded. The listing can be resumed.</summary>
-    Failed,
-}
-
 /// <summary>
 /// The list of keys on a portal page. It loads a few hundred keys per request until it is complete, is stopped, or reaches its size limit.
-/// It is not thread-safe: only its page uses it, on that page's synchronization context.
+/// Any thread may read <see cref="Current"/>. Only the page changes the listing, on its synchronization context.
 /// </summary>
-/// <param name="nodes">Calls the nodes' admin API.</param>
-/// <param name="cluster">Provides the reachable nodes.</param>
+/// <param name="pages">Reads pages of keys.</param>
 /// <param name="replicas">Compares replicas.</param>
-public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster, ReplicaReader replicas) : IDisposable
+internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : IChangeSource, IDisposable
 {
     /// <summary>The number of keys after which the listing pauses until the user resumes it.</summary>
     internal const int KeysLoadedBeforeAutoPause = 10_000;
 
-    private const int PageSize = 500;
-
-    // The upper bound on the keys that are loaded before the listing pauses. Keys arrive in whole batches, so the last batch can overshoot
-    // the pause threshold.
-    private const int MaxLoadedKeysBeforePause = KeysLoadedBeforeAutoPause + PageSize;
-
     // The page size if the listing compares replicas. It is smaller, because each key then costs one request per replica.
     private const int ReplicaComparisonPageSize = 50;
-    private const int MaxSizeLookupsPerRefresh = 4;
-    private const int MaxKeysAwaitingSizeRefresh = 200;
 
-    private readonly HashSet<string> _staleSizeKeys = new(StringComparer.Ordinal);
-    private List<ListedKeyResponse> _keys = [];
+    private readonly ChangeNotifier _subscribers = new();
+
+    // Changes that arrive while a page is being read. They are applied after that page, which may be older than they are.
+    private readonly Dictionary<string, ListedKeyResponse?> _deferredChanges = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _prefixMatches = new(StringComparer.Ordinal);
+    private volatile ListedKeys _current = new();
     private CancellationTokenSource? _loadCancellation;
-    private string _resumeAfterKey = "";
-    private int _maxKeys = MaxLoadedKeysBeforePause;
-    private bool _isRefreshingSizes;
+    private int _pauseAtCount = KeysLoadedBeforeAutoPause;
 
-    /// <summary>The current filter.</summary>
-    internal KeyQuery Query { get; private set; } = KeyQuery.All;
+    // While a paused listing is reloaded, the key at which it pauses again; otherwise null.
+    private string? _pauseAtKey;
 
-    /// <summary>The keys found so far, in the order of their UTF-8 bytes.</summary>
-    internal IReadOnlyList<ListedKeyResponse> Keys => _keys;
+    /// <summary>The keys and the progress. The instance changes only if something that a page shows has changed.</summary>
+    internal ListedKeys Current => _current;
 
-    /// <summary>Incremented on every change, so that the page knows when to render.</summary>
-    internal long Version { get; private set; }
-
-    /// <summary>The listing's progress.</summary>
-    internal ListingState State { get; private set; } = ListingState.Reading;
-
-    /// <summary>The number of keys scanned, including those that the filter excluded.</summary>
-    internal int ScannedCount { get; private set; }
-
-    /// <summary>The number of partitions for which no replica responded. Their keys are missing from the list.</summary>
-    internal int MissingPartitions { get; private set; }
-
-    /// <summary>The error message if the listing failed; otherwise null.</summary>
-    internal string? Error { get; private set; }
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <inheritdoc/>
     public void Dispose() => _loadCancellation?.Cancel();
@@ -80,29 +45,64 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
     /// </summary>
     internal Task StartAsync(KeyQuery query)
     {
-        _keys = query.DivergentReplicasOnly ? [] : [.. _keys.Where(query.Accepts)];
-        Query = query;
-        _resumeAfterKey = "";
-        ScannedCount = 0;
-        MissingPartitions = 0;
-        return ResumeAsync();
+        _pauseAtCount = KeysLoadedBeforeAutoPause;
+        _pauseAtKey = null;
+        return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly ? [] : [.. _current.Keys.Where(query.Accepts)] });
+    }
+
+    /// <summary>Reads the loaded keys again, because changes may have been missed. A paused listing pauses at the same key.</summary>
+    internal Task ReloadAsync()
+    {
+        _pauseAtKey = _current.State == ListingState.Paused ? _current.ScannedUpTo : _pauseAtKey;
+        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys });
     }
 
     /// <summary>Resumes the listing after the last page that was read.</summary>
-    internal async Task ResumeAsync()
+    internal Task ResumeAsync()
+    {
+        _pauseAtCount = CountUpTo(_current.Keys, _current.ScannedUpTo) + KeysLoadedBeforeAutoPause;
+        _pauseAtKey = null;
+        return ScanAsync(_current with { State = ListingState.Reading, Error = null });
+    }
+
+    /// <summary>Pauses the listing.</summary>
+    internal void Stop()
+    {
+        if (_current.State == ListingState.Reading)
+        {
+            _loadCancellation?.Cancel();
+            Publish(Paused(_current));
+        }
+    }
+
+    /// <summary>Applies changes from a watch, so that the list stays current without being reloaded.</summary>
+    /// <param name="changes">Each changed key with its details, which are null if it has no value.</param>
+    internal void Apply(IReadOnlyDictionary<string, ListedKeyResponse?> changes)
+    {
+        foreach (var (key, details) in changes)
+        {
+            _deferredChanges[key] = details;
+        }
+
+        if (_current.State != ListingState.Reading)
+        {
+            Publish(_current);
+        }
+    }
+
+    private async Task ScanAsync(ListedKeys start)
     {
         _loadCancellation?.Cancel();
         using var run = new CancellationTokenSource();
         _loadCancellation = run;
-        _maxKeys = (_resumeAfterKey.Length == 0 ? 0 : IndexAfter(_resumeAfterKey)) + MaxLoadedKeysBeforePause;
-        SetState(ListingState.Reading);
+        Publish(start);
         try
         {
             await ReadAsync(run.Token);
         }
-        catch (DaprDynamoException refused) when (_loadCancellation == run)
+        catch (DaprDynamoException failure) when (!run.IsCancellationRequested)
         {
-            SetState(ListingState.Failed, refused.Message);
+            Publish(_current with { State = ListingState.Failed, Error = failure.Message });
         }
         catch (Exception late) when (late is DaprDynamoException or OperationCanceledException)
         {
@@ -117,207 +117,158 @@ public sealed class KeyListing(DaprDynamoAdminClient nodes, LiveCluster cluster,
         }
     }
 
-    /// <summary>Pauses the listing.</summary>
-    internal void Stop()
-    {
-        _loadCancellation?.Cancel();
-        SetState(ListingState.Paused);
-    }
-
-    /// <summary>Applies recent writes and deletes to the list, so that it stays current without being reloaded.</summary>
-    internal void ApplyWrites(IEnumerable<KeyWrite> writes)
-    {
-        foreach (var write in writes.Where(write => Query.MatchesPrefixAndSearch(write.Key)))
-        {
-            var index = IndexOf(write.Key);
-            var known = index >= 0 ? _keys[index] : null;
-            var now = (known ?? new ListedKeyResponse(write.Key, 1, 0, write.At)) with { Siblings = write.Siblings, ChangedAt = write.At };
-            if (write.Siblings == 0 || !Query.Accepts(now))
-            {
-                if (known is not null)
-                {
-                    _keys.RemoveAt(index);
-                    Version++;
-                }
-            }
-            else if (known is not null)
-            {
-                _keys[index] = now;
-                MarkSizeStale(write.Key);
-                Version++;
-            }
-            else if (!Query.DivergentReplicasOnly && IsInLoadedRange(write.Key))
-            {
-                _keys.Insert(~index, now);
-                MarkSizeStale(write.Key);
-                Version++;
-            }
-        }
-
-        if (State != ListingState.Reading && _keys.Count > _maxKeys)
-        {
-            TruncateToLimit();
-        }
-    }
-
-    /// <summary>Fetches the current size of a few recently written keys, because write events do not include the size.</summary>
-    internal async Task RefreshSizesAsync()
-    {
-        if (_isRefreshingSizes || _staleSizeKeys.Count == 0 || cluster.Current.ReachableNodes.FirstOrDefault() is not { } node)
-        {
-            return;
-        }
-
-        _isRefreshingSizes = true;
-        try
-        {
-            // Refresh a few key sizes per call, or only one if many are outdated. Many outdated sizes mean that writes are frequent, so the
-            // cluster is already busy.
-            foreach (var key in _staleSizeKeys.Take(_staleSizeKeys.Count < MaxKeysAwaitingSizeRefresh ? MaxSizeLookupsPerRefresh : 1)
-                .ToList())
-            {
-                _staleSizeKeys.Remove(key);
-                var page = await nodes.ReadKeysAsync(node, key, after: "", limit: 1, CancellationToken.None);
-                if (page.Keys is [var found, ..] && found.Key == key && IndexOf(key) is >= 0 and var index)
-                {
-                    _keys[index] = _keys[index] with { SizeBytes = found.SizeBytes };
-                    Version++;
-                }
-            }
-        }
-        catch (DaprDynamoException)
-        {
-            // If the request fails, keep showing the key's previous size.
-        }
-        finally
-        {
-            _isRefreshingSizes = false;
-        }
-    }
-
     private async Task ReadAsync(CancellationToken cancellationToken)
     {
-        if (_resumeAfterKey.Length == 0 && Query.Search.Length > 0)
+        var query = _current.Query;
+        if (_current.ScannedUpTo.Length == 0)
         {
-            await ReadPrefixMatchesAsync(cancellationToken);
+            await ReadPrefixMatchesAsync(query, cancellationToken);
         }
 
-        for (var found = 0; found < KeysLoadedBeforeAutoPause;)
+        var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
+        while (_current.State == ListingState.Reading)
         {
-            var page = await ReadPageAsync(
-                Query.Prefix, _resumeAfterKey, Query.DivergentReplicasOnly ? ReplicaComparisonPageSize : PageSize, cancellationToken);
-            var accepted = await FilterAsync(page.Keys, cancellationToken);
-            ReplaceKeyRange(_resumeAfterKey, page.Next, accepted);
-            found += accepted.Count;
-            ScannedCount += page.Keys.Count;
-            MissingPartitions = Math.Max(MissingPartitions, page.MissingPartitions.Count);
-            if (page.Next is null)
-            {
-                SetState(ListingState.Complete);
-                return;
-            }
-
-            _resumeAfterKey = page.Next;
-            Version++;
+            var page = await pages.ReadAsync(query.Prefix, _current.ScannedUpTo, pageSize, cancellationToken);
+            var accepted = await FilterAsync(query, page.Keys, cancellationToken);
+            Publish(WithPage(_current, page, accepted));
         }
-
-        SetState(ListingState.Paused);
     }
 
     /// <summary>
     /// Loads the keys that start with the search text, ahead of the other matches. One prefix query finds them quickly, whereas keys that
     /// only contain the text need a full scan.
     /// </summary>
-    private async Task ReadPrefixMatchesAsync(CancellationToken cancellationToken)
+    private async Task ReadPrefixMatchesAsync(KeyQuery query, CancellationToken cancellationToken)
     {
-        var page = await ReadPageAsync(Query.Prefix + Query.Search, "", PageSize, cancellationToken);
-        foreach (var listed in await FilterAsync(page.Keys, cancellationToken))
+        _prefixMatches.Clear();
+        if (query.Search.Length == 0)
         {
-            if (IndexOf(listed.Key) is < 0 and var index)
-            {
-                _keys.Insert(~index, listed);
-            }
+            return;
         }
 
-        Version++;
+        var page = await pages.ReadAsync(query.Prefix + query.Search, "", KeyPageReader.PageSize, cancellationToken);
+        var matches = await FilterAsync(query, page.Keys, cancellationToken);
+        _prefixMatches.UnionWith(matches.Select(listed => listed.Key));
+        var others = _current.Keys.Where(listed => !_prefixMatches.Contains(listed.Key));
+        Publish(_current with { Keys = [.. others.Concat(matches).OrderBy(listed => listed.Key, KeyOrder.Instance)] });
     }
 
-    private async Task<List<ListedKeyResponse>> FilterAsync(IReadOnlyList<ListedKeyResponse> page, CancellationToken cancellationToken)
+    private async Task<List<ListedKeyResponse>> FilterAsync(
+        KeyQuery query, IReadOnlyList<ListedKeyResponse> page, CancellationToken cancellationToken)
     {
-        var accepted = page.Where(Query.Accepts).ToList();
-        return Query.DivergentReplicasOnly
-            ? await replicas.FilterByDivergentReplicasAsync(accepted, listed => listed.Key, cancellationToken)
-            : accepted;
-    }
-
-    /// <summary>Reads a page from the first node that responds. A node that is listed as reachable may just have failed.</summary>
-    private async Task<KeysResponse> ReadPageAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
-    {
-        var error = new DaprDynamoException("No node is reachable.");
-        foreach (var node in cluster.Current.ReachableNodes)
+        var accepted = page.Where(query.Accepts).ToList();
+        if (query.DivergentReplicasOnly)
         {
-            try
-            {
-                var page = await nodes.ReadKeysAsync(node, prefix, after, limit, cancellationToken);
-                // Discard a response that was in flight when the listing was stopped.
-                cancellationToken.ThrowIfCancellationRequested();
-                return page;
-            }
-            catch (DaprDynamoException failure)
-            {
-                error = failure;
-            }
+            accepted = await replicas.FilterByDivergentReplicasAsync(accepted, listed => listed.Key, cancellationToken);
         }
 
-        throw error;
+        cancellationToken.ThrowIfCancellationRequested();
+        return accepted;
     }
 
-    /// <summary>Replaces the loaded keys in a page's key range with that page's keys.</summary>
-    private void ReplaceKeyRange(string after, string? next, List<ListedKeyResponse> page)
+    /// <summary>Replaces the loaded keys in a page's key range with that page's keys, and decides whether the scan continues.</summary>
+    private ListedKeys WithPage(ListedKeys listed, KeysResponse page, List<ListedKeyResponse> accepted)
     {
-        var from = after.Length == 0 ? 0 : IndexAfter(after);
-        var to = next is null ? _keys.Count : Math.Max(from, IndexAfter(next));
-        _keys.RemoveRange(from, to - from);
-        _keys.InsertRange(from, page);
+        var from = CountUpTo(listed.Keys, listed.ScannedUpTo);
+        var to = page.Next is null ? listed.Keys.Count : Math.Max(from, CountUpTo(listed.Keys, page.Next));
+        var next = listed with
+        {
+            Keys = [.. listed.Keys.Take(from), .. accepted, .. listed.Keys.Skip(to)],
+            ScannedUpTo = page.Next ?? listed.ScannedUpTo,
+            ScannedCount = listed.ScannedCount + page.Keys.Count,
+            MissingPartitions = Math.Max(listed.MissingPartitions, page.MissingPartitions.Count),
+        };
+        if (page.Next is null)
+        {
+            _pauseAtKey = null;
+            return next with { State = ListingState.Complete };
+        }
+
+        var isAtPause = from + accepted.Count >= _pauseAtCount
+            || (_pauseAtKey is not null && KeyOrder.Instance.Compare(page.Next, _pauseAtKey) >= 0);
+        return isAtPause ? Paused(next) : next;
+    }
+
+    /// <summary>Pauses a scan, and drops the keys that remain from an earlier scan. They may have been deleted since.</summary>
+    private ListedKeys Paused(ListedKeys listed)
+    {
+        var scanned = CountUpTo(listed.Keys, listed.ScannedUpTo);
+        return listed with
+        {
+            State = ListingState.Paused,
+            Keys = [.. listed.Keys.Where((key, index) => index < scanned || _prefixMatches.Contains(key.Key))],
+        };
+    }
+
+    private void Publish(ListedKeys listed)
+    {
+        var next = Truncated(WithChanges(listed, _deferredChanges));
+        _deferredChanges.Clear();
+        if (!ReferenceEquals(next, _current))
+        {
+            _current = next;
+            _subscribers.Notify();
+        }
     }
 
     /// <summary>
     /// Truncates the list to its size limit, because new writes could grow it without bound. Resuming the listing loads the dropped keys
-    /// again.
+    /// again. Keys arrive in whole pages, so the limit leaves room for the last page and for the prefix matches.
     /// </summary>
-    private void TruncateToLimit()
+    private ListedKeys Truncated(ListedKeys listed)
     {
-        _keys.RemoveRange(_maxKeys, _keys.Count - _maxKeys);
-        var last = _keys[^1].Key;
-        if (IsInLoadedRange(last))
+        var maxCount = _pauseAtCount + (2 * KeyPageReader.PageSize);
+        if (listed.State == ListingState.Reading || listed.Keys.Count <= maxCount)
         {
-            _resumeAfterKey = last;
+            return listed;
         }
 
-        SetState(State == ListingState.Complete ? ListingState.Paused : State, Error);
-    }
-
-    private int IndexAfter(string key) => IndexOf(key) is >= 0 and var index ? index + 1 : ~IndexOf(key);
-
-    private int IndexOf(string key) => _keys.BinarySearch(new ListedKeyResponse(key, 0, 0, default), ByKey);
-
-    private bool IsInLoadedRange(string key) => State == ListingState.Complete || KeyOrder.Instance.Compare(key, _resumeAfterKey) <= 0;
-
-    private void MarkSizeStale(string key)
-    {
-        if (_staleSizeKeys.Count < MaxKeysAwaitingSizeRefresh)
+        var last = listed.Keys[maxCount - 1].Key;
+        return listed with
         {
-            _staleSizeKeys.Add(key);
-        }
+            Keys = [.. listed.Keys.Take(maxCount)],
+            ScannedUpTo = listed.MayInsert(last) ? last : listed.ScannedUpTo,
+            State = listed.State == ListingState.Complete ? ListingState.Paused : listed.State,
+        };
     }
 
-    private void SetState(ListingState state, string? error = null)
+    /// <summary>Applies changes. Returns the same instance if none of them alters what the list shows.</summary>
+    private static ListedKeys WithChanges(ListedKeys listed, Dictionary<string, ListedKeyResponse?> changes)
     {
-        State = state;
-        Error = error;
-        Version++;
+        List<ListedKeyResponse>? changed = null;
+        foreach (var (key, details) in changes)
+        {
+            var keys = changed ?? listed.Keys;
+            var index = KeyOrder.IndexOf(keys, key);
+            var before = index >= 0 ? keys[index] : null;
+            var isListed = details is not null && listed.Query.Accepts(details) && (before is not null || listed.MayInsert(key));
+            var after = isListed ? details : null;
+            if ((before?.Siblings, before?.SizeBytes, before?.ExpiresAt) == (after?.Siblings, after?.SizeBytes, after?.ExpiresAt))
+            {
+                continue;
+            }
+
+            changed ??= [.. keys];
+            if (after is null)
+            {
+                changed.RemoveAt(index);
+            }
+            else if (before is null)
+            {
+                changed.Insert(~index, after);
+            }
+            else
+            {
+                changed[index] = after;
+            }
+        }
+
+        return changed is null ? listed : listed with { Keys = changed };
     }
 
-    private static readonly Comparer<ListedKeyResponse> ByKey = Comparer<ListedKeyResponse>.Create(
-        static (one, other) => KeyOrder.Instance.Compare(one.Key, other.Key));
+    private static int CountUpTo(IReadOnlyList<ListedKeyResponse> keys, string last)
+    {
+        var index = KeyOrder.IndexOf(keys, last);
+        return index >= 0 ? index + 1 : ~index;
+    }
 }

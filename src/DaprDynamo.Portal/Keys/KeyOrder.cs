@@ -1,3 +1,5 @@
+using DaprDynamo.Contracts.Admin;
+
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>
@@ -19,6 +21,27 @@ public sealed class KeyOrder : IComparer<string>
         ArgumentNullException.ThrowIfNull(y);
         var same = x.AsSpan().CommonPrefixLength(y);
         return same == x.Length || same == y.Length ? x.Length.CompareTo(y.Length) : RankOf(x[same]).CompareTo(RankOf(y[same]));
+    }
+
+    /// <summary>Finds a key in a sorted list by binary search.</summary>
+    /// <returns>The key's index or, if it is not listed, the bitwise complement of the index at which it belongs.</returns>
+    internal static int IndexOf(IReadOnlyList<ListedKeyResponse> keys, string key)
+    {
+        var low = 0;
+        var high = keys.Count - 1;
+        while (low <= high)
+        {
+            var middle = (low + high) / 2;
+            var order = Instance.Compare(keys[middle].Key, key);
+            if (order == 0)
+            {
+                return middle;
+            }
+
+            (low, high) = order < 0 ? (middle + 1, high) : (low, middle - 1);
+        }
+
+        return ~low;
     }
 
     // Surrogates encode code points above U+FFFF, so they must sort after all other UTF-16 code units.

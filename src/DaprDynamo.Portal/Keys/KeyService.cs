@@ -44,13 +44,18 @@ internal sealed class KeyService(FailoverHandler nodes, PortalOptions options)
     public Task<bool> DeleteAsync(string key, string? clock, int? quorum) =>
         WrapArgumentErrorsAsync(() => _client.DeleteAsync(key, clock, quorum, CancellationToken.None));
 
+    /// <summary>Replaces the values that the clock identifies with a value that has the given expiry.</summary>
+    public Task PutAsync(string key, JsonElement value, string clock, ValueExpiry expiry) =>
+        WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, expiry));
+
     /// <summary>Creates a key atomically: of several concurrent callers, at most one succeeds.</summary>
-    public Task<CreateResult<JsonElement>> TryCreateAsync(string key, JsonElement value) =>
-        WrapArgumentErrorsAsync(() => _client.TryCreateAsync(key, value));
+    public Task<CreateResult<JsonElement>> TryCreateAsync(string key, JsonElement value, ValueExpiry expiry) =>
+        WrapArgumentErrorsAsync(() => _client.TryCreateAsync(key, value, expiry));
 
     /// <summary>Replaces a key's values unless the key has changed since it was read.</summary>
-    public Task<ReplaceResult<JsonElement>> TryReplaceAsync(string key, JsonElement value, Versioned<JsonElement> read) =>
-        WrapArgumentErrorsAsync(() => _client.TryReplaceAsync(key, value, ETagOf(read)));
+    public Task<ReplaceResult<JsonElement>> TryReplaceAsync(
+        string key, JsonElement value, Versioned<JsonElement> read, ValueExpiry expiry) =>
+        WrapArgumentErrorsAsync(() => _client.TryReplaceAsync(key, value, ETagOf(read), expiry));
 
     /// <summary>Deletes a key unless it has changed since it was read.</summary>
     public Task<bool> TryDeleteAsync(string key, Versioned<JsonElement> read) =>

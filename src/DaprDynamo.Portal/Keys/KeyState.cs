@@ -20,6 +20,9 @@ public sealed record KeyState(Versioned<JsonElement> Current, IReadOnlyList<Comp
     /// <summary>The indented value for viewing and editing. Siblings are separated by line breaks. Empty if the key has no value.</summary>
     public string Text { get; } = string.Join("\n", Current.Siblings.Select(JsonIndenter.Indent));
 
+    /// <summary>The data URLs in the key's only value; empty if it has no value or several.</summary>
+    public IReadOnlyList<BinaryValue> Binaries { get; } = Current.Siblings is [var only] ? BinaryValue.FindIn(only) : [];
+
     /// <summary>The total stored size of the values, in bytes.</summary>
     public int SizeBytes { get; } = Current.Siblings.Sum(sibling => CompactJson.Of(sibling).Length);
 }

@@ -10,26 +10,33 @@ namespace DaprDynamo.Portal.Keys;
 /// <param name="Siblings">The number of values that the key had after the request; 0 if none remained.</param>
 public sealed record KeyWrite(string Key, string NodeId, DateTimeOffset At, int Siblings)
 {
-    /// <summary>Returns the latest write of each key in a set of request traces.</summary>
-    public static IReadOnlyList<KeyWrite> LatestOf(IEnumerable<RequestTrace> traces) =>
-    [
-        .. traces.Select(Of).OfType<KeyWrite>()
-            .GroupBy(write => write.Key, StringComparer.Ordinal)
-            .Select(writes => writes.MaxBy(write => write.At)!),
-    ];
-
-    /// <summary>Returns the write that a request made; null if the request wrote nothing, or its outcome is unknown.</summary>
-    public static KeyWrite? Of(RequestTrace trace)
+    /// <summary>Returns the latest write of each of the most recently written keys, newest first.</summary>
+    /// <param name="traces">The traces, in the order in which they reached the portal.</param>
+    /// <param name="maxKeys">The maximum number of keys.</param>
+    public static IReadOnlyList<KeyWrite> LatestOf(IReadOnlyList<RequestTrace> traces, int maxKeys)
     {
-        ArgumentNullException.ThrowIfNull(trace);
-        // Use the trace's last report, which is the coordinator's if that has arrived.
-        var request = trace.NodeReports[^1].Request;
-        return request.Status switch
-        {
-            RequestStatus.Deleted => new(request.Key, request.Coordinator, request.At, request.Siblings),
-            RequestStatus.Created or RequestStatus.Written =>
-                new(request.Key, request.Coordinator, request.At, Math.Max(1, request.Siblings)),
-            _ => null,
-        };
+        ArgumentNullException.ThrowIfNull(traces);
+
+        // Nodes report their traces in batches, so the newest writes are near the end of the list but not in order.
+        const int MaxComparedWrites = 500;
+        var writes = Enumerable.Range(1, traces.Count).SelectMany(fromEnd => OperationsOf(traces[^fromEnd])).Select(Of).OfType<KeyWrite>();
+        return
+        [
+            .. writes.Take(MaxComparedWrites).OrderByDescending(write => write.At).DistinctBy(write => write.Key, StringComparer.Ordinal)
+                .Take(maxKeys),
+        ];
     }
+
+    /// <summary>Returns the write that an operation made; null if it wrote nothing, or its outcome is unknown.</summary>
+    private static KeyWrite? Of(RequestEvent operation) => operation.Status switch
+    {
+        RequestStatus.Deleted => new(operation.Key, operation.Coordinator, operation.At, operation.Siblings),
+        RequestStatus.Created or RequestStatus.Written =>
+            new(operation.Key, operation.Coordinator, operation.At, Math.Max(1, operation.Siblings)),
+        _ => null,
+    };
+
+    // The second report of a forwarded request is the coordinator's, which knows the number of siblings.
+    private static IReadOnlyList<RequestEvent> OperationsOf(RequestTrace trace) =>
+        trace is { NodeReports: [_, var coordinator], Request.Rows: null } ? [coordinator.Request] : trace.KeyOperations;
 }

@@ -9,6 +9,9 @@ namespace DaprDynamo.Portal.Keys;
 /// <param name="Text">The edited text.</param>
 public sealed record ValueDraft(string Key, string OriginalText, string Text)
 {
+    /// <summary>What saving does with the key's expiry.</summary>
+    public ExpiryChoice Expiry { get; init; } = ExpiryChoice.Keep;
+
     /// <summary>The key's current state if it has changed since editing started; otherwise null.</summary>
     public KeyState? NewerStoredState { get; init; }
 
@@ -24,7 +27,7 @@ public sealed record ValueDraft(string Key, string OriginalText, string Text)
     public string IndentedText => JsonDraft.Of(Text).Value is { } value ? JsonIndenter.Indent(value) : Text;
 
     /// <summary>Whether the draft has unsaved changes.</summary>
-    public bool HasUnsavedChanges => Text != OriginalText;
+    public bool HasUnsavedChanges => Text != OriginalText || Expiry.Mode != ExpiryMode.Keep;
 
     /// <summary>
     /// Restores an edit that the browser has stored, and sets <see cref="NewerStoredState"/> if the key has changed since.

@@ -90,7 +90,21 @@
     // The browser's half of PortalDialog.razor. Escape closes an open menu or native dialog first.
     const dialogFields = ".portal-dialog [data-report-delay]:enabled";
     let lastDialogField = null;
-    document.addEventListener("focusin", ({ target }) => lastDialogField = target.matches?.(dialogFields) ? target : lastDialogField);
+    let dialogOpener = null;
+    document.addEventListener("focusin", ({ target }) => {
+        if (target.matches?.(dialogFields)) lastDialogField = target;
+        else if (!target.closest?.(".mud-dialog-container")) dialogOpener = target;
+    });
+
+    // MudBlazor records the focus that it restores a round trip after the dialog appears. By then, the focus can be in the dialog.
+    const returnFocusWhenClosed = dialog => {
+        const observer = new MutationObserver(() => {
+            if (dialog.isConnected) return;
+            observer.disconnect();
+            if (document.activeElement === document.body) dialogOpener?.focus({ preventScroll: true });
+        });
+        observer.observe(document.body, { subtree: true, childList: true });
+    };
     document.addEventListener("keydown", event => {
         const dialog = [...document.querySelectorAll(".portal-dialog")].at(-1);
         if (event.key === "Escape" && dialog && !event.isComposing && !document.querySelector(".mud-popover-open, dialog[open]")) {
@@ -124,6 +138,7 @@
         focusInDialog(element) {
             const dialog = element?.closest(".portal-dialog");
             if (!dialog) return;
+            returnFocusWhenClosed(dialog);
             const question = dialog.querySelector("[data-takes-focus]");
             const field = dialog.contains(lastDialogField) ? lastDialogField : dialog.querySelector(dialogFields);
             if (question) question.focus();

@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Playwright;
@@ -97,7 +98,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         await Editor(tab).FillAsync("{ \"by\": \"mine\" }");
 
         await tab.Page.GetByRole(AriaRole.Navigation).GetByText("Traces").First.ClickAsync();
-        await tab.Button("Stay").ClickAsync();
+        await tab.Button("Keep editing").ClickAsync();
         await Assertions.Expect(Editor(tab)).ToHaveValueAsync("{ \"by\": \"mine\" }");
 
         // Accept the browser's "leave this page?" dialog, so that the page can be reloaded below, as it is after a portal restart. The
@@ -169,6 +170,113 @@ public sealed class KeysPageTests(PortalFixture portal)
         }
 
         tab.AssertNoErrors();
+    }
+
+    [Fact]
+    public async Task Expiry_survives_save_rename_and_restore_and_the_list_follows_it()
+    {
+        var prefix = $"ttl-{Guid.NewGuid():N}";
+        await using var tab = await portal.OpenAsync($"/keys?prefix={prefix}");
+        await Assertions.Expect(tab.Page.GetByText("Live", new() { Exact = true })).ToBeVisibleAsync();
+        await portal.CreateAsync($"{prefix}-a?ttl=3600", 1);
+        var expiry = (await ReadAsync($"{prefix}-a")).GetProperty("expiresAt").GetString();
+        await Assertions.Expect(Rows(tab)).ToContainTextAsync("expires");
+
+        await Rows(tab).ClickAsync();
+        await tab.Button("Edit").ClickAsync();
+        await Editor(tab).FillAsync("2");
+        await ReviewAndSaveAsync(tab);
+        await tab.Button("Rename").ClickAsync();
+        await tab.Field("New key").FillAsync($"{prefix}-b");
+        await tab.Field("New key").PressAsync("Enter");
+        await tab.ExpectUrlAsync(@"/keys\?.*-b");
+        await Assertions.Expect(tab.Page.Locator("#key-title")).ToHaveTextAsync($"{prefix}-b");
+        await tab.Button("Delete").ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
+        await Assertions.Expect(tab.Page.GetByText("This key has no value")).ToBeVisibleAsync();
+        await tab.Button("Restore").ClickAsync();
+        await Assertions.Expect(Value(tab)).ToHaveTextAsync("2");
+        Assert.Equal(expiry, (await ReadAsync($"{prefix}-b")).GetProperty("expiresAt").GetString());
+
+        await tab.Button("Edit").ClickAsync();
+        await tab.Field("Remove the expiry").CheckAsync();
+        await ReviewAndSaveAsync(tab);
+        await Assertions.Expect(Rows(tab)).ToHaveTextAsync($"{prefix}-b");
+        await tab.Button("Edit").ClickAsync();
+        await tab.Field("Time to live").FillAsync("1 s");
+        await ReviewAndSaveAsync(tab);
+        await Assertions.Expect(tab.Page.GetByText("This key has no value")).ToBeVisibleAsync();
+        await Assertions.Expect(Rows(tab)).ToHaveCountAsync(0);
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
+    public async Task Key_is_created_and_edited_by_keyboard_and_input_is_not_discarded_silently()
+    {
+        var key = $"keyboard-{Guid.NewGuid():N}";
+        await using var tab = await portal.OpenAsync($"/keys?search={key}");
+        var keyboard = tab.Page.Keyboard;
+        await tab.Button("New key").PressAsync("Enter");
+        await Assertions.Expect(tab.Field("Key")).ToBeFocusedAsync();
+        await keyboard.PressAsync("Escape");
+        await Assertions.Expect(tab.Button("New key")).ToBeFocusedAsync();
+        await keyboard.PressAsync("Enter");
+        await Assertions.Expect(tab.Field("Key")).ToBeFocusedAsync();
+        await keyboard.InsertTextAsync(key);
+
+        await tab.Page.Mouse.ClickAsync(5, 300);
+        await Assertions.Expect(tab.Button("Keep editing")).ToBeFocusedAsync();
+        await keyboard.PressAsync("Escape");
+        await Assertions.Expect(tab.Field("Key")).ToBeFocusedAsync();
+        await keyboard.PressAsync("Enter");
+
+        await tab.Button("Edit").PressAsync("Enter");
+        await Assertions.Expect(Editor(tab)).ToBeFocusedAsync();
+        await Editor(tab).FillAsync("\"a != b\"");
+        await Assertions.Expect(Editor(tab)).ToHaveCSSAsync("font-variant-ligatures", "none");
+        await keyboard.PressAsync("Control+s");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Your changes" })).ToBeFocusedAsync();
+        await tab.Button("Save").PressAsync("Enter");
+        await Assertions.Expect(tab.Button("Edit")).ToBeFocusedAsync();
+        await Assertions.Expect(Value(tab)).ToHaveTextAsync("\"a != b\"");
+
+        await keyboard.PressAsync("Enter");
+        await Editor(tab).FillAsync("\"unsaved\"");
+        tab.AssertNoErrors();
+        var prompt = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        tab.Page.Dialog += (page, dialog) => _ = AcceptAsync(dialog);
+        await tab.Page.ReloadAsync();
+        Assert.Equal("beforeunload", await prompt.Task.WaitAsync(TestTimeout.Current));
+
+        Task AcceptAsync(IDialog dialog)
+        {
+            prompt.TrySetResult(dialog.Type);
+            return dialog.AcceptAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Stored_markup_is_previewed_and_downloaded_as_text()
+    {
+        const string Markup = "<svg xmlns='http://www.w3.org/2000/svg' id='stored'><text>Hello</text></svg>";
+        var name = $"logo-{Guid.NewGuid():N}";
+        Needs.Chromium();
+        await portal.CreateAsync($"{name}.svg", $"data:image/svg+xml;base64,{Convert.ToBase64String(Encoding.UTF8.GetBytes(Markup))}");
+        await using var tab = await portal.OpenAsync($"/keys?key={name}.svg");
+        await Assertions.Expect(tab.Field("Preview of the binary data")).ToHaveTextAsync(Markup);
+        await Assertions.Expect(tab.Page.Locator("#stored, .binary img")).ToHaveCountAsync(0);
+
+        var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
+
+        Assert.Equal($"{name}-svg.txt", download.SuggestedFilename);
+        Assert.Equal(Markup, await File.ReadAllTextAsync(await download.PathAsync()));
+        tab.AssertNoErrors();
+    }
+
+    private static async Task ReviewAndSaveAsync(Tab tab)
+    {
+        await tab.Button("Review and save").ClickAsync();
+        await tab.Button("Save").ClickAsync();
     }
 
     private static ILocator Rows(Tab tab) => tab.Page.Locator("a[data-row]");

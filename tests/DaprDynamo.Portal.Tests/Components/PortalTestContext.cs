@@ -64,6 +64,9 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, NullLogger<FailoverHandler>.Instance));
         Services.AddSingleton<KeyService>();
         Services.AddSingleton<ReplicaReader>();
+        Services.AddSingleton<KeyPageReader>();
+        Services.AddSingleton<KeyEventReader>();
+        Services.AddSingleton<KeyWatchHub>();
         Services.AddScoped<AuditedKeyWriter>();
         Services.AddScoped<KeyScript>();
         Services.AddSingleton(History);

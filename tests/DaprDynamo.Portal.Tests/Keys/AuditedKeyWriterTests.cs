@@ -1,5 +1,9 @@
+using System.Globalization;
+using System.Net;
 using System.Text.Json;
+using System.Web;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Components;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,8 +17,43 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     public async Task Write_from_the_portal_UI_is_audited_with_the_users_IP_address()
     {
         await Assert.ThrowsAnyAsync<DaprDynamoException>(
-            () => Services.GetRequiredService<AuditedKeyWriter>().CreateAsync("cart", JsonSerializer.SerializeToElement(1)));
+            () => Services.GetRequiredService<AuditedKeyWriter>()
+                .CreateAsync("cart", JsonSerializer.SerializeToElement(1), ExpiryChoice.Keep));
         var entry = Assert.Single(await Audit.ReadLatestAsync(10));
         Assert.Equal(("operator", "create key cart", "10.0.0.9"), (entry.Who, entry.What, entry.From));
+    }
+
+    [Fact]
+    public async Task Rename_falls_back_to_a_time_to_live_if_the_nodes_reject_an_absolute_expiry()
+    {
+        var expiresAt = DateTimeOffset.UtcNow.AddDays(1);
+        var ttls = new List<string>();
+        Nodes.Respond = request =>
+        {
+            if (request.Method != HttpMethod.Post)
+            {
+                return Task.FromResult(FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c", expiresAt }));
+            }
+
+            ttls.Add(HttpUtility.ParseQueryString(request.RequestUri!.Query)["ttl"]!);
+            return Task.FromResult(int.TryParse(ttls[^1], out _)
+                ? FakeNodes.Json(new { message = "ok", clock = "c" }, HttpStatusCode.Created)
+                : FakeNodes.Json(new { type = ProblemTypes.BadRequest, detail = "Invalid ttl." }, HttpStatusCode.BadRequest));
+        };
+
+        await Services.GetRequiredService<AuditedKeyWriter>().RenameAsync("old", "new");
+
+        Assert.InRange(int.Parse(ttls[1], CultureInfo.InvariantCulture), 1, 86_400);
+        Assert.Equal(["operator: rename key old to new: done"], await ReadAuditAsync());
+    }
+
+    [Fact]
+    public async Task Value_whose_expiry_has_passed_is_not_restored()
+    {
+        var deleted = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null) { ExpiresAt = DateTimeOffset.UnixEpoch };
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(
+            () => Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("lock", deleted));
+        Assert.Equal("Nothing was written, because the value's expiry has passed.", failure.Message);
+        Assert.Empty(Nodes.Requests);
     }
 }

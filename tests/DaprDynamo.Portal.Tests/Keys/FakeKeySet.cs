@@ -19,7 +19,7 @@ internal sealed class FakeKeySet(params string[] names)
         var query = HttpUtility.ParseQueryString(request.RequestUri!.Query);
         var after = query["after"]!;
         var limit = int.Parse(query["limit"]!, CultureInfo.InvariantCulture);
-        var remaining = All.Where(
+        var remaining = All.ToArray().OfType<ListedKeyResponse>().Where(
             key => key.Key.StartsWith(query["prefix"]!, StringComparison.Ordinal)
                 && (after.Length == 0 || KeyOrder.Instance.Compare(key.Key, after) > 0))
             .OrderBy(key => key.Key, KeyOrder.Instance).ToList();

@@ -23,7 +23,7 @@ public sealed class KeyListingTests : IDisposable
         _handler.Respond = request => Task.FromResult(_keys.Respond(request));
         _cluster.Update(_ => TestSnapshots.Of(3));
         _nodes = new DaprDynamoAdminClient(_handler);
-        _listing = new KeyListing(_nodes, _cluster, new ReplicaReader(_nodes, _cluster));
+        _listing = new KeyListing(new KeyPageReader(_nodes, _cluster), new ReplicaReader(_nodes, _cluster));
     }
 
     public void Dispose()
@@ -37,7 +37,7 @@ public sealed class KeyListingTests : IDisposable
     {
         await _listing.StartAsync(KeyQuery.All);
         Assert.Equal(_keys.All.Select(key => key.Key), Names);
-        Assert.Equal((ListingState.Complete, 1202), (_listing.State, _listing.ScannedCount));
+        Assert.Equal((ListingState.Complete, 1202), (_listing.Current.State, _listing.Current.ScannedCount));
         Assert.Equal(3, _handler.Requests.Count);
     }
 
@@ -49,7 +49,7 @@ public sealed class KeyListingTests : IDisposable
             ? Task.FromResult(_keys.Respond(request))
             : scan.Task;
         var listed = _listing.StartAsync(new KeyQuery { Search = "sku" });
-        await Poll.UntilAsync(() => _listing.Keys.Count > 0, () => "Nothing was found.");
+        await Poll.UntilAsync(() => _listing.Current.Keys.Count > 0, () => "Nothing was found.");
         Assert.Equal(["sku/1"], Names);
         _handler.Respond = request => Task.FromResult(_keys.Respond(request));
         scan.SetResult(_keys.Respond(new HttpRequestMessage(HttpMethod.Get, "http://node-1/admin/keys?prefix=&after=&limit=500")));
@@ -90,7 +90,7 @@ public sealed class KeyListingTests : IDisposable
         };
         await _listing.StartAsync(new KeyQuery { Prefix = "cart/100", DivergentReplicasOnly = true });
         Assert.Equal(["cart/1007", "cart/1008"], Names);
-        Assert.Equal((ListingState.Complete, 10), (_listing.State, _listing.ScannedCount));
+        Assert.Equal((ListingState.Complete, 10), (_listing.Current.State, _listing.Current.ScannedCount));
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class KeyListingTests : IDisposable
         late.SetResult(_keys.Respond(new HttpRequestMessage(HttpMethod.Get, "http://node-1/admin/keys?prefix=cart/&after=&limit=5")));
         await first;
         Assert.Equal(["sku/1"], Names);
-        Assert.Equal(ListingState.Complete, _listing.State);
+        Assert.Equal(ListingState.Complete, _listing.Current.State);
     }
 
     [Fact]
@@ -117,10 +117,10 @@ public sealed class KeyListingTests : IDisposable
         Assert.Equal(["sku/1"], Names);
         _cluster.Update(_ => ClusterSnapshot.Empty);
         await _listing.StartAsync(KeyQuery.All);
-        Assert.Equal((ListingState.Failed, "No node is reachable."), (_listing.State, _listing.Error));
+        Assert.Equal((ListingState.Failed, "No node is reachable."), (_listing.Current.State, _listing.Current.Error));
         _cluster.Update(_ => TestSnapshots.Of(3));
         await _listing.ResumeAsync();
-        Assert.Equal((ListingState.Complete, 1202), (_listing.State, _listing.Keys.Count));
+        Assert.Equal((ListingState.Complete, 1202), (_listing.Current.State, _listing.Current.Keys.Count));
     }
 
     [Fact]
@@ -138,9 +138,9 @@ public sealed class KeyListingTests : IDisposable
             return Task.FromResult(_keys.Respond(request));
         };
         await _listing.StartAsync(KeyQuery.All);
-        Assert.Equal((ListingState.Paused, 500), (_listing.State, _listing.Keys.Count));
+        Assert.Equal((ListingState.Paused, 500), (_listing.Current.State, _listing.Current.Keys.Count));
         await _listing.ResumeAsync();
-        Assert.Equal((ListingState.Complete, 1202), (_listing.State, _listing.Keys.Count));
+        Assert.Equal((ListingState.Complete, 1202), (_listing.Current.State, _listing.Current.Keys.Count));
         Assert.Equal(4, page);
     }
 
@@ -148,37 +148,67 @@ public sealed class KeyListingTests : IDisposable
     public async Task New_writes_update_the_list_without_a_reload()
     {
         await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
-        _listing.ApplyWrites([Write("sku/0", 1), Write("sku/1", 2), Write("cart/1", 1)]);
-        Assert.Equal([("sku/0", 1), ("sku/1", 2)], _listing.Keys.Select(key => (key.Key, key.Siblings)));
-        _listing.ApplyWrites([Write("sku/0", 0)]);
+        Apply([Write("sku/0", 1), Write("sku/1", 2), Write("cart/1", 1)]);
+        Assert.Equal([("sku/0", 1), ("sku/1", 2)], _listing.Current.Keys.Select(key => (key.Key, key.Siblings)));
+        Apply([Write("sku/0", 0)]);
         Assert.Equal(["sku/1"], Names);
         Assert.Single(_handler.Requests);
     }
 
     [Fact]
-    public async Task Refreshing_sizes_loads_the_value_size_of_a_newly_written_key()
+    public async Task Change_that_the_list_does_not_show_leaves_its_snapshot_unchanged()
     {
         await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
-        _keys.All.Add(new("sku/2", 1, 77, DateTimeOffset.UnixEpoch));
-        _listing.ApplyWrites([Write("sku/2", 1)]);
-        await _listing.RefreshSizesAsync();
-        Assert.Equal([10, 77], _listing.Keys.Select(key => key.SizeBytes));
+        var before = _listing.Current;
+        Apply([("sku/1", FakeKeySet.Of("sku/1") with { ChangedAt = DateTimeOffset.MaxValue }), Write("sku/9", 0)]);
+        Assert.Same(before, _listing.Current);
+    }
+
+    [Fact]
+    public async Task Page_that_was_read_before_a_delete_does_not_bring_the_key_back()
+    {
+        _handler.Respond = request =>
+        {
+            var page = _keys.Respond(request);
+            Apply([Write("sku/1", 0)]);
+            return Task.FromResult(page);
+        };
+        await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
+        Assert.Empty(Names);
+    }
+
+    [Fact]
+    public async Task Reload_of_a_stopped_listing_reads_only_the_loaded_range_again()
+    {
+        using var stopAfterOnePage = _listing.Subscribe(() =>
+        {
+            if (_handler.Requests.Count == 1)
+            {
+                _listing.Stop();
+            }
+        });
+        await _listing.StartAsync(KeyQuery.All);
+        stopAfterOnePage.Dispose();
+        _keys.All.RemoveAt(0);
+
+        await _listing.ReloadAsync();
+
+        Assert.Equal((ListingState.Paused, "cart/1001", 2), (_listing.Current.State, Names.First(), _handler.Requests.Count));
     }
 
     [Fact]
     public async Task Listing_pauses_when_new_keys_push_it_to_its_size_limit_and_can_be_resumed()
     {
         await _listing.StartAsync(KeyQuery.All);
-        _listing.ApplyWrites(
-            [.. Enumerable.Range(10_000, KeyListing.KeysLoadedBeforeAutoPause).Select(number => Write($"cart/new/{number}", 1))]);
-        Assert.Equal(ListingState.Paused, _listing.State);
-        Assert.InRange(_listing.Keys.Count, KeyListing.KeysLoadedBeforeAutoPause, 11_000);
+        Apply([.. Enumerable.Range(10_000, KeyListing.KeysLoadedBeforeAutoPause).Select(number => Write($"cart/new/{number}", 1))]);
+        Assert.Equal(ListingState.Paused, _listing.Current.State);
+        Assert.InRange(_listing.Current.Keys.Count, KeyListing.KeysLoadedBeforeAutoPause, 11_000);
         Assert.DoesNotContain("sku/1", Names);
         await _listing.ResumeAsync();
-        Assert.Equal((ListingState.Complete, "sku/1"), (_listing.State, Names.Last()));
+        Assert.Equal((ListingState.Complete, "sku/1"), (_listing.Current.State, Names.Last()));
     }
 
-    private IEnumerable<string> Names => _listing.Keys.Select(key => key.Key);
+    private IEnumerable<string> Names => _listing.Current.Keys.Select(key => key.Key);
 
     /// <summary>Builds a node's response for its replica of a key. A null digest means that the node has no record of the key.</summary>
     private static HttpResponseMessage CreateReplicaResponse(string nodeId, string? digest) => FakeNodes.Json(new ReplicaResponse
@@ -189,5 +219,8 @@ public sealed class KeyListingTests : IDisposable
         Hints = new Dictionary<string, ReplicaRecordResponse>(),
     });
 
-    private static KeyWrite Write(string key, int siblings) => new(key, "node-1", DateTimeOffset.UnixEpoch, siblings);
+    private static (string Key, ListedKeyResponse? Details) Write(string key, int siblings) =>
+        (key, siblings == 0 ? null : FakeKeySet.Of(key, siblings));
+
+    private void Apply(IEnumerable<(string Key, ListedKeyResponse? Details)> changes) => _listing.Apply(changes.ToDictionary());
 }

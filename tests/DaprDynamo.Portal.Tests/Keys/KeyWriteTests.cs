@@ -17,7 +17,8 @@ public sealed class KeyWriteTests
         RequestStatus status, int siblings, int? written) =>
         Assert.Equal(
             written,
-            KeyWrite.Of(TestRequests.Trace(("node-1", TestRequests.Put(1) with { Status = status, Siblings = siblings })))?.Siblings);
+            KeyWrite.LatestOf([TestRequests.Trace(("node-1", TestRequests.Put(1) with { Status = status, Siblings = siblings }))], 1)
+                .SingleOrDefault()?.Siblings);
 
     [Fact]
     public void LatestOf_returns_only_the_newest_traced_write_of_each_key()
@@ -25,6 +26,6 @@ public sealed class KeyWriteTests
         var first = TestRequests.Trace(("node-1", TestRequests.Put(1)));
         var last = TestRequests.Trace(
             ("node-2", TestRequests.Put(1) with { At = TestRequests.Start.AddSeconds(1), Coordinator = "node-2" }));
-        Assert.Equal("node-2", Assert.Single(KeyWrite.LatestOf([last, first])).NodeId);
+        Assert.Equal("node-2", Assert.Single(KeyWrite.LatestOf([last, first], maxKeys: 5)).NodeId);
     }
 }

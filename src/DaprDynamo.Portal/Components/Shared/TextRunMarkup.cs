@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Components;
 
 namespace DaprDynamo.Portal.Components.Shared;
 
-/// <summary>Renders text runs as text nodes and styled spans. It is not a component, because lists render it for hundreds of rows.</summary>
+/// <summary>Renders text runs as text and styled spans. It is not a component, because lists render it for hundreds of rows.</summary>
 public static class TextRunMarkup
 {
     /// <summary>Renders a line of a value. The enclosing element needs the CSS class <c>stored-order</c>.</summary>

@@ -1,3 +1,4 @@
+using DaprDynamo.Portal.Keys;
 using Microsoft.AspNetCore.Components;
 using Microsoft.JSInterop;
 
@@ -6,7 +7,16 @@ namespace DaprDynamo.Portal.Components.Pages.Keys;
 /// <summary>An unsaved edit from the browser's session storage.</summary>
 /// <param name="Base">The hash of the value on which the edit is based.</param>
 /// <param name="Text">The edited text.</param>
-public sealed record StoredDraft(string Base, string Text);
+/// <param name="ExpiryMode">The chosen <see cref="Portal.Keys.ExpiryMode"/>, as its name; null if the draft has none.</param>
+/// <param name="Ttl">The typed time to live; null if the draft has none.</param>
+public sealed record StoredDraft(string Base, string Text, string? ExpiryMode = null, string? Ttl = null)
+{
+    /// <summary>Restores the edit, and compares it with the key's current state.</summary>
+    public ValueDraft ToDraft(string key, KeyState now) => ValueDraft.Restore(key, Base, Text, now) with
+    {
+        Expiry = new(Enum.TryParse<ExpiryMode>(ExpiryMode, out var mode) ? mode : default, Ttl ?? ""),
+    };
+}
 
 /// <summary>Wraps the JavaScript functions of the keys page. Calls have no effect after the browser has disconnected.</summary>
 /// <param name="js">The circuit's JavaScript runtime.</param>
@@ -35,6 +45,9 @@ public sealed class KeyScript(IJSRuntime js)
     /// Copies a text to the clipboard, and shows whether that succeeded. Use it for text that is not rendered in full on the page.
     /// </summary>
     public Task CopyAsync(string text) => InvokeModuleAsync<object>("copy", text);
+
+    /// <summary>Saves bytes as a file. The browser gets no media type that it would display or run.</summary>
+    public Task DownloadAsync(string fileName, byte[] bytes) => InvokeModuleAsync<object>("download", fileName, bytes);
 
     private async Task<T?> InvokeModuleAsync<T>(string function, params object?[] arguments)
         where T : class

@@ -4,25 +4,43 @@
 const storageKeyOf = key => `daprdynamo-draft:${key}`;
 
 export const readDraft = key => JSON.parse(sessionStorage.getItem(storageKeyOf(key)));
-export const forgetDraft = key => sessionStorage.removeItem(storageKeyOf(key));
 
 // Listen on the document: a listener that is attached after the editor appears could miss the first keystrokes.
 const openEditor = () => document.querySelector(".editor[data-key]");
-let saveTimer;
+// The draft that was typed last, until it is written to session storage.
+let unstored = null;
 
+const storeDraft = () => {
+    if (!unstored) return;
+    const { key, draft } = unstored;
+    unstored = null;
+    try {
+        sessionStorage.setItem(storageKeyOf(key), JSON.stringify(draft));
+    } catch {
+        // Session storage is full, so the draft is not saved. Only the prompt before leaving protects it.
+    }
+};
+
+export function forgetDraft(key) {
+    if (unstored?.key === key) unstored = null;
+    sessionStorage.removeItem(storageKeyOf(key));
+}
+
+let storeTimer;
 document.addEventListener("input", ({ target }) => {
     const editor = target.closest?.(".editor[data-key]");
-    if (editor) {
-        clearTimeout(saveTimer);
-        saveTimer = setTimeout(() => {
-            if (!editor.isConnected) return;
-            try {
-                sessionStorage.setItem(storageKeyOf(editor.dataset.key), JSON.stringify({ base: editor.dataset.base, text: target.value }));
-            } catch {
-                // Session storage is full, so the draft is not saved. Only the prompt before leaving protects it.
-            }
-        }, 200);
-    }
+    if (!editor) return;
+    const ttl = editor.querySelector("[data-ttl]");
+    const draft = {
+        base: editor.dataset.base,
+        text: editor.querySelector("textarea").value,
+        // Typing a TTL selects its option, but the server renders that only later.
+        expiryMode: target === ttl ? "After" : editor.querySelector("[type=radio]:checked")?.value,
+        ttl: ttl.value,
+    };
+    unstored = { key: editor.dataset.key, draft };
+    clearTimeout(storeTimer);
+    storeTimer = setTimeout(storeDraft, 200);
 });
 
 const clickSave = (editor, retries) => {
@@ -41,12 +59,32 @@ document.addEventListener("keydown", event => {
 });
 
 addEventListener("beforeunload", event => {
-    // Do not prompt while disconnected: the page then reloads automatically and restores the draft.
-    const editor = openEditor();
+    const pane = document.querySelector(".key-pane[data-edited-key]");
+    if (!pane) return;
+    storeDraft();
+    const isStored = sessionStorage.getItem(storageKeyOf(pane.dataset.editedKey)) !== null;
     const isDisconnected = document.getElementById("components-reconnect-modal")
         ?.matches("[class*=components-reconnect-]:not(.components-reconnect-hide)");
-    if (editor && !isDisconnected && sessionStorage.getItem(storageKeyOf(editor.dataset.key)) !== null) event.preventDefault();
+    // Do not prompt for a stored draft while disconnected: the page then reloads automatically and restores it.
+    if (isStored ? !isDisconnected : pane.hasAttribute("data-unsaved")) event.preventDefault();
 });
+
+// Edit, Review, Save and Delete remove or disable the control that has the focus. Move the focus to the control that the new view marks
+// with data-takes-focus, so that a keyboard user does not start again at the top of the page. Safari does not focus a clicked button.
+let lastControl = null;
+for (const type of ["focusin", "click"]) {
+    document.addEventListener(type, ({ target }) => {
+        if (target instanceof Element && !target.closest(".mud-dialog-container, .mud-snackbar")) {
+            lastControl = target.closest(".key-pane :is(button, a, input, textarea, [tabindex])");
+        }
+    }, true);
+}
+new MutationObserver(() => {
+    const pane = document.querySelector(".key-pane");
+    if (!pane || !lastControl || document.activeElement !== document.body || document.querySelector(".portal-dialog")) return;
+    const successor = pane.querySelector("[data-takes-focus]:not(:disabled)") ?? pane.querySelector("h2");
+    (lastControl.isConnected ? lastControl : successor).focus({ preventScroll: true });
+}).observe(document.body, { subtree: true, childList: true, attributeFilter: ["disabled"] });
 
 export function goToLine(field, line) {
     if (!field) return;
@@ -92,3 +130,10 @@ export function showHeading(heading) {
 }
 
 export const copy = text => daprDynamoClipboard.copy(text);
+
+// The generic media type makes the browser save the bytes, whatever they contain.
+export function download(fileName, bytes) {
+    const href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
+    Object.assign(document.createElement("a"), { download: fileName, href }).click();
+    URL.revokeObjectURL(href);
+}

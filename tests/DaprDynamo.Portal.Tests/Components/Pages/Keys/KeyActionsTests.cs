@@ -20,7 +20,7 @@ public sealed class KeyActionsTests : PortalTestContext
         }
 
         return FakeNodes.Json(
-            new { message = "ok", clock = "c" },
+            new { message = "ok", clock = "c", value = new[] { 0 } },
             request.Method == HttpMethod.Post ? System.Net.HttpStatusCode.Created : System.Net.HttpStatusCode.OK);
     };
 

@@ -1,10 +1,11 @@
 using Bunit;
-using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.Portal.Tests.Live;
+using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
 
@@ -13,20 +14,86 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
 public sealed class KeyListTests : PortalTestContext
 {
     private readonly FakeKeySet _keys = new("cart/1", "cart/2", "user/1");
+    private readonly FakeWatchStreams _watches = new();
 
     public KeyListTests()
     {
-        Nodes.Respond = request => Task.FromResult(_keys.Respond(request));
+        Nodes.Respond = request =>
+            Task.FromResult(FakeWatchStreams.IsWatch(request) ? _watches.Respond(request) : _keys.Respond(request));
         Render<MudPopoverProvider>();
     }
 
     [Fact]
-    public void New_key_appears_in_the_list()
+    public async Task New_key_appears_with_its_expiry_and_an_expired_key_disappears()
     {
-        var list = RenderList(KeyQuery.All);
-        Traces.Add("node-1", [TestRequests.Put(1) with { Key = "cart/15", Status = RequestStatus.Created }]);
+        var list = RenderLiveList();
+        _keys.All.Add(FakeKeySet.Of("cart/15") with { ExpiresAt = new(2099, 1, 2, 3, 4, 5, TimeSpan.Zero) });
+
+        await _watches.SendAsync(WatchEventNames.Created, "cart/15");
+
         list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/15", "cart/2", "user/1"], Names(list)), TestTimeout.Current);
         Assert.Contains("4 keys in total", list.Find(".status").TextContent, StringComparison.Ordinal);
+        Assert.Equal("expires 2099-01-02", list.Find(".expiry").TextContent.Trim());
+        _keys.All.RemoveAt(3);
+        await _watches.SendAsync(WatchEventNames.Expired, "cart/15");
+        list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/2", "user/1"], Names(list)), TestTimeout.Current);
+    }
+
+    [Fact]
+    public void Expiry_that_was_extended_without_an_event_is_read_again_when_it_passes()
+    {
+        _keys.All[0] = _keys.All[0] with { ExpiresAt = DateTimeOffset.UtcNow };
+        _watches.RejectsWatches = true;
+        var list = RenderList(KeyQuery.All);
+        _keys.All[0] = _keys.All[0] with { ExpiresAt = new(2099, 1, 2, 3, 4, 5, TimeSpan.Zero) };
+        list.WaitForAssertion(
+            () => Assert.Contains("2099", list.Find(".expiry").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+    }
+
+    [Fact]
+    public async Task List_does_not_render_while_nothing_that_it_shows_changes()
+    {
+        // Open the watch first, so that the list does not reload when it becomes live.
+        using var otherPage = Services.GetRequiredService<KeyWatchHub>().Subscribe(new("", _ => false, NeedsDetails: false), () => { });
+        await Poll.UntilAsync(() => otherPage.Status.State == WatchState.Live, () => "The watch is not live.");
+        _keys.All[0] = _keys.All[0] with { ExpiresAt = DateTimeOffset.UtcNow.AddHours(1) };
+        var list = RenderLiveList();
+        await RewriteAndAwaitLookupAsync();
+        await RewriteAndAwaitLookupAsync();
+        var renderCount = list.RenderCount;
+
+        Cluster.Update(_ => TestSnapshots.Of(3));
+        Traces.Add("node-1", [TestRequests.Put(1)]);
+        await RewriteAndAwaitLookupAsync();
+        await RewriteAndAwaitLookupAsync();
+
+        Assert.Equal(renderCount, list.RenderCount);
+
+        async Task RewriteAndAwaitLookupAsync()
+        {
+            var requestCount = Nodes.Requests.Count;
+            await _watches.SendAsync(WatchEventNames.Updated, "cart/2");
+            await Poll.UntilAsync(() => Nodes.Requests.Count > requestCount, () => "The key was not looked up.");
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task List_says_that_it_is_not_live_and_reloads_after_a_gap(bool isConnectionLost)
+    {
+        var list = RenderLiveList();
+        _watches.RejectsWatches = true;
+
+        await (isConnectionLost ? _watches.BreakAsync() : _watches.SendAsync(WatchEventNames.Gap, ""));
+
+        list.WaitForAssertion(
+            () => Assert.Contains("Too many watchers.", list.Find(".watch-notice").TextContent, StringComparison.Ordinal),
+            TestTimeout.Current);
+        _keys.All.RemoveAt(0);
+        _watches.RejectsWatches = false;
+        list.WaitForAssertion(() => Assert.Equal(["cart/2", "user/1"], Names(list)), TestTimeout.Current);
+        Assert.Empty(list.FindAll(".watch-notice"));
     }
 
     [Fact]
@@ -57,6 +124,13 @@ public sealed class KeyListTests : PortalTestContext
         Cluster.Update(_ => TestSnapshots.Of(3));
         list.FindAll("button").Single(button => button.TextContent.Trim() == "Try again").Click();
         list.WaitForAssertion(() => Assert.Equal(3, Names(list).Count()), TestTimeout.Current);
+    }
+
+    private IRenderedComponent<KeyList> RenderLiveList()
+    {
+        var list = RenderList(KeyQuery.All);
+        list.WaitForElement(".live-state [data-tone=Good]", TestTimeout.Current);
+        return list;
     }
 
     private IRenderedComponent<KeyList> RenderList(

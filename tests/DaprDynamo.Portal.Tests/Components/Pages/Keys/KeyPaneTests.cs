@@ -1,9 +1,7 @@
 using System.Net;
 using Bunit;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
-using DaprDynamo.Portal.Tests.Live;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -11,46 +9,15 @@ using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
 
-public sealed class KeyPaneTests : PortalTestContext
+public sealed class KeyPaneTests : KeyPaneTestContext
 {
-    private const string Stored = """{"a":"\u0416ж😀","b":1.0}""";
-
-    private readonly TaskCompletionSource<HttpResponseMessage> _writeResponse = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private string _values = Stored;
-    private string _lastWrite = "";
-    private string _tag = "\"t1\"";
-    private bool _isReadable = true;
-
-    public KeyPaneTests()
-    {
-        Nodes.Respond = async request =>
-        {
-            if (request.Method == HttpMethod.Put)
-            {
-                _lastWrite = $"PUT {request.Headers.IfMatch} {await request.Content!.ReadAsStringAsync()}";
-                return await _writeResponse.Task;
-            }
-
-            if (request.RequestUri!.AbsolutePath == "/admin/replica")
-            {
-                throw new HttpRequestException("Nobody is there.");
-            }
-
-            return _isReadable
-                ? ValueResponse(HttpStatusCode.OK)
-                : FakeNodes.Json(
-                    new { type = ProblemTypes.QuorumNotReached, detail = "Too few replicas answered." }, HttpStatusCode.GatewayTimeout);
-        };
-        Render<MudPopoverProvider>();
-    }
-
     [Fact]
     public async Task Save_is_reported_as_successful_even_if_the_reload_fails()
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        _isReadable = false;
-        _writeResponse.SetResult(FakeNodes.Json(new { message = "ok", clock = "c2" }));
+        IsReadable = false;
+        WriteResponse.SetResult(FakeNodes.Json(new { message = "ok", clock = "c2" }));
         pane.WaitForAssertion(
             () => Assert.StartsWith(
                 "The change was saved, but the key cannot be read at the moment: ",
@@ -68,10 +35,10 @@ public sealed class KeyPaneTests : PortalTestContext
         var pane = RenderPane();
         Press(pane, "Edit");
         var text = pane.Find("textarea").GetAttribute("value")!;
-        pane.Find("textarea").Change(text.Replace("1.0", "1.00", StringComparison.Ordinal));
+        Change(pane, "textarea", text.Replace("1.0", "1.00", StringComparison.Ordinal));
         Press(pane, "Review and save");
         Press(pane, "Save");
-        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"a":"\u0416ж😀","b":1.00}}""", _lastWrite), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"a":"\u0416ж😀","b":1.00}}""", LastWrite), TestTimeout.Current);
     }
 
     [Fact]
@@ -79,21 +46,21 @@ public sealed class KeyPaneTests : PortalTestContext
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        pane.WaitForAssertion(() => Assert.NotEmpty(_lastWrite), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.NotEmpty(LastWrite), TestTimeout.Current);
         await DisposeComponentsAsync();
-        _writeResponse.SetResult(FakeNodes.Json(new { message = "ok", clock = "c2" }));
+        WriteResponse.SetResult(FakeNodes.Json(new { message = "ok", clock = "c2" }));
         await Poll.UntilAsync(async () => (await ReadAuditAsync()).Any(), () => "The write was not audited.");
         Assert.Equal(["operator: put key cart: done"], await ReadAuditAsync());
     }
 
     [Fact]
-    public void Editor_warns_of_a_newer_write_by_another_client()
+    public async Task Editor_warns_of_a_newer_write_by_another_client()
     {
         var pane = RenderPane();
         Press(pane, "Edit");
-        pane.Find("textarea").Change("[3]");
-        _values = "7";
-        Traces.Add("node-2", [TestRequests.Put(1) with { Key = "cart", Coordinator = "node-2" }]);
+        Change(pane, "textarea", "[3]");
+        Values = "7";
+        await Watches.SendAsync(WatchEventNames.Updated, "cart");
         pane.WaitForAssertion(
             () => Assert.Contains("wrote a newer value", pane.Find("[role=alert]").TextContent, StringComparison.Ordinal),
             TestTimeout.Current);
@@ -104,24 +71,23 @@ public sealed class KeyPaneTests : PortalTestContext
     }
 
     [Fact]
-    public void Save_button_is_disabled_after_a_failed_save_if_another_client_wrote_the_key()
+    public async Task Save_button_is_disabled_after_a_failed_save_if_another_client_wrote_the_key()
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        pane.WaitForAssertion(() => Assert.Contains("t1", _lastWrite, StringComparison.Ordinal), TestTimeout.Current);
+        await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => "Nothing was written.");
         var requestCount = Nodes.Requests.Count;
-        _values = "\"theirs\"";
-        _tag = "\"t2\"";
-        Traces.Add("node-2", [TestRequests.Put(1) with { Key = "cart" }]);
+        Values = "\"theirs\"";
+        Tag = "\"t2\"";
+        await Watches.SendAsync(WatchEventNames.Updated, "cart");
         // Wait until the pane has reloaded the key while its own write is still in flight.
-        pane.WaitForAssertion(
-            () => Assert.Contains(Nodes.Requests.Skip(requestCount), request => request == "GET /v1/cart"), TestTimeout.Current);
-        _writeResponse.SetResult(
+        await Poll.UntilAsync(() => Nodes.Requests.Skip(requestCount).Contains("GET /v1/cart"), () => "The key was not read again.");
+        WriteResponse.SetResult(
             FakeNodes.Json(new { type = ProblemTypes.Overloaded, detail = "Overloaded." }, HttpStatusCode.ServiceUnavailable));
 
         pane.WaitForAssertion(() => Assert.Contains("wrote a newer value", pane.Markup, StringComparison.Ordinal), TestTimeout.Current);
 
-        Assert.True(Button(pane, "Review and save").HasAttribute("disabled"));
+        Assert.True(Button(pane, "Save").HasAttribute("disabled"));
     }
 
     [Theory]
@@ -130,7 +96,7 @@ public sealed class KeyPaneTests : PortalTestContext
     [InlineData("7", "1,2", "wrote a newer value")]
     public async Task Save_rejected_with_412_keeps_the_edit_and_reports_the_newer_write(string newer, string values, string expectedAlert)
     {
-        _values = values;
+        Values = values;
         var pane = RenderPane();
         if (values == "1")
         {
@@ -141,35 +107,74 @@ public sealed class KeyPaneTests : PortalTestContext
             Press(pane, "Save result");
         }
 
-        pane.WaitForAssertion(() => Assert.Contains("t1", _lastWrite, StringComparison.Ordinal), TestTimeout.Current);
-        _values = newer;
-        _tag = "\"t2\"";
-        _writeResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
+        await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => "Nothing was written.");
+        Values = newer;
+        Tag = "\"t2\"";
+        WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
 
         pane.WaitForAssertion(
             () => Assert.Contains(expectedAlert, pane.Find("[role=alert]").TextContent, StringComparison.Ordinal), TestTimeout.Current);
-        Assert.Contains(values == "1" ? "[2]" : "1", pane.Find("textarea").GetAttribute("value"), StringComparison.Ordinal);
-        Assert.Equal(["operator: put key cart: Another client has changed the key cart since it was read."], await ReadAuditAsync());
-    }
+        if (values == "1")
+        {
+            Press(pane, "Back to the editor");
+        }
 
-    [Fact]
-    public void Pane_shows_new_writes_without_a_reload()
-    {
-        var pane = RenderPane();
-        _values = "\"theirs\"";
-        Traces.Add("node-2", [TestRequests.Put(1) with { Key = "cart" }]);
-        pane.WaitForAssertion(
-            () => Assert.Contains("theirs", pane.Find(".json").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        var editor = pane.WaitForElement("textarea", TestTimeout.Current);
+        Assert.Contains(values == "1" ? "[2]" : "1", editor.GetAttribute("value"), StringComparison.Ordinal);
+        Assert.Equal(["operator: put key cart: Another client has changed the key cart since it was read."], await ReadAuditAsync());
     }
 
     [Fact]
     public void Conflict_can_be_resolved_by_picking_fields()
     {
-        _values = """{"n":1,"x":0},{"n":2,"x":0}""";
+        Values = """{"n":1,"x":0},{"n":2,"x":0}""";
         var pane = RenderPane();
-        pane.FindAll("input[type=radio]")[1].Change("on");
+        Change(pane, ".option:nth-of-type(2) input", "on");
         Press(pane, "Save result");
-        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"n":2,"x":0}}""", _lastWrite), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"n":2,"x":0}}""", LastWrite), TestTimeout.Current);
+    }
+
+    [Theory]
+    [InlineData("1", "textarea", "2", "?ttl=keep")]
+    [InlineData("1", "[value=Never]", "on", "")]
+    [InlineData("1", "[data-ttl]", "2 h", "?ttl=7200")]
+    [InlineData("1,2", null, null, "?ttl=keep")]
+    public async Task Save_keeps_removes_or_sets_the_expiry(string values, string? field, string? input, string query)
+    {
+        Values = values;
+        ExpiresAt = DateTimeOffset.UtcNow.AddHours(1);
+        var pane = RenderPane();
+        if (field is null)
+        {
+            Press(pane, "Save result");
+        }
+        else
+        {
+            Press(pane, "Edit");
+            Change(pane, field, input!);
+            Press(pane, "Review and save");
+            Press(pane, "Save");
+        }
+
+        await Poll.UntilAsync(() => LastWriteQuery is not null, () => "Nothing was written.");
+        Assert.Equal(query, LastWriteQuery);
+    }
+
+    [Fact]
+    public void Cancel_asks_before_it_discards_an_edit()
+    {
+        var dialogs = Render<MudDialogProvider>();
+        var pane = RenderPane();
+        Press(pane, "Edit");
+        Change(pane, "textarea", "[3]");
+
+        Press(pane, "Cancel");
+
+        var discard = dialogs.WaitForElement("[data-dismisses] ~ button", TestTimeout.Current);
+        Assert.Single(pane.FindAll("textarea"));
+        Assert.True(Button(pane, "Delete").HasAttribute("disabled"));
+        discard.Click();
+        pane.WaitForElement(".json", TestTimeout.Current);
     }
 
     [Fact]
@@ -186,10 +191,10 @@ public sealed class KeyPaneTests : PortalTestContext
     public void Viewers_see_no_key_actions(string values)
     {
         User.MayChange = false;
-        _values = values;
+        Values = values;
         var pane = RenderPane();
         Assert.DoesNotContain(pane.FindAll("button, input"), control =>
-            control.TextContent.Trim() is "Edit" or "Delete" or "Rename" or "Save result" or "Keep this value"
+            control.TextContent.Trim() is "Edit" or "Delete" or "Rename" or "Save result" or "Keep value 1"
             || control.TagName == "INPUT");
     }
 
@@ -199,40 +204,8 @@ public sealed class KeyPaneTests : PortalTestContext
         User.MayChange = false;
         var changes = Services.GetRequiredService<AuditedKeyWriter>();
         await Assert.ThrowsAsync<DaprDynamo.Client.DaprDynamoException>(
-            () => changes.SaveAsync("cart", default, new([default], null, null)));
+            () => changes.SaveAsync("cart", default, new([default], null, null), ExpiryChoice.Keep));
         Assert.Empty(Nodes.Requests);
         Assert.Equal(["operator: put key cart: You have read-only access."], await ReadAuditAsync());
     }
-
-    private HttpResponseMessage ValueResponse(HttpStatusCode status)
-    {
-        var response = new HttpResponseMessage(status) { Content = new StringContent($$"""{"value":[{{_values}}],"clock":"c"}""") };
-        response.Headers.Add("ETag", _tag);
-        return response;
-    }
-
-    private IRenderedComponent<KeyPane> RenderPane(bool waitForValue = true)
-    {
-        var pane = Render<KeyPane>(parameters => parameters.Add(it => it.Key, "cart"));
-        if (waitForValue)
-        {
-            pane.WaitForElement(".json, .siblings", TestTimeout.Current);
-        }
-
-        return pane;
-    }
-
-    private static void Save(IRenderedComponent<KeyPane> pane, string text)
-    {
-        Press(pane, "Edit");
-        pane.Find("textarea").Change(text);
-        Press(pane, "Review and save");
-        Press(pane, "Save");
-    }
-
-    private static AngleSharp.Dom.IElement Button(IRenderedComponent<KeyPane> pane, string text) =>
-        pane.FindAll("button").Single(button => button.TextContent.Trim() == text);
-
-    private static void Press(IRenderedComponent<KeyPane> pane, string text) =>
-        pane.WaitForAssertion(() => Button(pane, text).Click(), TestTimeout.Current);
 }

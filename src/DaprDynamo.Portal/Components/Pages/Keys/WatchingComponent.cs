@@ -1,0 +1,131 @@
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Live;
+using Microsoft.AspNetCore.Components;
+
+namespace DaprDynamo.Portal.Components.Pages.Keys;
+
+/// <summary>
+/// The base class of components that follow keys through a shared watch. A hidden or disconnected tab gives up its subscription, so that
+/// it costs nothing, and is told of a gap when it returns.
+/// </summary>
+public abstract class WatchingComponent : SnapshotComponent
+{
+    // The time between checks of a key whose expiry has passed on the portal's clock, but not yet on the cluster's.
+    private static readonly TimeSpan OverdueCheckInterval = TimeSpan.FromSeconds(2);
+
+    // Timers do not accept delays as long as the longest TTL.
+    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromDays(1);
+
+    private readonly ChangeSignal _wakeUp = new();
+    private readonly ChangeNotifier _followed = new();
+    private readonly List<IDisposable> _wakeSources = [];
+    private KeyInterest? _interest;
+    private KeySubscription? _subscription;
+    private ITimer? _expiryTimer;
+    private bool _isDisposed;
+
+    /// <summary>Whether changes currently arrive.</summary>
+    protected WatchStatus WatchStatus => _subscription?.Status ?? WatchStatus.Connecting;
+
+    /// <summary>The minimum time between two calls of <see cref="FollowAsync"/>.</summary>
+    private protected virtual TimeSpan FollowInterval => TimeSpan.FromMilliseconds(500);
+
+    [Inject]
+    private KeyWatchHub Watches { get; set; } = default!;
+
+    [Inject]
+    private PageVisibility BrowserTab { get; set; } = default!;
+
+    /// <inheritdoc/>
+    protected override ValueTask DisposeCoreAsync()
+    {
+        _isDisposed = true;
+        _wakeSources.ForEach(source => source.Dispose());
+        _expiryTimer?.Dispose();
+        _subscription?.Dispose();
+        return base.DisposeCoreAsync();
+    }
+
+    /// <summary>
+    /// Handles the changes since the previous call, of which there may be none. It runs on the component's synchronization context. The
+    /// component then renders if its selected state has changed.
+    /// </summary>
+    private protected abstract Task FollowAsync(KeyChanges changes);
+
+    /// <summary>Starts to follow keys, in place of those followed so far. The caller must read the keys after this call.</summary>
+    private protected void Watch(KeyInterest interest)
+    {
+        if (_interest is null)
+        {
+            SubscribeTo(_followed);
+            WakeOn(BrowserTab);
+            _ = ReportFailureAsync(FollowUntilDisposedAsync(DisposalToken));
+        }
+
+        // Subscribe before unsubscribing, so that a shared watch stays open.
+        using var previous = _subscription;
+        _interest = interest;
+        _subscription = Watches.Subscribe(interest, _wakeUp.Set);
+        _wakeUp.Set();
+    }
+
+    /// <summary>Also calls <see cref="FollowAsync"/> whenever a source changes.</summary>
+    private protected void WakeOn(IChangeSource source) => _wakeSources.Add(source.Subscribe(_wakeUp.Set));
+
+    /// <summary>Calls <see cref="FollowAsync"/> at an expiry, or soon if it has passed. Null cancels the previous request.</summary>
+    private protected void WakeAtExpiry(DateTimeOffset? expiresAt)
+    {
+        _expiryTimer?.Dispose();
+        if (_isDisposed || expiresAt is null)
+        {
+            return;
+        }
+
+        var remaining = expiresAt.Value - Time.GetUtcNow();
+        var delay = remaining > TimeSpan.Zero ? TimeSpan.FromTicks(Math.Min(remaining.Ticks, MaxTimerDelay.Ticks)) : OverdueCheckInterval;
+        _expiryTimer = Time.CreateTimer(_ => _wakeUp.Set(), state: null, delay, Timeout.InfiniteTimeSpan);
+    }
+
+    /// <summary>Requests a key's current details, which <see cref="FollowAsync"/> then receives as a change.</summary>
+    private protected void Recheck(string key) => _subscription?.Recheck(key);
+
+    /// <summary>Awaits work that no event handler awaits, and passes its failure to the error boundary.</summary>
+    private protected async Task ReportFailureAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (OperationCanceledException)
+        {
+            // The component was disposed.
+        }
+        catch (Exception failure) when (!_isDisposed)
+        {
+            await DispatchExceptionAsync(failure);
+        }
+    }
+
+    private async Task FollowUntilDisposedAsync(CancellationToken disposal)
+    {
+        while (true)
+        {
+            await _wakeUp.WaitAsync(disposal);
+            disposal.ThrowIfCancellationRequested();
+            if (!BrowserTab.IsVisible)
+            {
+                _subscription?.Dispose();
+                _subscription = null;
+                continue;
+            }
+
+            var wasHidden = _subscription is null;
+            _subscription ??= Watches.Subscribe(_interest!, _wakeUp.Set);
+            var changes = _subscription.Take();
+            await FollowAsync(changes with { HasGap = changes.HasGap || wasHidden });
+            _followed.Notify();
+            await Task.Delay(FollowInterval, Time, disposal);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Bunit;
+using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Tests.Keys;
+using Microsoft.AspNetCore.Components;
+using Microsoft.Extensions.DependencyInjection;
+using MudBlazor;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
+
+public sealed class KeyDialogTests : PortalTestContext
+{
+    private readonly IRenderedComponent<MudDialogProvider> _dialogs;
+
+    public KeyDialogTests()
+    {
+        Render<MudPopoverProvider>();
+        _dialogs = Render<MudDialogProvider>();
+    }
+
+    [Fact]
+    public async Task Dialog_without_input_closes_without_asking()
+    {
+        await ShowAsync<CreateKeyDialog>([]);
+        _dialogs.Find("[data-dismisses]").Click();
+        _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")), TestTimeout.Current);
+    }
+
+    [Fact]
+    public async Task Leaving_the_page_with_typed_input_waits_until_the_user_discards_it()
+    {
+        var navigation = Services.GetRequiredService<NavigationManager>();
+        await ShowAsync<CreateKeyDialog>([]);
+        _dialogs.Find("input[type=text]").Change("typed");
+
+        await _dialogs.InvokeAsync(() => navigation.NavigateTo("traces"));
+
+        var discard = _dialogs.WaitForElement(".dialog-question ~ button:last-child", TestTimeout.Current);
+        Assert.Equal(navigation.BaseUri, navigation.Uri);
+        discard.Click();
+        await Poll.UntilAsync(() => navigation.Uri.EndsWith("/traces", StringComparison.Ordinal), () => navigation.Uri);
+    }
+
+    [Fact]
+    public async Task Delete_by_prefix_says_that_it_ignores_the_Conflicts_filter()
+    {
+        var keys = new FakeKeySet("cart/1", "cart/2");
+        Nodes.Respond = request => Task.FromResult(keys.Respond(request));
+        await ShowAsync(new DialogParameters<DeleteByPrefixDialog>
+        {
+            { it => it.ListQuery, new KeyQuery { Prefix = "cart/", ConflictsOnly = true } },
+        });
+        _dialogs.WaitForAssertion(() => Assert.Contains("Delete 2 keys", _dialogs.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        Assert.Equal(
+            "The list's filters do not apply here (Conflicts). Every key with this prefix is deleted.",
+            _dialogs.Find(".state-mark").TextContent.Trim());
+    }
+
+    private async Task ShowAsync<T>(DialogParameters<T> parameters)
+        where T : IComponent
+    {
+        var service = Services.GetRequiredService<IDialogService>();
+        await _dialogs.InvokeAsync(() => service.ShowAsync<T>("Title", parameters, PortalDialog.Options));
+        _dialogs.WaitForElement(".dialog-form", TestTimeout.Current);
+    }
+}

@@ -1,0 +1,89 @@
+using Bunit;
+using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Tests.Live;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
+
+/// <summary>Tests of the key pane while other clients write.</summary>
+public sealed class KeyPaneLiveTests : KeyPaneTestContext
+{
+    [Fact]
+    public async Task Pane_shows_new_writes_without_a_reload()
+    {
+        var pane = RenderPane();
+        await WriteAsAnotherClientAsync("\"theirs\"");
+        WaitForText(pane, ".json", "theirs");
+    }
+
+    [Fact]
+    public async Task Hidden_tab_closes_its_watch_and_reads_the_key_again_when_it_returns()
+    {
+        var tab = Services.GetRequiredService<PageVisibility>();
+        var pane = RenderPane();
+        await Poll.UntilAsync(() => Watches.OpenPrefixes.Any(), () => "No watch is open.");
+        await tab.ChangeAsync(isVisible: false);
+        await Poll.UntilAsync(() => !Watches.OpenPrefixes.Any(), () => "The hidden tab still has a watch.");
+
+        Values = "\"written during the sleep\"";
+        await tab.ChangeAsync(isVisible: true);
+
+        WaitForText(pane, ".json", "written during the sleep");
+    }
+
+    [Fact]
+    public async Task Pane_says_that_it_is_not_live_if_a_changed_key_cannot_be_read()
+    {
+        var pane = RenderPane();
+        IsReadable = false;
+        await WriteAsAnotherClientAsync("7");
+        WaitForText(pane, ".watch-notice", "Not live. Too few replicas answered.");
+    }
+
+    [Fact]
+    public async Task Review_holds_still_and_cannot_be_saved_when_another_client_writes()
+    {
+        var pane = RenderPane();
+        Press(pane, "Edit");
+        Change(pane, "textarea", "[3]");
+        Press(pane, "Review and save");
+        var review = pane.WaitForElement(".diff", TestTimeout.Current).TextContent;
+
+        await WriteAsAnotherClientAsync("7");
+
+        WaitForText(pane, "[role=alert]", "wrote a newer value");
+        Assert.Equal(review, pane.Find(".diff").TextContent);
+        Assert.True(Button(pane, "Save").HasAttribute("disabled"));
+    }
+
+    [Fact]
+    public async Task Conflict_keeps_the_shown_values_and_picks_when_another_client_writes()
+    {
+        Values = "1,2";
+        var pane = RenderPane();
+        Change(pane, ".option:nth-of-type(2) input", "on");
+
+        await WriteAsAnotherClientAsync("1,2,3");
+
+        WaitForText(pane, ".lead", "out of date");
+        Assert.Equal(["Keep value 1", "Keep value 2"], pane.FindAll(".sibling button[disabled]").Select(keep => keep.TextContent.Trim()));
+        Assert.Equal("2", pane.Find(".json").TextContent.Trim());
+        Press(pane, "Show current values");
+        WaitForText(pane, ".siblings", "Keep value 3");
+    }
+
+    [Fact]
+    public void History_lists_the_keys_row_of_a_batch_and_says_that_it_is_sampled()
+    {
+        var rows = new[] { TestRequests.Put(1) with { Key = "other" }, TestRequests.Put(2) with { Key = "cart" } };
+        Traces.Add("node-1", [TestRequests.Put(3) with { Key = "", Rows = rows }]);
+        var history = Render<KeyHistory>(parameters => parameters.Add(it => it.Key, "cart"));
+        Assert.Contains("put in a batch", Assert.Single(history.FindAll("tbody tr")).TextContent, StringComparison.Ordinal);
+        Assert.Contains("sampled", history.Find(".head").TextContent, StringComparison.Ordinal);
+    }
+
+    private static void WaitForText(IRenderedComponent<KeyPane> pane, string selector, string text) =>
+        pane.WaitForAssertion(() => Assert.Contains(text, pane.Find(selector).TextContent, StringComparison.Ordinal), TestTimeout.Current);
+}
