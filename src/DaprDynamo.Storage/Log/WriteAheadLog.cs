@@ -28,24 +28,16 @@ namespace DaprDynamo.Storage.Log;
 /// </remarks>
 internal sealed class WriteAheadLog
 {
-    // The maximum number of keys in one chunk of a memtable flush. Flushes pause between chunks, because all replicas of a key fill their
-    // logs at the same time. Without pauses, the flushes would saturate the CPUs of all those replicas together, and delay every request.
-    private const int MaxKeysPerFlushChunk = 128;
-    private const int MaxReceiptsPerFlushChunk = 1024;
-    private const int MaxFlushChunkSizeBytes = 256 * 1024;
-    private static readonly TimeSpan ThrottleDelay = TimeSpan.FromMilliseconds(15);
-
     private readonly LogFiles _files;
     private readonly GroupCommitWriter<WriteSession> _databaseWriter;
     private readonly FreeSpaceCheck _freeSpace;
     private readonly PartitionSpace _space;
-    private readonly TimeProvider _time;
+    private readonly MemTableFlusher _flusher;
     private readonly ILogger _logger;
     private MemTablePair _memTables;
     private Task _flushTask = Task.CompletedTask;
     private TaskCompletionSource _stopFlushThrottlingSignal = new();
     private bool _mustFlushRecoveredLogs;
-    private long _flushedChunkCount;
 
     /// <summary>Creates the log, starting from any batches that were recovered after a crash.</summary>
     /// <param name="files">The log files.</param>
@@ -68,7 +60,7 @@ internal sealed class WriteAheadLog
         _databaseWriter = database;
         _freeSpace = freeSpace;
         _space = space;
-        _time = time;
+        _flusher = new MemTableFlusher(files, database, time, logger);
         _logger = logger;
         _mustFlushRecoveredLogs = files.CurrentLogNumber != 0;
         _memTables = new(new MemTable(space), BeingFlushed: _mustFlushRecoveredLogs ? Replay(recovered) : null);
@@ -78,7 +70,7 @@ internal sealed class WriteAheadLog
     public long SizeBytes => _files.SizeBytes;
 
     /// <summary>The number of chunks (size-limited groups of entries) that memtable flushes have written to the database.</summary>
-    public long FlushedChunkCount => Interlocked.Read(ref _flushedChunkCount);
+    public long FlushedChunkCount => _flusher.FlushedChunkCount;
 
     /// <summary>The disk failure that blocks all record changes until a restart; null while the disk works.</summary>
     public StoreCorruptException? FsyncFailure => _files.FsyncFailure;
@@ -272,54 +264,9 @@ internal sealed class WriteAheadLog
             return;
         }
 
-        var flushed = 0;
-        foreach (var keys in full.EnumerateInChunks(MaxKeysPerFlushChunk, MaxFlushChunkSizeBytes))
-        {
-            await _databaseWriter.WriteAsync(session =>
-                session.WriteRecordsAndRegisters(keys, full.StoreRecordCounts!), CancellationToken.None).ConfigureAwait(false);
-            flushed += keys.Count;
-            Interlocked.Increment(ref _flushedChunkCount);
-            // Pause only while the flush is ahead of new writes: the flushed fraction of the old memtable exceeds the used fraction of the
-            // current log. This pacing lets the flush finish before the current log is full.
-            if (flushed > _files.UsedFraction * full.KeyCount)
-            {
-                await stopThrottling.WaitAsync(ThrottleDelay, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        foreach (var receipts in full.ReadReceiptPage(after: default, ulong.MaxValue, int.MaxValue).Chunk(MaxReceiptsPerFlushChunk))
-        {
-            await _databaseWriter.WriteAsync(session => session.PutReceipts(receipts), CancellationToken.None).ConfigureAwait(false);
-            Interlocked.Increment(ref _flushedChunkCount);
-        }
-
-        await _databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(_files.CurrentLogNumber), CancellationToken.None)
-            .ConfigureAwait(false);
+        await _flusher.FlushAsync(full, stopThrottling).ConfigureAwait(false);
         Volatile.Write(ref _memTables, _memTables with { BeingFlushed = null });
-        await VacuumDatabaseAsync(stopThrottling).ConfigureAwait(false);
-    }
-
-    /// <summary>
-    /// Vacuums the database in small steps. Stops when few free pages remain, or when <paramref name="stopThrottling"/> signals that a
-    /// commit is waiting for the flush to end.
-    /// </summary>
-    private async Task VacuumDatabaseAsync(Task stopThrottling)
-    {
-        try
-        {
-            var isShrinking = true;
-            while (isShrinking && !stopThrottling.IsCompleted)
-            {
-                isShrinking = await _databaseWriter.WriteAsync(static session => session.TryRunVacuumStep(), CancellationToken.None)
-                    .ConfigureAwait(false);
-                await stopThrottling.WaitAsync(ThrottleDelay, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-        catch (StoreException failure)
-        {
-            // Only warn about the failed vacuum. No data is lost, and the next flush retries it.
-            _logger.LogWarning("Failed to shrink the database file: {Reason}", failure.Message);
-        }
+        await _flusher.VacuumDatabaseAsync(stopThrottling).ConfigureAwait(false);
     }
 
     // Blocks until a database write completes. Blocking is acceptable, because the caller runs on the record writer's dedicated thread.
