@@ -19,6 +19,7 @@ public sealed class AdminService
     private readonly HintStore _hints;
     private readonly FailureDetector _detector;
     private readonly PeerStatusTable _statuses;
+    private readonly RoundTripTable _roundTrips;
     private readonly RingMaintenance _ring;
     private readonly RingChangeCoordinator _ringChanges;
     private readonly ReplicaMaintenance _maintenance;
@@ -29,8 +30,7 @@ public sealed class AdminService
         TransferLedger ledger,
         HashTrees trees,
         HintStore hints,
-        FailureDetector detector,
-        PeerStatusTable statuses,
+        PeerServices peers,
         RingMaintenance ring,
         ReplicaMaintenance maintenance,
         HealthMonitoring health)
@@ -39,8 +39,9 @@ public sealed class AdminService
         _transferLedger = ledger;
         _trees = trees;
         _hints = hints;
-        _detector = detector;
-        _statuses = statuses;
+        _detector = peers.Detector;
+        _statuses = peers.Statuses;
+        _roundTrips = peers.RoundTrips;
         _ring = ring;
         _ringChanges = ring.Coordinator;
         _maintenance = maintenance;
@@ -119,6 +120,9 @@ public sealed class AdminService
 
     /// <summary>Returns whether this node's failure detector suspects a member.</summary>
     public bool IsSuspect(string nodeId) => _detector.IsSuspect(nodeId);
+
+    /// <summary>Returns the round-trip times of the heartbeats to which a member responded in the last minute, shortest first.</summary>
+    public IReadOnlyList<TimeSpan> ReadRoundTrips(string nodeId) => _roundTrips.ReadSorted(nodeId);
 
     /// <summary>Returns how long a member has been suspected; null if it is not.</summary>
     public TimeSpan? GetSuspicionDuration(string nodeId) => _detector.GetSuspicionDuration(nodeId);

@@ -10,13 +10,15 @@ namespace DaprDynamo.Cluster;
 /// <param name="Client">Sends requests, and updates the failure detector and the status table from the responses.</param>
 /// <param name="Detector">Tracks which peers respond, and how fast.</param>
 /// <param name="Statuses">The peers' latest heartbeat responses.</param>
-internal sealed record PeerServices(ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses)
+/// <param name="RoundTrips">The round-trip times of recent heartbeats.</param>
+internal sealed record PeerServices(ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips)
 {
     internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport, BulkMemory memory)
     {
         var detector = new FailureDetector(
             node.Time, TimeSpan.FromMilliseconds(node.Options.MinHedgeDelayMs), TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
-        return new PeerServices(new ReplicaClient(node, local, transport, detector, statuses, memory), detector, statuses);
+        var client = new ReplicaClient(node, local, transport, detector, statuses, memory);
+        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time));
     }
 }

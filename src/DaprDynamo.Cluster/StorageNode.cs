@@ -80,7 +80,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
                 node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinMemoryBudgetAsync);
         Keys = new KeyService(router, batches, scan);
         Admin = new AdminService(
-            node, local.Ledger, local.Records.Trees, local.Hints, peers.Detector, peers.Statuses, ring, maintenance, _health);
+            node, local.Ledger, local.Records.Trees, local.Hints, peers, ring, maintenance, _health);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
@@ -88,7 +88,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             new RingEpochGate(node.Members, backupCheck), router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
             lister, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance, _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
-        var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, forHeartbeats);
+        var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),
             .. Watches.Loops, backupCheck.RunAfterCheck(_gossip.SeedSync.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,

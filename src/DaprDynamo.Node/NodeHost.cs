@@ -8,6 +8,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Dapr;
 using DaprDynamo.Node.Admin;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Diagnostics;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Admission;
@@ -169,6 +170,9 @@ public static class NodeHost
         services.AddSingleton<BatchResponseWriter>();
         services.AddSingleton<BatchEndpoint>();
         services.AddSingleton<StatsReport>();
+        services.AddSingleton<ProcessMonitor>();
+        services.AddHostedService(provider => provider.GetRequiredService<ProcessMonitor>());
+        services.AddSingleton<DiagnosticsReport>();
         services.AddSingleton<PlanReport>();
         services.AddSingleton<Rebalancing>();
         services.AddHostedService(provider => provider.GetRequiredService<Rebalancing>());

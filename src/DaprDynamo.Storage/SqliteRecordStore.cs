@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.Storage.Disk;
 using DaprDynamo.Storage.Database;
 using Microsoft.Extensions.Logging;
 
@@ -49,6 +50,13 @@ public sealed class SqliteRecordStore : IRecordStore
 
     /// <inheritdoc/>
     public long CompletedMaintenanceStepCount => _components.Log.FlushedChunkCount;
+
+    /// <summary>Returns a sample of the times that the last minute's commits of records took to become durable, shortest first.</summary>
+    public IReadOnlyList<TimeSpan> ReadFsyncDurations() => _components.Log.FsyncDurations.ReadSorted();
+
+    /// <summary>Returns the available and the total space of the store's volume; null if the system does not report them.</summary>
+    public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() =>
+        DiskSpace.Read(Path.GetDirectoryName(_components.File.ExceptionFactory.DatabasePath)!);
 
     /// <summary>Opens the store in a data directory, or creates it if there is none.</summary>
     /// <param name="options">The store's location and limits.</param>

@@ -36,7 +36,7 @@ internal static class SqliteStoreFactory
             var hints = SqliteSchema.ReadHintCounts(connection, file.ExceptionFactory);
             openLog ??= LogFile.Open;
             var logs = TrackForDisposal(
-                opened, new LogFiles(folder, options.MaxLogSizeBytes, GenerationSource.Generate(), openLog, file.ExceptionFactory));
+                opened, new LogFiles(folder, options.MaxLogSizeBytes, GenerationSource.Generate(), openLog, file.ExceptionFactory, time));
             var recovered = SqliteSchema.ReadOldestUnflushedLogNumber(connection, file.ExceptionFactory) is > 0 and var firstLog
                 ? logs.Recover(firstLog)
                 : [];

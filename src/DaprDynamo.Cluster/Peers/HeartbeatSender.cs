@@ -10,7 +10,8 @@ namespace DaprDynamo.Cluster.Peers;
 /// recovered, and keeps each peer's clock reading fresh for <see cref="ClockEcho"/>. Late responses still count, because they distinguish a
 /// busy peer from a dead one.
 /// </summary>
-internal sealed class HeartbeatSender(NodeContext node, ReplicaClient replicas, FailureDetector detector, Random random)
+internal sealed class HeartbeatSender(
+    NodeContext node, ReplicaClient replicas, FailureDetector detector, RoundTripTable roundTrips, Random random)
 {
     /// <summary>How long the node keeps waiting for a late heartbeat response, as a multiple of the heartbeat timeout.</summary>
     private const int LateResponseTimeoutMultiplier = 5;
@@ -120,7 +121,13 @@ internal sealed class HeartbeatSender(NodeContext node, ReplicaClient replicas, 
     {
         try
         {
-            await replicas.PingAsync(view, nodeId, Deadline.After(_timeout * LateResponseTimeoutMultiplier, node.Time), stopping);
+            var sentAt = node.Time.GetTimestamp();
+            var deadline = Deadline.After(_timeout * LateResponseTimeoutMultiplier, node.Time);
+            var response = await replicas.PingAsync(view, nodeId, deadline, stopping);
+            if (response is Pong)
+            {
+                roundTrips.Record(nodeId, node.Time.GetElapsedTime(sentAt));
+            }
         }
         catch (OperationCanceledException)
         {

@@ -9,7 +9,7 @@ namespace DaprDynamo.Node.Admin;
 
 /// <summary>The read-only <c>/admin</c> endpoints, through which operators and the portal inspect a node and its cluster.</summary>
 internal sealed class AdminEndpoints(
-    RunningNode running, StatsReport stats, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing)
+    RunningNode running, StatsReport stats, DiagnosticsReport diagnostics, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing)
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
@@ -26,6 +26,8 @@ internal sealed class AdminEndpoints(
             "List the cluster's keys one page at a time, optionally filtered by prefix");
         admin.MapGet("/stats", stats.ReadAsync).WithName("getStats")
             .WithSummary("Get the statistics that this node has collected since it started");
+        admin.MapGet("/diagnostics", diagnostics.Read).WithName("getDiagnostics").WithSummary(
+            "Get this node's recent resource usage, pauses, disk and network latencies, warnings and settings");
     }
 
     private IResult GetRing(string? key = null)

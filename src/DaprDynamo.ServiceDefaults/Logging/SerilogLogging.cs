@@ -31,6 +31,7 @@ internal static class SerilogLogging
         var sinkSwitches = new Dictionary<string, LoggingLevelSwitch>(StringComparer.Ordinal);
         builder.Services.AddSingleton(start);
         builder.Services.AddSingleton<LoggedTraces>();
+        builder.Services.AddSingleton<RecentWarnings>();
         builder.Logging.ClearProviders();
         // Register the log destinations as a dependency of the logger, so that the host disposes and flushes them after the logger.
         builder.Services.AddSingleton(services => new LogDestinations(
@@ -77,6 +78,7 @@ internal static class SerilogLogging
 
                 logger.WriteTo.Sink(destinations.Sink);
                 logger.WriteTo.Sink(services.GetRequiredService<LoggedTraces>());
+                logger.WriteTo.Sink(services.GetRequiredService<RecentWarnings>());
             },
             // Leave Serilog's static logger alone, because several hosts may run in one process.
             preserveStaticLogger: true,

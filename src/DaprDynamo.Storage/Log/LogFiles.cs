@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Disk;
@@ -15,10 +16,13 @@ namespace DaprDynamo.Storage.Log;
 /// <param name="firstNumber">The first log's sequence number. It is random, so that stale file content is not mistaken for a batch.</param>
 /// <param name="open">Opens or creates a file.</param>
 /// <param name="exceptions">Creates the exceptions.</param>
+/// <param name="time">Measures how long appends take.</param>
 internal sealed class LogFiles(
-    string folder, int maxSizeBytes, ulong firstNumber, Func<string, ILogFile> open, StoreExceptionFactory exceptions)
+    string folder, int maxSizeBytes, ulong firstNumber, Func<string, ILogFile> open, StoreExceptionFactory exceptions, TimeProvider time)
     : IDisposable
 {
+    private static readonly TimeSpan MinFsyncSampleSpacing = TimeSpan.FromMilliseconds(50);
+
     private readonly string[] _paths = [Path.Combine(folder, "records-0.log"), Path.Combine(folder, "records-1.log")];
     private readonly ILogFile?[] _files = new ILogFile?[2];
     private byte[] _buffer = [];
@@ -40,6 +44,9 @@ internal sealed class LogFiles(
 
     /// <summary>The sequence number of the write-ahead log that commits are appended to; 0 if no log has been started.</summary>
     public ulong CurrentLogNumber { get; private set; }
+
+    /// <summary>How long recent appends took to become durable. Thread-safe.</summary>
+    public RecentDurations FsyncDurations { get; } = new(time, MinFsyncSampleSpacing);
 
     /// <summary>The maximum size of each of the two write-ahead log files, in bytes.</summary>
     public int MaxLogSizeBytes => maxSizeBytes / 2;
@@ -85,6 +92,7 @@ internal sealed class LogFiles(
         var batch = _buffer.AsSpan(0, sizeBytes);
         var checksum = LogBatch.Write(batch, CurrentLogNumber, _lastChecksum, changes);
         var file = _files[CurrentLogNumber % 2]!;
+        var startedAt = time.GetTimestamp();
         HasLastAppendFailed = true;
         try
         {
@@ -110,6 +118,7 @@ internal sealed class LogFiles(
             throw failure;
         }
 
+        FsyncDurations.Record(time.GetElapsedTime(startedAt));
         _appendOffset += sizeBytes;
         _lastChecksum = checksum;
         HasLastAppendFailed = false;

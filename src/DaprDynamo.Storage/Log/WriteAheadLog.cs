@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
@@ -71,6 +72,9 @@ internal sealed class WriteAheadLog
 
     /// <summary>The number of chunks (size-limited groups of entries) that memtable flushes have written to the database.</summary>
     public long FlushedChunkCount => _flusher.FlushedChunkCount;
+
+    /// <summary>How long recent commits took to become durable.</summary>
+    public RecentDurations FsyncDurations => _files.FsyncDurations;
 
     /// <summary>The disk failure that blocks all record changes until a restart; null while the disk works.</summary>
     public StoreCorruptException? FsyncFailure => _files.FsyncFailure;

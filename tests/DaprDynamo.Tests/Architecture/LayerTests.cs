@@ -37,7 +37,7 @@ public partial class LayerTests
             ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
-            "Configuration", "Hosting", "Telemetry", "PublicApi.Problems", "PublicApi.Admission", "PublicApi.Requests",
+            "Configuration", "Hosting", "Diagnostics", "Telemetry", "PublicApi.Problems", "PublicApi.Admission", "PublicApi.Requests",
             "PublicApi.Responses", "PublicApi.Listing", "PublicApi.Watches", "PublicApi", "Admin",
         ],
         ["DaprDynamo.Portal"] =

@@ -1,0 +1,65 @@
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Dapr;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Diagnostics;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.Storage;
+
+namespace DaprDynamo.Node.Admin;
+
+/// <summary>Builds the response of <c>/admin/diagnostics</c>. It sends no request to a peer, and reads no records.</summary>
+internal sealed class DiagnosticsReport(
+    NodeOptions options,
+    RunningNode running,
+    ProcessMonitor process,
+    RecentWarnings warnings,
+    IConfiguration configuration,
+    IServiceProvider services)
+{
+    private readonly SecretRedactor _redactor = new(configuration);
+
+    private readonly Dictionary<string, string> _settings = new(EffectiveSettings.Of(options), StringComparer.Ordinal)
+    {
+        [HostSettings.MinimumLogLevel] = configuration[HostSettings.MinimumLogLevel] ?? "",
+    };
+
+    internal DiagnosticsResponse Read() => new()
+    {
+        NodeId = options.NodeId,
+        Process = process.Read(),
+        Disk = running.Store is SqliteRecordStore store ? ReadDisk(store) : null,
+        Peers = [.. running.Membership.Current.MemberIds.Where(id => id != options.NodeId).Order(StringComparer.Ordinal).Select(ReadPeer)],
+        Sidecar = options.Transport == TransportKind.Dapr
+            ? new SidecarDiagnostics(RedactIfPresent(services.GetRequiredService<SidecarReadiness>().OutageReason))
+            : null,
+        Warnings =
+        [
+            .. warnings.Read().Select(warning =>
+                new LoggedWarning(warning.At, warning.IsError, _redactor.Redact(warning.Message), warning.Count)),
+        ],
+        Settings = _settings,
+    };
+
+    private static LatencySummary? Summarize(IReadOnlyList<TimeSpan> sorted)
+    {
+        return sorted.Count == 0 ? null : new LatencySummary(sorted.Count, PercentileMs(0.5), PercentileMs(0.9));
+
+        double PercentileMs(double share) => sorted[(int)Math.Ceiling(sorted.Count * share) - 1].TotalMilliseconds;
+    }
+
+    private DiskDiagnostics ReadDisk(SqliteRecordStore store)
+    {
+        var space = store.ReadVolumeSpace();
+        return new DiskDiagnostics(
+            new ResourceUsage(space?.TotalBytes - space?.FreeBytes, space?.TotalBytes),
+            Summarize(store.ReadFsyncDurations()),
+            RedactIfPresent(running.Node.Admin.DiskProblem));
+    }
+
+    private PeerDiagnostics ReadPeer(string nodeId) =>
+        new(nodeId, Summarize(running.Node.Admin.ReadRoundTrips(nodeId)), running.Node.Admin.IsSuspect(nodeId));
+
+    private string? RedactIfPresent(string? message) => message is null ? null : _redactor.Redact(message);
+}

@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.ServiceDefaults.Guard;
+
+namespace DaprDynamo.Node.Diagnostics;
+
+/// <summary>
+/// Measures the pauses and the resource usage of this process. It uses the system's clock and a dedicated thread, because a timer on the
+/// thread pool would also be late while the pool is busy. Memory and file descriptors are read only on request.
+/// </summary>
+internal sealed class ProcessMonitor : BackgroundService
+{
+    private const string DescriptorFolder = "/proc/self/fd";
+
+    private static readonly TimeSpan CpuSampleInterval = TimeSpan.FromSeconds(10);
+    private static readonly int MaxCpuSamples = (int)(RecentDurations.Window / CpuSampleInterval);
+
+    // The number of running monitors, which equals the number of nodes in this process.
+    private static int _runningCount;
+
+    private readonly ControlGroup _controlGroup = new();
+    private readonly PauseLog _pauses = new(TimeProvider.System);
+
+    // The CPU counters of the last minute, oldest first. The monitor's thread replaces the array and never modifies it.
+    private volatile CpuSample[] _cpuSamples;
+
+    public ProcessMonitor() => _cpuSamples = [TakeCpuSample()];
+
+    internal ProcessDiagnostics Read()
+    {
+        var oldest = _cpuSamples[0];
+        var latest = TakeCpuSample();
+        var elapsed = Stopwatch.GetElapsedTime(oldest.Timestamp, latest.Timestamp);
+        return new ProcessDiagnostics
+        {
+            NodeCount = Volatile.Read(ref _runningCount),
+            CpuCores = new(
+                elapsed > TimeSpan.Zero ? (latest.CpuTime - oldest.CpuTime) / elapsed : null,
+                Math.Min(latest.Quota?.Cores ?? double.MaxValue, Environment.ProcessorCount)),
+            CpuThrottledShare = ThrottledShareBetween(oldest.Quota, latest.Quota),
+            MemoryBytes = new(Environment.WorkingSet, _controlGroup.ReadMemoryLimitBytes() ?? ProcessLimits.MemorySizeBytes),
+            FileDescriptors = new(CountFileDescriptors(), ProcessLimits.MaxOpenFiles),
+            GcPauses = _pauses.GcPauses,
+            ProcessPauses = _pauses.ProcessPauses,
+            LatestLongPause = _pauses.LatestLongPause,
+        };
+    }
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.Factory.StartNew(() => Run(stoppingToken), stoppingToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static double? ThrottledShareBetween(CpuQuota? earlier, CpuQuota? later)
+    {
+        var periods = later?.PeriodCount - earlier?.PeriodCount;
+        var throttledPeriods = later?.ThrottledPeriodCount - earlier?.ThrottledPeriodCount;
+        return periods == 0 ? 0 : throttledPeriods / periods;
+    }
+
+    private static int? CountFileDescriptors()
+    {
+        try
+        {
+            return Directory.Exists(DescriptorFolder) ? Directory.EnumerateFileSystemEntries(DescriptorFolder).Count() : null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private void Run(CancellationToken stopping)
+    {
+        Interlocked.Increment(ref _runningCount);
+        var previousTickAt = Stopwatch.GetTimestamp();
+        var previousGcTotal = GC.GetTotalPauseDuration();
+        while (!stopping.WaitHandle.WaitOne(PauseLog.TickInterval))
+        {
+            var tickAt = Stopwatch.GetTimestamp();
+            var gcTotal = GC.GetTotalPauseDuration();
+            _pauses.RecordTick(Stopwatch.GetElapsedTime(previousTickAt, tickAt), gcTotal - previousGcTotal);
+            previousTickAt = tickAt;
+            previousGcTotal = gcTotal;
+            if (Stopwatch.GetElapsedTime(_cpuSamples[^1].Timestamp, tickAt) >= CpuSampleInterval)
+            {
+                _cpuSamples = [.. _cpuSamples.TakeLast(MaxCpuSamples - 1), TakeCpuSample()];
+            }
+        }
+
+        Interlocked.Decrement(ref _runningCount);
+    }
+
+    private CpuSample TakeCpuSample() => new(Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, _controlGroup.ReadCpuQuota());
+
+    private sealed record CpuSample(long Timestamp, TimeSpan CpuTime, CpuQuota? Quota);
+}

@@ -1,0 +1,165 @@
+using System.Net.Http.Json;
+using DaprDynamo.Client;
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Diagnostics;
+using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.Tests.Node;
+
+/// <summary>Tests <c>/admin/diagnostics</c> and the measurements behind it.</summary>
+public sealed class DiagnosticsTests
+{
+    [Fact]
+    public async Task Node_reports_its_resources_disk_peers_and_settings()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        using var written = await cluster[1].Http.PostAsJsonAsync("/v1/a", new { value = 1 });
+        using var admin = new DaprDynamoAdminClient(new SocketsHttpHandler(), timeout: TestTimeout.Max);
+        DiagnosticsResponse report = null!;
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                report = await admin.ReadDiagnosticsAsync(new NodeAddress("node-1", cluster[1].Address));
+                return report is { Disk.Fsync.P50Ms: > 0, Peers: [{ NodeId: "node-2", RoundTrip.P50Ms: > 0, IsSuspect: false }] };
+            },
+            () => $"{report.Disk} {string.Join(' ', report.Peers)}");
+
+        Assert.InRange(report.Process.NodeCount, 2, int.MaxValue);
+        Assert.All(
+            [report.Process.CpuCores, report.Process.MemoryBytes, report.Disk!.SpaceBytes],
+            usage => Assert.True(usage is { Used: > 0, Limit: > 0 }, $"{usage}"));
+        Assert.Equal(OperatingSystem.IsLinux(), report.Process.FileDescriptors is { Used: > 0, Limit: > 0 });
+        Assert.Null(report.Sidecar);
+        Assert.Equal(("Sqlite", "256"), (report.Settings["Dynamo:Storage"], report.Settings["Dynamo:Partitions"]));
+    }
+
+    [Fact]
+    public async Task Warnings_are_bounded_counted_and_free_of_secrets()
+    {
+        await using var node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "s3cr3t-api", ["Seq:ApiKey"] = "s3cr3t-seq" });
+        var logger = node.Host.Services.GetRequiredService<ILogger<DiagnosticsTests>>();
+        for (var number = 0; number < 50; number++)
+        {
+            logger.LogWarning("Distinct {Text}", $"warning {number} {new string('x', 1000)}");
+            logger.LogWarning("Took {TookMs} ms", number);
+        }
+
+        logger.LogError("{Text}", "s3cr3t-api s3cr3t-seq http://ann:s3cr3t@localhost/a http://localhost/b?t=s3cr3t");
+        logger.LogInformation("Not a warning");
+
+        var json = await node.Http.GetStringAsync(new Uri("/admin/diagnostics", UriKind.Relative));
+        var warnings = (await node.Http.GetFromJsonAsync<DiagnosticsResponse>("/admin/diagnostics"))!.Warnings;
+
+        Assert.DoesNotContain("s3cr3t", json, StringComparison.Ordinal);
+        Assert.Equal(RecentWarnings.Capacity, warnings.Count);
+        Assert.Equal(
+            "(hidden) (hidden) http://(hidden)@localhost/a http://localhost/b?(hidden)", warnings.Single(warning => warning.IsError).Message);
+        Assert.Equal(50, warnings.Single(warning => warning.Message == "Took 49 ms").Count);
+        Assert.Equal(500, warnings.Max(warning => warning.Message.Length));
+    }
+
+    [Fact]
+    public void Text_settings_are_hidden_unless_they_are_known_to_be_harmless()
+    {
+        var options = new NodeOptions();
+        foreach (var property in typeof(NodeOptions).GetProperties().Where(property => property.PropertyType == typeof(string)))
+        {
+            property.SetValue(options, "http://ann:s3cr3t@localhost");
+        }
+
+        var shown = EffectiveSettings.Of(options).Where(setting => setting.Value.Contains("s3cr3t", StringComparison.Ordinal));
+
+        Assert.Equal(
+            ["Dynamo:NodeId", "Dynamo:ClusterName", "Dynamo:Zone", "Dynamo:Replaces", "Dynamo:DataDirectory"],
+            shown.Select(setting => setting.Key));
+    }
+
+    [Theory]
+    [InlineData("node-1=http://127.0.0.1:5081/", true)]
+    [InlineData("[::1]:5081", true)]
+    [InlineData("ann:s3cr3t@localhost:8500", false)]
+    [InlineData("http://localhost:8500/?token=s3cr3t", false)]
+    [InlineData("http://localhost/s3cr3t", false)]
+    public void Address_setting_is_shown_only_if_it_is_a_bare_host_and_port(string address, bool isShown) =>
+        Assert.Equal(isShown ? address : "(hidden)", EffectiveSettings.Of(new NodeOptions { Seeds = [address] })["Dynamo:Seeds"]);
+
+    [Fact]
+    public void Late_tick_is_a_process_pause_only_as_far_as_GC_does_not_explain_it()
+    {
+        var time = new FakeTimeProvider();
+        var log = new PauseLog(time);
+
+        log.RecordTick(TimeSpan.FromMilliseconds(150), gcPause: TimeSpan.Zero);
+        log.RecordTick(TimeSpan.FromMilliseconds(2100), gcPause: TimeSpan.FromSeconds(2));
+        log.RecordTick(TimeSpan.FromMilliseconds(3600), gcPause: TimeSpan.FromMilliseconds(500));
+
+        Assert.Equal((new PauseSummary(2500, 2000), new PauseSummary(3000, 3000)), (log.GcPauses, log.ProcessPauses));
+        var pause = new ProcessPause(time.GetUtcNow(), 3000);
+        time.Advance(TimeSpan.FromSeconds(61));
+        Assert.Equal((new PauseSummary(0, 0), pause), (log.ProcessPauses, log.LatestLongPause));
+    }
+
+    [Fact]
+    public void Recent_durations_are_bounded_by_their_spacing_and_window()
+    {
+        var time = new FakeTimeProvider();
+        var durations = new RecentDurations(time, TimeSpan.FromSeconds(1));
+
+        for (var tick = 0; tick < 3000; tick++)
+        {
+            durations.Record(TimeSpan.FromMilliseconds(tick));
+            time.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.Equal(Enumerable.Range(240, 60).Select(second => TimeSpan.FromMilliseconds(second * 10)), durations.ReadSorted());
+    }
+
+    [Fact]
+    public void Lowest_limit_of_a_version_2_control_group_or_its_ancestors_applies() => AssertLimits(
+        new CpuQuota(0.5, 100, 40),
+        1000,
+        ("proc/self/cgroup", "0::/pod/app"),
+        ("sys/fs/cgroup/pod/cpu.max", "50000 100000"),
+        ("sys/fs/cgroup/pod/cpu.stat", "usage_usec 5\nnr_periods 100\nnr_throttled 40"),
+        ("sys/fs/cgroup/pod/memory.max", "2000"),
+        ("sys/fs/cgroup/pod/app/cpu.max", "max 100000"),
+        ("sys/fs/cgroup/pod/app/memory.max", "1000"));
+
+    [Fact]
+    public void Version_1_control_group_that_is_mounted_as_the_root_is_found() => AssertLimits(
+        new CpuQuota(2, null, null),
+        4096,
+        ("proc/self/cgroup", "4:memory:/docker/1\n2:cpu,cpuacct:/docker/1\n0::/"),
+        ("proc/meminfo", "MemTotal:       4 kB"),
+        ("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "200000"),
+        ("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000"),
+        ("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712"));
+
+    [Fact]
+    public void Limits_are_unknown_without_control_groups() => AssertLimits(quota: null, memoryBytes: null);
+
+    private static void AssertLimits(CpuQuota? quota, double? memoryBytes, params (string Path, string Text)[] files)
+    {
+        using var root = new TempFolder();
+        foreach (var (path, text) in files)
+        {
+            var file = new FileInfo(Path.Combine(root.Path, path));
+            file.Directory!.Create();
+            File.WriteAllText(file.FullName, text);
+        }
+
+        var group = new ControlGroup(root.Path);
+
+        Assert.Equal((quota, memoryBytes), (group.ReadCpuQuota(), group.ReadMemoryLimitBytes()));
+    }
+}
