@@ -7,6 +7,7 @@ using DaprDynamo.Portal.Components;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Components.Pages.Api;
 using DaprDynamo.Portal.Components.Pages.Cluster;
+using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Pages.Metrics;
@@ -162,6 +163,8 @@ public static class PortalHost
         services.AddSingleton<SnapshotPublisher>();
         services.AddHostedService(provider => provider.GetRequiredService<SnapshotPublisher>());
         services.AddHostedService<ClusterPoller>();
+        services.AddSingleton<DiagnosticsPoller>();
+        services.AddHostedService(provider => provider.GetRequiredService<DiagnosticsPoller>());
         services.AddHostedService<SafetyPoller>();
         services.AddRollingRestart();
         services.AddSingleton<RingChangeStarter>();

@@ -12,7 +12,7 @@ internal sealed class ControlGroup(string rootFolder = "/")
     /// <summary>Returns the CPU quota and its usage counters; null if there is no quota, or if the system does not report it.</summary>
     internal CpuQuota? ReadCpuQuota() => FoldersOf("cpu").Select(ReadCpuQuota).MinBy(quota => quota?.Cores ?? double.MaxValue);
 
-    /// <summary>Returns the memory that the process may use, in bytes: the lowest limit, or else the machine's memory; null if unknown.</summary>
+    /// <summary>Returns the lowest memory limit in bytes, or else the machine's memory; null if unknown.</summary>
     internal double? ReadMemoryLimitBytes()
     {
         var machineBytes = ReadCounter(ReadLines(rootFolder, "proc/meminfo"), "MemTotal:") * 1024;
@@ -42,7 +42,8 @@ internal sealed class ControlGroup(string rootFolder = "/")
     private IEnumerable<string> FoldersOf(string controller)
     {
         // Each line has the form "ID:CONTROLLERS:PATH". The line of version 2 names no controllers.
-        var groups = ReadLines(rootFolder, "proc/self/cgroup").Select(line => line.Split(':', 3)).Where(group => group.Length == 3).ToList();
+        var groups = ReadLines(rootFolder, "proc/self/cgroup").Select(line => line.Split(':', 3))
+            .Where(group => group.Length == 3).ToList();
         var version1 = groups.Find(group => group[1].Split(',').Contains(controller, StringComparer.Ordinal));
         if ((version1 ?? groups.Find(group => group[1].Length == 0)) is not [_, _, var path])
         {

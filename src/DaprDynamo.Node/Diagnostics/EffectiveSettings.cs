@@ -38,7 +38,7 @@ internal static partial class EffectiveSettings
         _ => SecretRedactor.Placeholder,
     };
 
-    /// <summary>Returns an address if it has nothing but a host and a port. A user name, path or query could contain a credential.</summary>
+    /// <summary>Returns an address if it is only a host and a port. A user name, path or query could contain a credential.</summary>
     private static string FormatAddress(string address) => BareAddress().IsMatch(address) ? address : SecretRedactor.Placeholder;
 
     // Matches a host with an optional node ID, scheme and port, such as "node-1=http://10.0.0.1:5081/".

@@ -41,7 +41,7 @@ public sealed class RecentWarnings : ILogEventSink
         }
     }
 
-    /// <summary>Returns the retained warnings, newest first, each with its latest text and the number of times that it was logged.</summary>
+    /// <summary>Returns the retained warnings, newest first, each with its latest text and its number of occurrences.</summary>
     public IReadOnlyList<(DateTimeOffset At, bool IsError, string Message, long Count)> Read()
     {
         Entry[] entries;

@@ -2,6 +2,7 @@ using Bunit;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Components.Layout;
+using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Pages.Metrics;
@@ -62,6 +63,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton<TimelineCache>();
         Services.AddSingleton(new DaprDynamoAdminClient(Nodes));
         Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, NullLogger<FailoverHandler>.Instance));
+        Services.AddSingleton<DiagnosticsPoller>();
         Services.AddSingleton<KeyService>();
         Services.AddSingleton<ReplicaReader>();
         Services.AddSingleton<KeyPageReader>();

@@ -67,6 +67,9 @@ public sealed class NodeProcess : IAsyncDisposable
     /// </summary>
     public required IReadOnlyList<string> Program { get; set; }
 
+    /// <summary>A program and its arguments, such as strace, under which the node runs when it next starts; empty for none.</summary>
+    public IReadOnlyList<string> Launcher { get; set; } = [];
+
     /// <summary>The node's data directory.</summary>
     public string DataDirectory { get; }
 
@@ -94,7 +97,15 @@ public sealed class NodeProcess : IAsyncDisposable
             throw new InvalidOperationException(IsRunning ? $"{Id} is already running." : $"{Id} exited unexpectedly.\n{Output(100)}");
         }
 
-        _process = ChildProcess.Start(Id, Program[0], [.. Program.Skip(1), .. _arguments], _workingDirectory, _environment);
+        string[] arguments = [.. Program.Skip(1), .. _arguments];
+        _process = Launcher.Count == 0
+            ? ChildProcess.Start(Id, Program[0], arguments, _workingDirectory, _environment)
+            : ChildProcess.StartProgram(
+                Id,
+                Launcher[0],
+                [.. Launcher.Skip(1), "dotnet", Path.Combine(AppContext.BaseDirectory, Program[0]), .. arguments],
+                _workingDirectory,
+                _environment);
         if (Sidecar is { IsRunning: false } sidecar)
         {
             sidecar.Start();

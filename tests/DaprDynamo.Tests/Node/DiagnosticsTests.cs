@@ -63,7 +63,8 @@ public sealed class DiagnosticsTests
         Assert.DoesNotContain("s3cr3t", json, StringComparison.Ordinal);
         Assert.Equal(RecentWarnings.Capacity, warnings.Count);
         Assert.Equal(
-            "(hidden) (hidden) http://(hidden)@localhost/a http://localhost/b?(hidden)", warnings.Single(warning => warning.IsError).Message);
+            "(hidden) (hidden) http://(hidden)@localhost/a http://localhost/b?(hidden)",
+            warnings.Single(warning => warning.IsError).Message);
         Assert.Equal(50, warnings.Single(warning => warning.Message == "Took 49 ms").Count);
         Assert.Equal(500, warnings.Max(warning => warning.Message.Length));
     }

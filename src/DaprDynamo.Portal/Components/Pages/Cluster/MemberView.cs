@@ -1,4 +1,3 @@
-using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
@@ -41,6 +40,9 @@ public sealed record MemberView
     /// <summary>The 99th percentile of latency in the last minute, in milliseconds; null if there were no requests.</summary>
     public double? P99Ms { get; init; }
 
+    /// <summary>When the node's process started; null if unknown.</summary>
+    public DateTimeOffset? StartedAt { get; init; }
+
     /// <summary>Whether the member has neither left nor been removed.</summary>
     public bool IsCurrentMember => Member.IsPresent();
 
@@ -61,10 +63,28 @@ public sealed record MemberView
         _ => [],
     };
 
+    /// <summary>Creates the view models of all members, with their latencies and start times.</summary>
+    /// <param name="snapshot">The current snapshot.</param>
+    /// <param name="zone">The time zone in which times are displayed.</param>
+    public static IReadOnlyList<MemberView> Of(PortalSnapshot snapshot, BrowserZone zone)
+    {
+        ArgumentNullException.ThrowIfNull(snapshot);
+        var startTimes = snapshot.Activity.LatestNodeSamples.ToDictionary(
+            sample => sample.NodeId,
+            DateTimeOffset? (sample) => sample.ReportedAt.AddSeconds(-sample.UptimeSeconds),
+            StringComparer.Ordinal);
+        return
+        [
+            .. Of(snapshot.Cluster, RecentActivity.Of(snapshot), zone)
+                .Select(view => view with { StartedAt = startTimes.GetValueOrDefault(view.Member.NodeId) }),
+        ];
+    }
+
     /// <summary>Creates the view models of all members: current members first, each group in natural ID order.</summary>
     /// <param name="snapshot">The current snapshot.</param>
     /// <param name="lastMinute">The activity of the last minute; null if latencies are not needed.</param>
-    public static IReadOnlyList<MemberView> Of(ClusterSnapshot snapshot, ActivityStep? lastMinute = null)
+    /// <param name="zone">The time zone of a time in <see cref="Reason"/>; null if the reason is not displayed.</param>
+    public static IReadOnlyList<MemberView> Of(ClusterSnapshot snapshot, ActivityStep? lastMinute = null, BrowserZone? zone = null)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
         var loads = (snapshot.Ring?.Members ?? []).ToDictionary(member => member.NodeId, StringComparer.Ordinal);
@@ -75,7 +95,7 @@ public sealed record MemberView
             .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
         var latencies = (lastMinute?.Nodes ?? []).ToDictionary(
             node => node.NodeId,
-            node => LatencyDistribution.Sum(node.Counters.Operations.Values.Select(verb => verb.Latencies)).PercentileMs(0.99),
+            node => node.Counters.Latencies.PercentileMs(0.99),
             StringComparer.Ordinal);
         return
         [
@@ -86,34 +106,30 @@ public sealed record MemberView
         MemberView CreateView(MemberResponse member)
         {
             var id = member.NodeId;
-            var view = Of(member, snapshot.Nodes.GetValueOrDefault(id), loads.GetValueOrDefault(id), mean, hints.GetValueOrDefault(id));
-            return view with { P99Ms = latencies.GetValueOrDefault(id) };
+            var node = snapshot.Nodes.GetValueOrDefault(id);
+            var load = loads.GetValueOrDefault(id);
+            var (tone, state) = MemberStates.Of(member, node);
+            return new MemberView
+            {
+                Member = member,
+                Node = node,
+                Tone = tone,
+                State = state,
+                Reason = DescribeStateReason(member, node, zone ?? BrowserZone.Utc),
+                PrimaryPartitionCount = load?.Primaries ?? 0,
+                StoredPartitionCount = load?.ReplicaPartitions ?? 0,
+                RelativeLoad = load is { ReplicaPartitions: > 0 } && mean > 0 ? load.ReplicaPartitions / mean : null,
+                IncomingHints = hints.GetValueOrDefault(id),
+                P99Ms = latencies.GetValueOrDefault(id),
+            };
         }
     }
 
-    private static MemberView Of(MemberResponse member, NodeSnapshot? node, RingMemberResponse? load, double mean, long hints)
-    {
-        var (tone, state) = MemberStates.Of(member, node);
-        return new MemberView
-        {
-            Member = member,
-            Node = node,
-            Tone = tone,
-            State = state,
-            Reason = DescribeStateReason(member, node),
-            PrimaryPartitionCount = load?.Primaries ?? 0,
-            StoredPartitionCount = load?.ReplicaPartitions ?? 0,
-            RelativeLoad = load is { ReplicaPartitions: > 0 } && mean > 0 ? load.ReplicaPartitions / mean : null,
-            IncomingHints = hints,
-        };
-    }
-
-    private static string? DescribeStateReason(MemberResponse member, NodeSnapshot? node) => member switch
+    private static string? DescribeStateReason(MemberResponse member, NodeSnapshot? node, BrowserZone zone) => member switch
     {
         { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
         { IsRemoved: true } or { State: MemberState.Left } => null,
-        _ when node?.Feed == FeedState.Lost =>
-            string.Create(CultureInfo.InvariantCulture, $"no response since {node.FeedSince.UtcDateTime:HH:mm:ss} UTC"),
+        _ when node?.Feed == FeedState.Lost => $"no response since {zone.Format(node.FeedSince)}",
         { Health: MemberHealth.Suspect } => "unreachable from other nodes",
         { State: MemberState.New } => "waiting to join",
         { State: MemberState.Pending, Phase: ChangePhase.Copying } => "copying its data",

@@ -54,7 +54,10 @@ public sealed class ClusterPageTests : ClusterPageTestContext
                 .With("node-2", node => node with { Stats = TestStats.Of(120) }));
         var page = RenderNode("node-1");
         Assert.Equal(
-            ["State", "Requests", "Latest anti-entropy runs", "Hints, repairs and tombstones", "Latest events"],
+            [
+                "Is this node slow, and why?", "State", "Requests", "Latest anti-entropy runs", "Hints, repairs and tombstones",
+                "Latest events",
+            ],
             page.FindAll("h2").Select(title => title.TextContent));
         Assert.Contains("5 for node-2, 1 for node-3", page.Markup, StringComparison.Ordinal);
         Assert.Contains("traces?node=node-1", page.Markup, StringComparison.Ordinal);

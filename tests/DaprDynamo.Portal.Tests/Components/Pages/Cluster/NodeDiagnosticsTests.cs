@@ -1,0 +1,154 @@
+using System.Net;
+using Bunit;
+using DaprDynamo.Portal.Components.Pages.Cluster;
+using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Live;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
+
+namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
+
+/// <summary>Tests what the Cluster page and a node's page show of the nodes' diagnostics.</summary>
+public sealed class NodeDiagnosticsTests : ClusterPageTestContext
+{
+    [Fact]
+    public async Task Node_page_names_the_cause_and_a_healthy_peer_points_to_it()
+    {
+        await PollAsync(Healthy(3).WithFsync("node-2", new(100, 80, 120)).WithFsync("node-1", null));
+
+        var slow = RenderNode("node-2").Find(".diagnosis").TextContent;
+        var healthy = RenderNode("node-1").Find(".diagnosis").TextContent;
+
+        Assert.Contains("An fsync takes 80 ms (p90: 120 ms). On a typical other node, it takes 2 ms", slow, StringComparison.Ordinal);
+        Assert.All(
+            ["No cause found", "The disk's speed is unknown", "node-2 (Slow disk)"],
+            text => Assert.Contains(text, healthy, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Node_page_shows_differing_settings_warnings_and_what_is_unknown_or_shared()
+    {
+        var settings = new Dictionary<string, string> { ["Dynamo:NodeId"] = "node-2", ["Dynamo:MaxHints"] = "5", ["Dynamo:New"] = "1" };
+        await PollAsync(Healthy(3)
+            .With("node-2", node => node with { Settings = settings, Warnings = [new(DateTimeOffset.UnixEpoch, false, "<b>Late</b>", 3)] })
+            .WithProcess("node-2", process => process with { NodeCount = 5, FileDescriptors = new(null, null) }));
+
+        var page = RenderNode("node-2");
+
+        Assert.Equal(
+            ["Dynamo:MaxHints is 5", "1000 on node-1, node-3"],
+            page.FindAll("[aria-labelledby=settings-title] li p").Select(line => line.TextContent));
+        Assert.All(
+            ["<b>Late</b>", "3 times", "5 nodes share one process", "not reported by this operating system"],
+            text => Assert.Contains(text, page.Find(".cards").TextContent, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Old_node_is_marked_as_such_and_polled_again_only_after_a_restart()
+    {
+        var reports = Healthy(3).WithFailure("node-3", ReportFailure.Unsupported);
+
+        await PollAsync(reports);
+        await PollAsync(reports);
+
+        Assert.Equal("Not reported by this release", RenderNode("node-3").Find(".diagnosis h3").TextContent);
+        Assert.Equal(3 + 2, Nodes.Requests.Count(request => request == "GET /admin/diagnostics"));
+        Cluster.Update(cluster => cluster.With("node-3", node => node with { FeedSince = node.FeedSince.AddHours(1) }));
+        await PollAsync(Healthy(3));
+        Assert.Equal("No cause found", RenderNode("node-3").Find(".diagnosis h3").TextContent);
+    }
+
+    [Fact]
+    public async Task Cluster_page_shows_round_trips_and_sidecars()
+    {
+        await PollAsync(Healthy(3).WithLinks("node-1", 42, "node-2").WithLinks("node-1", null, "node-3")
+            .With("node-1", node => node with { Sidecar = new("Down.") }).With("node-2", node => node with { Sidecar = new(null) }));
+
+        var panel = Render<ClusterDiagnosticsPanel>();
+
+        Assert.Equal(["", "42", "×", "42", "", "<1", "×", "<1", ""], panel.FindAll(".matrix tbody td").Select(cell => cell.TextContent));
+        Assert.Equal(
+            ["unavailable", "available", "not used"], panel.FindAll(".causes td:nth-child(3)").Select(cell => cell.TextContent.Trim()));
+    }
+
+    [Fact]
+    public void Matrix_of_fifty_nodes_is_a_heat_map_with_a_list_of_the_slowest_links()
+    {
+        var matrix = Render<LatencyMatrix>(parameters => parameters.Add(it => it.Reports, Healthy(50).WithLinks("node-7", 130, "node-41")));
+
+        Assert.Equal(2, matrix.FindAll(".dense td.very-slow").Count);
+        Assert.Equal("node-7 to node-41: 130 ms", matrix.Find(".slowest li").TextContent);
+    }
+
+    [Fact]
+    public void Node_list_shows_the_address_one_partition_count_and_times_in_the_browsers_zone()
+    {
+        Cluster.Update(cluster => cluster.With("node-1", node => node with { Feed = FeedState.Lost }));
+
+        var list = Render<NodeList>(parameters => parameters.AddCascadingValue(BrowserZone.Of([new OffsetPeriod(0, 330)])));
+
+        Assert.Equal("node-1", list.Find("[data-head=Address]").TextContent);
+        Assert.Equal("16", list.Find("[data-head=Partitions] span").TextContent);
+        Assert.Equal("no response since 05:30:00", list.Find(".state small").TextContent);
+    }
+
+    [Fact]
+    public async Task Idle_cluster_renders_nothing_although_its_figures_jitter()
+    {
+        var startedAt = DateTimeOffset.UtcNow.AddSeconds(-60);
+        Activity.Add("node-1", TestStats.Of(100), startedAt);
+        await PollAsync(Healthy(3));
+        var page = RenderNode("node-1");
+        var list = Render<NodeList>();
+        var panel = Render<ClusterDiagnosticsPanel>();
+        var renderCounts = (page.RenderCount, list.RenderCount, panel.RenderCount);
+        var shown = Poller.Current;
+
+        for (var poll = 1; poll <= 12; poll++)
+        {
+            var jitter = poll % 3;
+            Activity.Add("node-1", TestStats.Of(100 + (5 * poll)), startedAt.AddSeconds(5 * poll));
+            await PollAsync(Healthy(3).WithLinks("node-1", 0.3 + (0.4 * jitter)).WithProcess("node-1", process => process with
+            {
+                CpuCores = new(0.005 + (0.01 * jitter), 2),
+                MemoryBytes = new(100e6 + (poll * 1e6), 1e9),
+                FileDescriptors = new(200 + jitter, 4096),
+                GcPauses = new(9 * jitter, 4 * jitter),
+            }));
+        }
+
+        Assert.Same(shown, Poller.Current);
+        Assert.Null(RecentActivity.Of(Publisher.Current));
+        Assert.Equal(renderCounts, (page.RenderCount, list.RenderCount, panel.RenderCount));
+        await PollAsync(Healthy(3).WithLinks("node-1", 90));
+        page.WaitForAssertion(() => Assert.Equal("Slow link", page.Find(".diagnosis h3").TextContent), TestTimeout.Current);
+        Assert.Equal(renderCounts.Item2, list.RenderCount);
+    }
+
+    [Fact]
+    public async Task Smoothing_does_not_hide_the_approach_to_a_limit()
+    {
+        await PollAsync(Healthy(3).WithProcess("node-1", process => process with { MemoryBytes = new(880e6, 1e9) }));
+        await PollAsync(Healthy(3).WithProcess("node-1", process => process with { MemoryBytes = new(910e6, 1e9) }));
+
+        Assert.Equal(Cause.MemoryLimit, Assert.Single(Poller.Current.FindingsOf("node-1")).Cause);
+    }
+
+    private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
+
+    /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>
+    private Task PollAsync(List<NodeReport> reports)
+    {
+        Nodes.Respond = request => Task.FromResult(
+            reports.Single(report => report.NodeId == request.RequestUri!.Host).Diagnostics is { } node
+                ? FakeNodes.Json(node)
+                : new HttpResponseMessage(HttpStatusCode.NotFound));
+        return Poller.PollAsync(CancellationToken.None);
+    }
+
+    private IRenderedComponent<NodePage> RenderNode(string nodeId) =>
+        Render<NodePage>(parameters => parameters.Add(it => it.NodeId, nodeId));
+}
