@@ -77,7 +77,7 @@ internal sealed class RestartGuide(AuditLog audit, LiveCluster cluster, IAuthori
         {
             Stage = RestartStage.Skipped,
             StageSince = time.GetUtcNow(),
-            Reason = $"Skipped by {user.Identity?.Name}.",
+            Reason = $"Skipped by {user.Identity?.Name}",
         });
 
     /// <summary>Allows a node to be stopped although its check cannot say "safe"; see <see cref="NodeRestart.CanAcceptRisk"/>.</summary>

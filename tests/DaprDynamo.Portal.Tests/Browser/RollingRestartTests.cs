@@ -12,13 +12,20 @@ namespace DaprDynamo.Portal.Tests.Browser;
 public sealed class RollingRestartTests(PortalFixture shared)
 {
     [Fact]
-    public async Task Local_in_memory_cluster_restarts_every_node_and_keeps_its_data()
+    public Task Local_cluster_restarts_every_node_across_a_page_reload() => RestartLocalClusterAsync(isInMemory: false);
+
+    [Fact]
+    [Trait("Check", "Release")]
+    public Task Local_in_memory_cluster_restarts_every_node_and_keeps_its_data() => RestartLocalClusterAsync(isInMemory: true);
+
+    private async Task RestartLocalClusterAsync(bool isInMemory)
     {
         Needs.Chromium();
         using var folder = new TempFolder();
         var port = LoopbackPorts.FindFreeRange(4);
+        string[] storage = isInMemory ? ["--ephemeral"] : ["--data", Path.Combine(folder.Path, "data")];
         await using var cluster = ChildProcess.Start(
-            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--ephemeral", "--port", $"{port}"], folder.Path);
+            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--port", $"{port}", .. storage], folder.Path);
         await Poll.UntilAsync(() => cluster.Output.Contains("The cluster is ready"), () => cluster.Output.ToString());
         var portal = new Uri($"http://127.0.0.1:{port}");
         using var http = new HttpClient();

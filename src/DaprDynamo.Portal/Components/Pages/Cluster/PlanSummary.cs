@@ -31,5 +31,5 @@ internal static class PlanSummary
     /// <param name="speed">The speed of recent transfers; null if there were none.</param>
     internal static string DescribeDuration(PlanResponse plan, TransferSpeed? speed) => speed is null
         ? "Unknown: no node has copied data since the portal started"
-        : $"About {DisplayFormat.Duration(Math.Max(1, Math.Ceiling(speed.EstimateSeconds(plan))))}, based on the speed of the last transfer";
+        : $"About {DisplayFormat.Duration(Math.Max(1, Math.Ceiling(speed.EstimateSeconds(plan))))}, at the speed of the last transfer";
 }

@@ -15,18 +15,22 @@ internal sealed record RestartCommand(string Platform, string Title, string Text
     {
         var isDapr = transport == TransportKind.Dapr;
         var where = $"Run this on the host of {node.Name}{(isDapr ? "" : $" ({node.Uri.Host})")}";
-        RestartCommand daprRun = new(
-            "dapr", "dapr run", $"dapr stop --app-id {node.Name}", $"{where}. Then repeat the 'dapr run' command that started the node.");
-        return
+        List<RestartCommand> commands =
         [
             new("systemd", "systemd", "sudo systemctl restart daprdynamo", $"{where}. To upgrade, install the new release first."),
             new("docker", "Docker", $"docker restart {node.Name}",
                 $"{where}, with the name of its container. To apply a new image or new settings, recreate the container instead."),
-            new("compose", "Compose", "docker compose -f further-host.yaml up -d --force-recreate node sidecar",
-                $"{where}, in the folder with the Compose files. On the first host, use first-host.yaml."),
             new("kubernetes", "Kubernetes", $"kubectl delete pod {node.Name}{(isDapr ? "-0" : "")}",
                 "Run this in the namespace of the cluster. Kubernetes recreates the pod with the same volume."),
-            .. isDapr ? [daprRun] : Array.Empty<RestartCommand>(),
         ];
+        if (isDapr)
+        {
+            commands.Add(new("dapr", "dapr run", $"dapr stop --app-id {node.Name}",
+                $"{where}. Then repeat the 'dapr run' command that started the node."));
+            commands.Add(new("compose", "Compose", "docker compose -f further-host.yaml up -d --force-recreate node sidecar",
+                $"{where}, in the folder with the Compose files. On the first host, use first-host.yaml."));
+        }
+
+        return commands;
     }
 }

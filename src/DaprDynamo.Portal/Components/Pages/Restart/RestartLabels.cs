@@ -15,14 +15,14 @@ internal static class RestartLabels
         _ => Tone.Busy,
     };
 
-    internal static string LabelOf(RestartStage stage) => stage switch
+    internal static string LabelOf(NodeRestart node) => node.Stage switch
     {
         RestartStage.Blocked => "Do not stop yet",
         RestartStage.MayStop => "Ready to restart",
         RestartStage.Down => "Not responding",
         RestartStage.CatchingUp => "Catching up",
         RestartStage.Done => "Restarted",
-        RestartStage.Skipped => "Skipped",
+        RestartStage.Skipped => node.Reason,
         _ => "Queued",
     };
 

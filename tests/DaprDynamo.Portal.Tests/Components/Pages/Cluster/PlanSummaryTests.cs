@@ -36,7 +36,7 @@ public sealed class PlanSummaryTests
         ];
         // The plan has two nodes that each copy 63 partitions, at 10 partitions a second.
         Assert.Equal(
-            "About 7 s, based on the speed of the last transfer",
+            "About 7 s, at the speed of the last transfer",
             PlanSummary.DescribeDuration(TestPlans.WithNodes(3), TransferSpeed.Of(events)));
     }
 

@@ -191,7 +191,8 @@ public sealed class RestartPageTests : PortalTestContext
     {
         var commands = RestartCommand.ListFor(new NodeAddress("store-1", new Uri("http://sidecar")), TransportKind.Dapr);
 
-        Assert.Equal(["kubectl delete pod store-1-0", "dapr stop --app-id store-1"], commands.TakeLast(2).Select(command => command.Text));
+        Assert.Equal("kubectl delete pod store-1-0", commands.Single(command => command.Platform == "kubernetes").Text);
+        Assert.Equal("dapr stop --app-id store-1", commands.Single(command => command.Platform == "dapr").Text);
     }
 
     private static Task ClickAsync(IRenderedComponent<RestartPage> page, string text) =>
