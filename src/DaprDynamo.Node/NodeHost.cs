@@ -24,6 +24,7 @@ using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.Extensions.Options;
 
@@ -139,6 +140,10 @@ public static class NodeHost
         services.AddSingleton<ReplicationMetrics>();
         services.AddSingleton<StoreMetrics>();
         services.AddHostedService(provider => provider.GetRequiredService<StoreMetrics>());
+        services.AddSingleton<RequestCounters>();
+        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<RequestCounters>());
+        services.AddSingleton<HotSpots>();
+        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<HotSpots>());
         services.AddSingleton<RequestTally>();
         services.AddHostedService<ActivitySummary>();
         services.AddSingleton<AuditEvents>();

@@ -152,6 +152,7 @@ public static class PortalHost
         services.AddSingleton<AuditLog>();
         services.AddSingleton<AuditSummarizer>();
         services.AddSingleton<ActivityLog>();
+        services.AddHostedService<ActivityTicker>();
         services.AddSingleton<ClusterHealthCache>();
         services.AddSingleton<KeyMetricsCache>();
         services.AddSingleton<ClusterHistory>();

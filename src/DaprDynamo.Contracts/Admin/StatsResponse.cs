@@ -18,6 +18,12 @@ public sealed record StatsResponse
     /// <summary>Statistics of client operations, by verb: <c>get</c>, <c>create</c>, <c>put</c> and <c>delete</c>.</summary>
     public required IReadOnlyDictionary<string, OperationStatsResponse> Operations { get; init; }
 
+    /// <summary>Statistics of all HTTP requests to the key API, by operation and status; null before release 0.3.0.</summary>
+    public RequestStatsResponse? Requests { get; init; }
+
+    /// <summary>The most used keys, key prefixes and callers; null before release 0.3.0, and in the messages of the portal's hub.</summary>
+    public HotStatsResponse? Hot { get; init; }
+
     /// <summary>
     /// The number of reads that returned siblings (unmerged concurrent values) since the node started. Repeated reads of the same key are
     /// counted separately.

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.Node.PublicApi.Watches;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.Transport.Links;
@@ -11,7 +12,8 @@ namespace DaprDynamo.Node.Admin;
 
 /// <summary>Builds the response of <c>/admin/stats</c> from the node's counters and its store.</summary>
 internal sealed class StatsReport(
-    ServiceIdentity identity, NodeOptions options, RunningNode running, OperationMetrics operations, PeerLinks peers, TimeProvider time)
+    ServiceIdentity identity, NodeOptions options, RunningNode running, OperationMetrics operations, PeerLinks peers,
+    RequestCounters requests, HotSpots hotSpots, WatchLimiter watches, TimeProvider time)
 {
     private readonly long _startedAt = time.GetTimestamp();
 
@@ -29,6 +31,8 @@ internal sealed class StatsReport(
                 Conflicts = store.Conflicts,
             },
             Operations = RequestVerbs.All.ToDictionary(verb => verb, verb => BuildOperationStats(operations[verb]), StringComparer.Ordinal),
+            Requests = requests.Read() with { OpenWatches = watches.OpenWatchCount },
+            Hot = hotSpots.Read(),
             ReadsWithSiblings = node.Admin.Statistics.ReadsWithSiblings,
             Replication = BuildReplicationStats(node),
             ConditionalWrites = ConditionalWriteReport.Of(running),

@@ -57,6 +57,7 @@ internal sealed class KeyEndpoints(
             return;
         }
 
+        log.RecordKeyUse(parsed.Operation);
         if (wait is { } maxWait && parsed.Operation is ReadKey read)
         {
             await ServeLongPollAsync(context, parsed, read, maxWait);

@@ -10,8 +10,11 @@ namespace DaprDynamo.Node.PublicApi;
 /// Records the outcome of each key request in the metrics, the per-minute activity summary, the log and the request's tracing span.
 /// </summary>
 internal sealed class KeyRequestLog(
-    OperationMetrics metrics, RequestTally tally, RejectedRequestRecorder refused, ILogger<KeyEndpoints> logger)
+    OperationMetrics metrics, RequestTally tally, HotSpots hotSpots, RejectedRequestRecorder refused, ILogger<KeyEndpoints> logger)
 {
+    /// <summary>Counts an operation's key before admission, so that the keys that overload a node are counted completely.</summary>
+    internal void RecordKeyUse(KeyOperation operation) => hotSpots.RecordKey(operation.Key);
+
     /// <summary>Records a request that was rejected because of overload.</summary>
     internal void RecordOverloadRejection(HttpContext context) => refused.Record(
         RequestVerbs.OfMethod(context.Request.Method),

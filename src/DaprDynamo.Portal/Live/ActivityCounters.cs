@@ -54,19 +54,29 @@ public sealed record ActivityCounters
     public long Rejected => Operations.Values.Sum(operation => operation.Rejected);
 
     /// <summary>The number of failed and rejected requests, by HTTP status.</summary>
-    public ImmutableSortedDictionary<int, long> ErrorsByStatus => OperationCounters.Sum([.. Operations.Values]).ErrorsByStatus;
+    public ImmutableSortedDictionary<int, long> ErrorsByStatus =>
+        OperationCounters.SumErrors(Operations.Values.SelectMany(operation => operation.ErrorsByStatus));
 
     /// <summary>The latency histogram of all client operations.</summary>
     public LatencyDistribution Latencies => LatencyDistribution.Sum(Operations.Values.Select(verb => verb.Latencies));
 
     /// <summary>Converts a node's statistics, which are cumulative since the node started.</summary>
-    public static ActivityCounters Of(StatsResponse stats)
+    /// <param name="stats">The statistics. For a node before 0.3.0, its key operations by verb are used as its requests.</param>
+    /// <param name="ignoredPortalId">The portal whose errors are left out, because it counts them itself; null for none.</param>
+    public static ActivityCounters Of(StatsResponse stats, string? ignoredPortalId = null)
     {
         ArgumentNullException.ThrowIfNull(stats);
+        var operations = stats.Requests is { } requests
+            ? requests.Operations.Select(operation => (operation.Key, OperationCounters.Of(operation.Value))).Concat(
+                from error in requests.Errors
+                where error.Portal is null || error.Portal != ignoredPortalId
+                select (error.Operation, OperationCounters.OfErrors(error.Status, error.Count)))
+            : stats.Operations.Select(verb => (verb.Key, OperationCounters.Of(verb.Value)));
         return new ActivityCounters
         {
-            Operations = stats.Operations.ToImmutableSortedDictionary(
-                verb => verb.Key, verb => OperationCounters.Of(verb.Value), StringComparer.Ordinal),
+            Operations = SumByOperation(operations),
+            BatchOperations = stats.Requests?.BatchOperations ?? 0,
+            FailedBatchOperations = stats.Requests?.FailedBatchOperations ?? 0,
             Repairs = stats.Replication.Repairs.ToImmutableSortedDictionary(StringComparer.Ordinal),
             Hedges = stats.Replication.Hedges,
             Forwards = stats.Replication.Forwards,
@@ -82,8 +92,9 @@ public sealed record ActivityCounters
         ArgumentNullException.ThrowIfNull(parts);
         return parts.Count == 1 ? parts.First() : new ActivityCounters
         {
-            Operations = parts.SelectMany(part => part.Operations).GroupBy(verb => verb.Key, verb => verb.Value, StringComparer.Ordinal)
-                .ToImmutableSortedDictionary(verb => verb.Key, verb => OperationCounters.Sum([.. verb]), StringComparer.Ordinal),
+            Operations = SumByOperation(parts.SelectMany(part => part.Operations).Select(operation => (operation.Key, operation.Value))),
+            BatchOperations = parts.Sum(part => part.BatchOperations),
+            FailedBatchOperations = parts.Sum(part => part.FailedBatchOperations),
             Repairs = parts.SelectMany(part => part.Repairs).GroupBy(cause => cause.Key, cause => cause.Value, StringComparer.Ordinal)
                 .ToImmutableSortedDictionary(cause => cause.Key, cause => cause.Sum(), StringComparer.Ordinal),
             Hedges = parts.Sum(part => part.Hedges),
@@ -108,6 +119,8 @@ public sealed record ActivityCounters
                 cause => cause.Key,
                 cause => Math.Max(0, cause.Value - earlier.Repairs.GetValueOrDefault(cause.Key)),
                 StringComparer.Ordinal),
+            BatchOperations = Math.Max(0, BatchOperations - earlier.BatchOperations),
+            FailedBatchOperations = Math.Max(0, FailedBatchOperations - earlier.FailedBatchOperations),
             Hedges = Math.Max(0, Hedges - earlier.Hedges),
             Forwards = Math.Max(0, Forwards - earlier.Forwards),
             FallbackWrites = Math.Max(0, FallbackWrites - earlier.FallbackWrites),
@@ -116,7 +129,13 @@ public sealed record ActivityCounters
         };
     }
 
-    /// <summary>Returns a copy with only one verb's operations. A null verb keeps all operations.</summary>
+    /// <summary>Adds up the counters that have the same operation name.</summary>
+    internal static ImmutableSortedDictionary<string, OperationCounters> SumByOperation(
+        IEnumerable<(string Name, OperationCounters Counters)> parts) =>
+        parts.GroupBy(part => part.Name, part => part.Counters, StringComparer.Ordinal)
+            .ToImmutableSortedDictionary(named => named.Key, named => OperationCounters.Sum([.. named]), StringComparer.Ordinal);
+
+    /// <summary>Returns a copy with only one operation's requests. A null name keeps all operations.</summary>
     internal ActivityCounters FilterByVerb(string? verb) =>
         verb is null ? this : this with { Operations = Operations.RemoveRange(Operations.Keys.Where(name => name != verb)) };
 
@@ -124,32 +143,7 @@ public sealed record ActivityCounters
     internal bool HasActivity => Requests + Repairs.Values.Sum() + Hedges + Forwards + FallbackWrites + HintsDelivered > 0;
 }
 
-/// <summary>The counters and latencies of the client operations with one verb.</summary>
-/// <param name="Count">The number of operations.</param>
-/// <param name="Failures">The number of operations that failed with a server-side error.</param>
-/// <param name="Latencies">The latency histogram.</param>
-public sealed record OperationCounters(long Count, long Failures, LatencyDistribution Latencies)
-{
-    /// <summary>An instance with no operations.</summary>
-    public static OperationCounters None { get; } = new(0, 0, LatencyDistribution.Empty);
-
-    /// <summary>The number of requests that were rejected (401, 403 or 429).</summary>
-    public long Rejected { get; init; }
-
-    /// <summary>The number of failed and rejected requests, by HTTP status. Nodes before 0.3.0 do not report statuses.</summary>
-    public ImmutableSortedDictionary<int, long> ErrorsByStatus { get; init; } = ImmutableSortedDictionary<int, long>.Empty;
-
-    internal static OperationCounters Of(OperationStatsResponse stats) =>
-        new(stats.Count, stats.Failures, LatencyDistribution.Of(stats.Latencies.Select(bucket => (bucket.UpToMs, bucket.Count))));
-
-    internal static OperationCounters Sum(IReadOnlyCollection<OperationCounters> parts) =>
-        new(parts.Sum(part => part.Count), parts.Sum(part => part.Failures), LatencyDistribution.Sum(parts.Select(part => part.Latencies)));
-
-    internal OperationCounters Since(OperationCounters earlier) =>
-        new(Math.Max(0, Count - earlier.Count), Math.Max(0, Failures - earlier.Failures), Latencies.Since(earlier.Latencies));
-}
-
-/// <summary>The storage gauges of one or more nodes at a point in time.</summary>
+/// <summary>The gauges of one or more nodes at a point in time.</summary>
 /// <param name="HintsPending">The number of hints stored for unreachable members.</param>
 /// <param name="LiveKeys">The number of keys with at least one value, counted once per replica.</param>
 /// <param name="Tombstones">The number of keys whose values are all deleted.</param>
@@ -157,16 +151,25 @@ public sealed record OperationCounters(long Count, long Failures, LatencyDistrib
 /// <param name="Conflicts">The number of keys with siblings, counted once per replica.</param>
 public sealed record ActivityGauges(long HintsPending, long LiveKeys, long Tombstones, long SizeBytes, long Conflicts)
 {
+    /// <summary>An instance with all gauges at zero.</summary>
+    public static ActivityGauges None { get; } = new(0, 0, 0, 0, 0);
+
     /// <summary>The number of open streams and long polls.</summary>
     public long OpenWatches { get; init; }
 
     internal static ActivityGauges Of(StatsResponse stats) =>
-        new(stats.Hints.Pending.Values.Sum(), stats.Store.LiveKeys, stats.Store.Tombstones, stats.Store.SizeBytes, stats.Store.Conflicts);
+        new(stats.Hints.Pending.Values.Sum(), stats.Store.LiveKeys, stats.Store.Tombstones, stats.Store.SizeBytes, stats.Store.Conflicts)
+        {
+            OpenWatches = stats.Requests?.OpenWatches ?? 0,
+        };
 
     internal static ActivityGauges Sum(IReadOnlyCollection<ActivityGauges> parts) => new(
         parts.Sum(part => part.HintsPending),
         parts.Sum(part => part.LiveKeys),
         parts.Sum(part => part.Tombstones),
         parts.Sum(part => part.SizeBytes),
-        parts.Sum(part => part.Conflicts));
+        parts.Sum(part => part.Conflicts))
+    {
+        OpenWatches = parts.Sum(part => part.OpenWatches),
+    };
 }

@@ -3,8 +3,9 @@ using DaprDynamo.Contracts.Admin;
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
-/// A 15-minute time series of node activity, computed from the differences between cumulative statistics. Activity during a gap in a node's
-/// samples cannot be assigned to a step, so it appears only in the totals since the node started. Thread-safe.
+/// A 15-minute time series of the cluster's activity, computed from the differences between the nodes' cumulative statistics and from the
+/// errors that the portal has returned. Activity is added to the step in which the portal learns of it, so a finished step never changes.
+/// Thread-safe.
 /// </summary>
 /// <param name="time">The clock of the sample times. If it jumps, the stored samples shift with it. Null disables jump detection.</param>
 public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
@@ -15,41 +16,72 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     /// <summary>The duration of one step of the time series.</summary>
     public static readonly TimeSpan StepDuration = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// How long a node may go without a statistics sample before it counts as unresponsive. Activity during a longer gap is not charted.
-    /// </summary>
+    /// <summary>How long a node may go without a statistics sample before it counts as unresponsive.</summary>
     internal static readonly TimeSpan UnresponsiveAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long after the last activity a new time step still counts as a change. By then the activity has left the
+    /// <see cref="KeyMetrics"/>, so the time axis can stand still and an idle cluster causes no renders.
+    /// </summary>
+    internal static readonly TimeSpan ScrollDuration = StepDuration * (KeyMetrics.TimeStepCount + 2);
 
     private static readonly TimeSpan Window = StepDuration * MaxRetainedTimeSteps;
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
-    private readonly SortedDictionary<string, NodeHistory> _nodes = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, ActivityNode> _nodes = new(StringComparer.Ordinal);
+    private readonly ActivitySeries _portalSeries = new();
+    private readonly List<UnknownInterval> _closedIntervals = [];
     private readonly DownsampledActivityHistory _downsampledHistory = new();
     private readonly ClockJumpDetector? _clockJumpDetector = time is null ? null : new(time);
+    private ActivityCounters _portalCounters = ActivityCounters.None;
+    private DateTimeOffset? _firstUpdateAt;
+    private DateTimeOffset _latestUpdateAt;
+    private DateTimeOffset? _advancedAt;
+    private DateTimeOffset? _lastActivityAt;
+    private bool _hasChanged;
     private long _version;
-    private ActivityWindow? _current;
 
-    /// <summary>A counter that increases when there is new activity, a gauge changes, or a new step of the time series begins.</summary>
+    // These two are null after a change, until they are read again.
+    private ActivityWindow? _current = new([], []);
+    private HotItems? _hot = HotItems.None;
+
+    /// <summary>A counter that increases when <see cref="Current"/> changes.</summary>
     public long Version => Interlocked.Read(ref _version);
 
-    /// <inheritdoc/>
-    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
-
-    /// <summary>The activity of all nodes in the last 15 minutes. It stays the same instance until something changes.</summary>
+    /// <summary>The activity of all nodes in the last 15 minutes. It stays the same instance while the cluster is idle.</summary>
     public ActivityWindow Current
     {
         get
         {
             lock (_lock)
             {
-                return _current ??= _nodes.Count == 0 ? new([], []) : Read(nodeId: null, _nodes.Values.Max(node => node.LatestSample!.At));
+                AdjustForClockJump();
+                _current ??= BuildWindow(nodeId: null, _latestUpdateAt);
+                return _current;
             }
         }
     }
 
-    /// <summary>The most used keys, prefixes and callers of the whole cluster.</summary>
-    public HotItems Hot { get; } = HotItems.None;
+    /// <summary>The most used keys, prefixes and callers of the whole cluster. It stays the same instance while there are none.</summary>
+    public HotItems Hot
+    {
+        get
+        {
+            lock (_lock)
+            {
+                _hot ??= HotItemMerger.Merge(
+                    [.. _nodes.Values.Where(node => !node.IsPublishedAsUnresponsive).Select(node => (node.NodeId, node.LatestSample.Hot))]);
+                return _hot;
+            }
+        }
+    }
+
+    /// <summary>Receives the errors that the portal returns. They appear with their node's next sample, or the next advance.</summary>
+    internal PortalErrors PortalErrors { get; } = new();
+
+    /// <inheritdoc/>
+    public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Records a sample of a node's statistics.</summary>
     /// <param name="nodeId">The node's ID.</param>
@@ -58,61 +90,30 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     public void Add(string nodeId, StatsResponse stats, DateTimeOffset at)
     {
         ArgumentNullException.ThrowIfNull(stats);
-        var sample = new Sample(at, stats.UptimeSeconds, ActivityCounters.Of(stats), ActivityGauges.Of(stats));
-        lock (_lock)
+        var sample = ActivitySample.Of(stats, at, PortalErrors.PortalId);
+        Update(at, () =>
         {
-            AdjustForClockJump();
-            if (!_nodes.TryGetValue(nodeId, out var history))
+            if (_nodes.TryGetValue(nodeId, out var node))
             {
-                history = new NodeHistory(nodeId, _downsampledHistory);
-                _nodes[nodeId] = history;
+                AddNextSample(node, sample);
             }
-
-            var hasChanged = history.Add(sample);
-            if (hasChanged)
+            else
             {
-                _version++;
-                _current = null;
+                AddFirstSample(nodeId, sample);
             }
-
-            foreach (var expiredNodeId in _nodes.Where(node => at - node.Value.LatestSample!.At > Window).Select(node => node.Key).ToList())
-            {
-                _nodes.Remove(expiredNodeId);
-            }
-        }
-
-        _subscribers.Notify();
+        });
     }
 
     /// <summary>Returns the time series of the last 15 minutes.</summary>
-    /// <param name="nodeId">The node's ID; null for the whole cluster.</param>
+    /// <param name="nodeId">The node's ID, or <see cref="NodeStep.PortalId"/>; null for the whole cluster.</param>
     /// <param name="now">The current time.</param>
     public ActivityWindow Read(string? nodeId, DateTimeOffset now)
     {
-        var first = StepIndexOf(now) - MaxRetainedTimeSteps + 1;
-        var byStep = new List<NodeStep>[MaxRetainedTimeSteps];
-        List<NodeActivity> nodes;
         lock (_lock)
         {
             AdjustForClockJump();
-            nodes = GetLatestSamples(nodeId, now);
-            foreach (var history in _nodes.Values.Where(history => nodeId is null || history.NodeId == nodeId))
-            {
-                foreach (var (index, step) in history.Steps)
-                {
-                    var position = index - first;
-                    if (position is >= 0 and < MaxRetainedTimeSteps)
-                    {
-                        (byStep[position] ??= []).Add(step);
-                    }
-                }
-            }
+            return BuildWindow(nodeId, now);
         }
-
-        return new ActivityWindow(
-            [.. byStep.Select(
-                (existing, position) => new ActivityStep(StartOf(first + position), existing ?? (IReadOnlyList<NodeStep>)[]))],
-            nodes);
     }
 
     /// <summary>Returns the time series since the first sample. The longer the history, the longer its steps.</summary>
@@ -123,91 +124,232 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
         lock (_lock)
         {
             AdjustForClockJump();
-            return new ActivityWindow(_downsampledHistory.Read(nodeId, now), GetLatestSamples(nodeId, now));
+            return new ActivityWindow(_downsampledHistory.Read(nodeId, now), BuildWindow(nodeId, now).LatestNodeSamples);
         }
+    }
+
+    /// <summary>Records that a node's process has ended, so the requests since its latest sample will never be counted.</summary>
+    internal void RecordStop(string nodeId, DateTimeOffset at) => Update(at, () =>
+    {
+        if (_nodes.TryGetValue(nodeId, out var node))
+        {
+            CloseUnreportedInterval(node, at);
+        }
+    });
+
+    /// <summary>Records the errors that the portal has produced, and the passing of time. Call it several times per step.</summary>
+    /// <param name="at">The current time.</param>
+    /// <param name="isPolled">Whether the portal still polls the node with this ID.</param>
+    internal void Advance(DateTimeOffset at, Func<string, bool> isPolled) => Update(at, () =>
+    {
+        foreach (var node in _nodes.Values.Where(node => !isPolled(node.NodeId)))
+        {
+            CloseUnreportedInterval(node, at);
+        }
+
+        var covered = at - _advancedAt;
+        _advancedAt = at;
+        if (covered > TimeSpan.Zero)
+        {
+            // An error that was relayed from an unresponsive node would wait for that node's next sample, which may never come.
+            var errors = PortalErrors.Collect(source => _nodes.GetValueOrDefault(source)?.IsUnresponsiveAt(at) != false);
+            _portalCounters = ActivityCounters.Sum([_portalCounters, errors]);
+            AddStep(_portalSeries, new NodeStep(NodeStep.PortalId, covered.Value.TotalSeconds, errors, ActivityGauges.None), at);
+        }
+    });
+
+    /// <summary>Applies a change under the lock, and notifies the subscribers if they can see a difference.</summary>
+    private void Update(DateTimeOffset at, Action apply)
+    {
+        bool hasChanged;
+        lock (_lock)
+        {
+            AdjustForClockJump();
+            _firstUpdateAt ??= at;
+            _latestUpdateAt = at > _latestUpdateAt ? at : _latestUpdateAt;
+            RemoveExpired(at);
+            apply();
+            foreach (var node in _nodes.Values.Where(node => node.IsPublishedAsUnresponsive != node.IsUnresponsiveAt(at)))
+            {
+                node.IsPublishedAsUnresponsive = node.IsUnresponsiveAt(at);
+                _lastActivityAt = at;
+                InvalidateWindow();
+                InvalidateHotItems();
+            }
+
+            hasChanged = _hasChanged;
+            _hasChanged = false;
+        }
+
+        if (hasChanged)
+        {
+            _subscribers.Notify();
+        }
+    }
+
+    private void AddFirstSample(string nodeId, ActivitySample sample)
+    {
+        var node = new ActivityNode(nodeId, sample);
+        _nodes[nodeId] = node;
+        InvalidateWindow();
+        InvalidateHotItems();
+
+        // The counts of a node that started long before the portal belong to the past, and appear only in the totals.
+        var start = sample.AtProcessStart;
+        if (start.At >= _firstUpdateAt || sample.At - start.At <= UnresponsiveAfter)
+        {
+            AddActivitySince(start, node);
+        }
+    }
+
+    private void AddNextSample(ActivityNode node, ActivitySample sample)
+    {
+        var previous = node.LatestSample;
+        var hasRestarted = sample.HasRestartedSince(previous);
+        if (hasRestarted)
+        {
+            CloseUnreportedInterval(node, sample.AtProcessStart.At);
+            node.RelayedErrors = ActivityCounters.None;
+        }
+        else if (node.HasStopped)
+        {
+            // The process was only unreachable, and this sample contains the missing counts.
+            _closedIntervals.RemoveAll(interval => interval.NodeId == node.NodeId && interval.From == previous.At);
+        }
+
+        if (hasRestarted || sample.HasHotItems || previous.HasHotItems)
+        {
+            InvalidateHotItems();
+        }
+
+        if (hasRestarted || sample.Gauges != previous.Gauges)
+        {
+            _lastActivityAt = sample.At;
+            InvalidateWindow();
+        }
+
+        node.HasStopped = false;
+        node.LatestSample = sample;
+        AddActivitySince(hasRestarted ? sample.AtProcessStart : previous, node);
+    }
+
+    /// <summary>
+    /// Adds the difference between a node's latest sample and an earlier one. After a gap in the samples, the step holds the whole gap's
+    /// counts and duration, so that its totals are exact and its rates are the gap's averages.
+    /// </summary>
+    private void AddActivitySince(ActivitySample baseline, ActivityNode node)
+    {
+        var sample = node.LatestSample;
+        var covered = sample.At - baseline.At;
+        if (covered > Window)
+        {
+            return;
+        }
+
+        // A node of an older release includes the relayed errors in its own counts.
+        var collected = PortalErrors.Collect(source => source == node.NodeId);
+        var relayed = sample.CountsAllRequests ? collected : ActivityCounters.None;
+        node.RelayedErrors = ActivityCounters.Sum([node.RelayedErrors, relayed]);
+        var counters = ActivityCounters.Sum([sample.SinceStart.Since(baseline.SinceStart), relayed]);
+        if (covered > TimeSpan.Zero || counters.HasActivity)
+        {
+            // Two samples can have the same time if the clock is coarse or was adjusted, but a rate needs a duration.
+            var seconds = covered > TimeSpan.Zero ? covered.TotalSeconds : 1;
+            AddStep(node.Series, new NodeStep(node.NodeId, seconds, counters, sample.Gauges), sample.At);
+        }
+    }
+
+    private void AddStep(ActivitySeries series, NodeStep step, DateTimeOffset at)
+    {
+        if (step.Counters.HasActivity)
+        {
+            _lastActivityAt = at;
+        }
+
+        var isScrolling = at - _lastActivityAt < ScrollDuration || _nodes.Values.Any(node => node.IsUnresponsiveAt(at));
+        var isFirstStepOfNode = !step.IsPortal && series.IsEmpty;
+        if (step.Counters.HasActivity || isFirstStepOfNode || (isScrolling && series.IsInNewStep(at)))
+        {
+            InvalidateWindow();
+        }
+
+        series.Add(step, at);
+        _downsampledHistory.Add(step, at);
+    }
+
+    private void CloseUnreportedInterval(ActivityNode node, DateTimeOffset end)
+    {
+        if (!node.HasStopped)
+        {
+            node.HasStopped = true;
+            _closedIntervals.Add(node.UnreportedUntil(end));
+            InvalidateWindow();
+        }
+    }
+
+    private void RemoveExpired(DateTimeOffset now)
+    {
+        _closedIntervals.RemoveAll(interval => now - interval.To > Window);
+        foreach (var node in _nodes.Values.Where(node => now - node.LatestSample.At > Window).ToList())
+        {
+            CloseUnreportedInterval(node, now);
+            _nodes.Remove(node.NodeId);
+            InvalidateWindow();
+        }
+    }
+
+    private void InvalidateWindow()
+    {
+        _current = null;
+        _version++;
+        _hasChanged = true;
+    }
+
+    private void InvalidateHotItems()
+    {
+        _hot = null;
+        _hasChanged = true;
+    }
+
+    private ActivityWindow BuildWindow(string? nodeId, DateTimeOffset now)
+    {
+        var nodes = _nodes.Values.Where(node => nodeId is null || node.NodeId == nodeId).ToList();
+        var includesPortal = nodeId is null or NodeStep.PortalId;
+        var series = nodes.Select(node => node.Series).Concat(includesPortal ? [_portalSeries] : []);
+        var open = nodes.Where(node => !node.HasStopped && node.IsUnresponsiveAt(now))
+            .Select(node => node.UnreportedUntil(now) with { IsOpen = true });
+        var closed = _closedIntervals.Where(interval => nodeId is null || interval.NodeId == nodeId);
+        return new ActivityWindow(ActivitySeries.CombineLatestSteps(series, now), [.. nodes.Select(node => node.DescribeAt(now))])
+        {
+            UnknownIntervals = [.. closed.Concat(open).OrderBy(interval => interval.From)],
+            PortalCounters = includesPortal ? _portalCounters : ActivityCounters.None,
+        };
     }
 
     private void AdjustForClockJump()
     {
         var change = _clockJumpDetector?.DetectJump() ?? TimeSpan.Zero;
-        if (change != TimeSpan.Zero)
+        if (change == TimeSpan.Zero || _firstUpdateAt is null)
         {
-            _downsampledHistory.ShiftTimestamps(change);
-            foreach (var history in _nodes.Values)
-            {
-                history.ShiftTimestamps(change);
-            }
-        }
-    }
-
-    private List<NodeActivity> GetLatestSamples(string? nodeId, DateTimeOffset now) =>
-    [
-        .. from history in _nodes.Values
-           where nodeId is null || history.NodeId == nodeId
-           let latest = history.LatestSample!
-           select new NodeActivity(
-               history.NodeId, latest.SinceStart, latest.Gauges, latest.UptimeSeconds, latest.At, now - latest.At > UnresponsiveAfter),
-    ];
-
-    private static long StepIndexOf(DateTimeOffset at) => at.UtcTicks / StepDuration.Ticks;
-
-    private static DateTimeOffset StartOf(long step) => new(step * StepDuration.Ticks, TimeSpan.Zero);
-
-    private sealed record Sample(DateTimeOffset At, double UptimeSeconds, ActivityCounters SinceStart, ActivityGauges Gauges);
-
-    /// <summary>One node's time series. Guarded by the log's lock.</summary>
-    private sealed class NodeHistory(string nodeId, DownsampledActivityHistory past)
-    {
-        internal string NodeId => nodeId;
-
-        internal Sample? LatestSample { get; private set; }
-
-        internal LinkedList<(long Index, NodeStep Step)> Steps { get; private set; } = [];
-
-        internal void ShiftTimestamps(TimeSpan change)
-        {
-            var steps = (long)Math.Round(change / StepDuration);
-            LatestSample = LatestSample! with { At = LatestSample.At + change };
-            Steps = new(Steps.Select(existing => (existing.Index + steps, existing.Step)));
+            return;
         }
 
-        /// <summary>Adds a sample of the node's statistics to its time series.</summary>
-        /// <returns>False if the sample changes nothing that the charts show.</returns>
-        internal bool Add(Sample sample)
+        _downsampledHistory.ShiftTimestamps(change);
+        _portalSeries.ShiftTimestamps(change);
+        foreach (var node in _nodes.Values)
         {
-            var previous = LatestSample;
-            LatestSample = sample;
-
-            // If the node has restarted or this is its first sample, measure from its start, when all counters were zero.
-            var baseline = previous is null || sample.UptimeSeconds < previous.UptimeSeconds
-                ? new Sample(sample.At.AddSeconds(-sample.UptimeSeconds), 0, ActivityCounters.None, sample.Gauges)
-                : previous;
-            var covered = sample.At - baseline.At;
-            if (covered <= TimeSpan.Zero || covered > UnresponsiveAfter)
-            {
-                return true;
-            }
-
-            var delta = sample.SinceStart.Since(baseline.SinceStart);
-            var step = new NodeStep(nodeId, covered.TotalSeconds, delta, sample.Gauges);
-            past.Add(step, sample.At);
-            var index = StepIndexOf(sample.At);
-            var isNew = Steps.Last is not { Value.Index: var last } || last < index;
-            if (isNew)
-            {
-                Steps.AddLast((index, step));
-            }
-            else
-            {
-                Steps.Last!.Value = (index, Steps.Last.Value.Step.MergeWith(step));
-            }
-
-            while (Steps.First!.Value.Index <= index - MaxRetainedTimeSteps)
-            {
-                Steps.RemoveFirst();
-            }
-
-            return isNew || delta.HasActivity || sample.Gauges != baseline.Gauges;
+            node.ShiftTimestamps(change);
         }
+
+        for (var i = 0; i < _closedIntervals.Count; i++)
+        {
+            _closedIntervals[i] = _closedIntervals[i] with { From = _closedIntervals[i].From + change, To = _closedIntervals[i].To + change };
+        }
+
+        _firstUpdateAt += change;
+        _latestUpdateAt += change;
+        _advancedAt += change;
+        _lastActivityAt += change;
+        InvalidateWindow();
     }
 }

@@ -18,9 +18,12 @@ public sealed class ActivityWindow
     /// <summary>The times for which a node's counts are missing, oldest first.</summary>
     public IReadOnlyList<UnknownInterval> UnknownIntervals { get; init; } = [];
 
-    /// <summary>The sum of the nodes' counters since they started.</summary>
+    /// <summary>The errors that the portal itself has produced since it started.</summary>
+    public ActivityCounters PortalCounters { get; init; } = ActivityCounters.None;
+
+    /// <summary>The sum of the counters of the nodes and the portal, since each of them started.</summary>
     public ActivityCounters CountersSinceNodeStart =>
-        ActivityCounters.Sum([.. LatestNodeSamples.Select(node => node.CountersSinceNodeStart)]);
+        ActivityCounters.Sum([.. LatestNodeSamples.Select(node => node.CountersSinceNodeStart), PortalCounters]);
 
     /// <summary>The sum of the gauges of the nodes that responded recently; null if none did.</summary>
     public ActivityGauges? Gauges => LatestNodeSamples.Where(node => !node.IsUnresponsive)
@@ -49,6 +52,17 @@ public sealed class ActivityWindow
 /// </param>
 public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nodes)
 {
+    /// <summary>The number of nodes that reported the step. The portal is not a node.</summary>
+    public int ReportingNodeCount => Nodes.Count(source => !source.IsPortal);
+
+    /// <summary>Whether a node reported the step or the portal produced an error. Otherwise the step's counts are unknown.</summary>
+    public bool HasData => Nodes.Any(source => !source.IsPortal || source.Counters.HasActivity);
+
+    /// <summary>The share of requests that failed or were rejected, from 0 to 1; null if there were no requests.</summary>
+    public double? ErrorRate => Sum(counters => counters.Requests) is > 0 and var requests
+        ? Math.Min(1, (double)Nodes.Sum(source => source.Counters.Failures + source.Counters.Rejected) / requests)
+        : null;
+
     /// <summary>The latency histogram of all operations in the step.</summary>
     public LatencyDistribution Latencies =>
         LatencyDistribution.Sum(Nodes.SelectMany(node => node.Counters.Operations.Values.Select(verb => verb.Latencies)));
@@ -57,14 +71,14 @@ public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nod
     public double? PerSecond(Func<ActivityCounters, long> count)
     {
         ArgumentNullException.ThrowIfNull(count);
-        return Nodes.Count == 0 ? null : Nodes.Sum(node => count(node.Counters) / node.CoveredSeconds);
+        return HasData ? Nodes.Sum(node => count(node.Counters) / node.CoveredSeconds) : null;
     }
 
-    /// <summary>Returns the sum of one counter over all nodes; null if no node has reported data for this time step.</summary>
-    public long? Sum(Func<ActivityCounters, long> count) => Nodes.Count == 0 ? null : Nodes.Sum(node => count(node.Counters));
+    /// <summary>Returns the sum of one counter over all sources; null if the step has no data.</summary>
+    public long? Sum(Func<ActivityCounters, long> count) => HasData ? Nodes.Sum(node => count(node.Counters)) : null;
 
-    /// <summary>Returns a gauge's sum over the nodes at the end of the step; null if the step has no data.</summary>
-    public double? SumGauge(Func<ActivityGauges, long> gauge) => Nodes.Count == 0 ? null : Nodes.Sum(node => gauge(node.Gauges));
+    /// <summary>Returns a gauge's sum over the nodes at the end of the step; null if no node reported the step.</summary>
+    public double? SumGauge(Func<ActivityGauges, long> gauge) => ReportingNodeCount == 0 ? null : Nodes.Sum(node => gauge(node.Gauges));
 }
 
 /// <summary>One node's activity in one step of a time series.</summary>

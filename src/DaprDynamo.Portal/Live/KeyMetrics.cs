@@ -30,20 +30,25 @@ public sealed record KeyMetrics(
         var steps = window.Steps.TakeLast(TimeStepCount + 1).ToList();
 
         // Drop the last step if some nodes have not reported it yet, because it would look like a sudden decline.
-        steps = steps is [.., var before, var last] && last.Nodes.Count < before.Nodes.Count ? steps[..^1] : steps[1..];
+        steps = steps is [.., var before, var last] && last.ReportingNodeCount < before.ReportingNodeCount
+            ? steps[..^1]
+            : [.. steps.Skip(1)];
         return new(
             [.. steps.Select(step => step.PerSecond(counters => counters.Requests))],
             [.. steps.Select(step => step.Latencies.PercentileMs(LatencyQuantile))],
             [.. steps.Select(step => EstimateDistinct(step, stored => stored.LiveKeys))],
-            [.. steps.Select(step => EstimateDistinct(step, stored => stored.Conflicts))]);
+            [.. steps.Select(step => EstimateDistinct(step, stored => stored.Conflicts))])
+        {
+            ErrorRate = [.. steps.Select(step => step.ErrorRate)],
+        };
 
         // Estimates the number of distinct keys from the nodes' counts, which include every replica. It assumes that an unresponsive node
         // holds an average number of keys, and rounds up so that a key on only one replica still counts.
         double? EstimateDistinct(ActivityStep step, Func<ActivityGauges, long> gauge) =>
-            step.SumGauge(gauge) is { } stored ? Math.Ceiling((stored * members / step.Nodes.Count / copies) - 1e-6) : null;
+            step.SumGauge(gauge) is { } stored ? Math.Ceiling((stored * members / step.ReportingNodeCount / copies) - 1e-6) : null;
     }
 
     internal bool IsSameAs(KeyMetrics other) =>
         Requests.SequenceEqual(other.Requests) && P99Ms.SequenceEqual(other.P99Ms) && Keys.SequenceEqual(other.Keys)
-            && Conflicts.SequenceEqual(other.Conflicts);
+            && Conflicts.SequenceEqual(other.Conflicts) && ErrorRate.SequenceEqual(other.ErrorRate);
 }

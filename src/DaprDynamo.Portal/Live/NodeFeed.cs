@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Telemetry;
 
@@ -116,10 +117,18 @@ internal sealed class NodeFeed(
             {
                 var stats = await api.ReadStatsAsync(node, cancellationToken);
                 stores.Activity.Add(node.Name, stats, time.GetUtcNow());
-                UpdateSnapshot(current => WithFeedState(current, FeedState.Live, null) with { Stats = stats });
+
+                // The hub publishes these statistics and the history stores them. Neither needs each node's list of hot keys.
+                UpdateSnapshot(current => WithFeedState(current, FeedState.Live, null) with { Stats = stats with { Hot = null } });
             }
             catch (DaprDynamoException failure)
             {
+                // Only a refused connection shows that the process has ended. After a timeout, the node may still serve other clients.
+                if (failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+                {
+                    stores.Activity.RecordStop(node.Name, time.GetUtcNow());
+                }
+
                 UpdateSnapshot(current => WithFeedState(current, FeedState.Lost, failure.Message));
             }
 

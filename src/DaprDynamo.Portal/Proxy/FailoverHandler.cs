@@ -8,6 +8,7 @@ using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Requests;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
 
@@ -22,6 +23,7 @@ namespace DaprDynamo.Portal.Proxy;
 /// <param name="cluster">Provides the current nodes and ring.</param>
 /// <param name="logger">Logs requests that could not be forwarded.</param>
 /// <param name="local">The local cluster that the portal belongs to; null for none.</param>
+/// <param name="errors">Provides the portal's ID, and counts the errors that the portal's own pages get; null to do neither.</param>
 /// <param name="stopping">Cancelled when the portal stops. It ends streams and long polls; other requests complete.</param>
 internal sealed class FailoverHandler(
     HttpMessageHandler inner,
@@ -29,6 +31,7 @@ internal sealed class FailoverHandler(
     LiveCluster cluster,
     ILogger<FailoverHandler> logger,
     INodeStarter? local = null,
+    PortalErrors? errors = null,
     CancellationToken stopping = default) : DelegatingHandler(inner)
 {
     /// <summary>A placeholder base address for requests to this handler, which replaces it with a node's address.</summary>
@@ -39,6 +42,9 @@ internal sealed class FailoverHandler(
     /// streams and long polls.
     /// </summary>
     internal static readonly HttpRequestOptionsKey<CancellationToken> SignInEndedTokenKey = new(nameof(SignInEndedTokenKey));
+
+    // The caller's name for the requests of the portal's own pages.
+    private const string PagesCallerName = "portal";
 
     // The time that is added to the configured timeouts, so that the error response of a node that reaches its own timeout can still
     // arrive.
@@ -53,6 +59,46 @@ internal sealed class FailoverHandler(
 
     /// <inheritdoc/>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var isProxied = request.Options.TryGetValue(RelayedResponse.OptionKey, out var proxied);
+        var relayed = proxied ?? new RelayedResponse();
+        if (!isProxied)
+        {
+            SetHeader(request, RequestCaller.HeaderName, PagesCallerName);
+        }
+
+        if (errors is not null)
+        {
+            SetHeader(request, ForwardingPortal.HeaderName, errors.PortalId);
+        }
+
+        var response = await SendWithFailoverAsync(request, relayed, cancellationToken);
+
+        // ProxyErrorCounter counts the errors of proxied requests, because the proxy can still replace their response.
+        var status = (int)response.StatusCode;
+        if (!isProxied && ResponseStatuses.IsError(status))
+        {
+            errors?.Add(relayed.NodeIdFor(status), OperationNameOf(request), status);
+        }
+
+        return response;
+    }
+
+    private static void SetHeader(HttpRequestMessage request, string name, string value)
+    {
+        request.Headers.Remove(name);
+        request.Headers.TryAddWithoutValidation(name, value);
+    }
+
+    private static string OperationNameOf(HttpRequestMessage request) => KeyPath.IsOfManyKeys(request.RequestUri!.PathAndQuery)
+        ? KeyOperationNames.OfManyKeys(request.Method.Method, WatchRequests.IsStream(request.Headers))
+        : KeyOperationNames.OfSingleKey(request.Method.Method, request.RequestUri.Query, IsConditional(request));
+
+    private static bool IsConditional(HttpRequestMessage request) =>
+        request.Headers.Contains(HeaderNames.IfMatch) || request.Headers.Contains(HeaderNames.IfNoneMatch);
+
+    private async Task<HttpResponseMessage> SendWithFailoverAsync(
+        HttpRequestMessage request, RelayedResponse relayed, CancellationToken cancellationToken)
     {
         var target = KeyTarget.Parse(request.RequestUri!.PathAndQuery, _throughDapr);
         if (_throughDapr && target.KeyError is { } keyError)
@@ -90,6 +136,7 @@ internal sealed class FailoverHandler(
                 await RelayedStream.WrapAsync(response, () => _streamRouting.RecordStreamEnded(result.Node!), stopping, signInEnd);
             }
 
+            relayed.Set(result.Node!.Name, (int)response.StatusCode);
             return response;
         }
 
@@ -131,8 +178,7 @@ internal sealed class FailoverHandler(
         // Treat the write as safe to retry only if nodes deduplicate it: it must have an idempotency key, and be either conditional or an
         // overwrite.
         var headers = request.Headers;
-        var isLinearizable = headers.Contains(HeaderNames.IfMatch)
-            || headers.Contains(HeaderNames.IfNoneMatch)
+        var isLinearizable = IsConditional(request)
             || QueryHelpers.ParseQuery(request.RequestUri!.Query).ContainsKey(KeyApi.OverwriteParameter);
         return isLinearizable && headers.Contains(KeyApi.IdempotencyKeyHeader) ? RetrySafety.Idempotent : RetrySafety.NotIdempotent;
     }

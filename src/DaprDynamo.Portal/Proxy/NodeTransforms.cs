@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Requests;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Transforms;
@@ -37,7 +38,10 @@ internal static class NodeTransforms
         transforms.AddRequestTransform(transform =>
         {
             SetAddress(transform);
-            SetHeaders(transform.ProxyRequest, transform.HttpContext.TraceIdentifier);
+            SetHeaders(transform.ProxyRequest, transform.HttpContext);
+            var relayed = new RelayedResponse();
+            transform.HttpContext.Features.Set(relayed);
+            transform.ProxyRequest.Options.Set(RelayedResponse.OptionKey, relayed);
             transform.ProxyRequest.Options.Set(
                 FailoverHandler.SignInEndedTokenKey, signIns.GetSignInCancellationToken(transform.HttpContext.User));
             return ValueTask.CompletedTask;
@@ -71,7 +75,7 @@ internal static class NodeTransforms
         }
     }
 
-    private static void SetHeaders(HttpRequestMessage request, string correlationId)
+    private static void SetHeaders(HttpRequestMessage request, HttpContext context)
     {
         var headers = request.Headers;
         var sidecarHeaders = headers.NonValidated.Select(header => header.Key)
@@ -82,7 +86,9 @@ internal static class NodeTransforms
         }
 
         headers.Remove(CorrelationId.HeaderName);
-        headers.Add(CorrelationId.HeaderName, correlationId);
+        headers.Add(CorrelationId.HeaderName, context.TraceIdentifier);
+        headers.Remove(RequestCaller.HeaderName);
+        headers.TryAddWithoutValidation(RequestCaller.HeaderName, RequestCaller.Describe(context));
         Propagator.Inject(Activity.Current, request, static (carrier, name, value) =>
             ((HttpRequestMessage)carrier!).Headers.TryAddWithoutValidation(name, value));
     }

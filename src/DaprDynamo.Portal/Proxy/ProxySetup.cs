@@ -4,6 +4,7 @@ using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Proxy;
 
@@ -21,7 +22,9 @@ internal static class ProxySetup
             provider.GetRequiredService<LiveCluster>(),
             provider.GetRequiredService<ILogger<FailoverHandler>>(),
             provider.GetService<INodeStarter>(),
+            provider.GetRequiredService<ActivityLog>().PortalErrors,
             provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
+        services.AddSingleton<IKeyRequestObserver, ProxyErrorCounter>();
         services.AddSingleton(provider => new ClientRateLimiter(provider.GetRequiredService<PortalOptions>()));
         services.AddSingleton(new RequestBodyReader());
         services.AddSingleton<ProxyAccess>();

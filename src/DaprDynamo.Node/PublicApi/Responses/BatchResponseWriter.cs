@@ -7,12 +7,13 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.Telemetry;
 using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 
 namespace DaprDynamo.Node.PublicApi.Responses;
 
 /// <summary>Writes the response to a batch. Each result has the status and body that its operation would get as a single request.</summary>
-internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper outcomes, ResponseMemory memory)
+internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper outcomes, ResponseMemory memory, RequestCounters counters)
 {
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -131,8 +132,9 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
         writer.WriteEndObject();
     }
 
-    private static void Write(Utf8JsonWriter writer, KeyOutcome outcome, bool withValues)
+    private void Write(Utf8JsonWriter writer, KeyOutcome outcome, bool withValues)
     {
+        counters.RecordBatchOperation(outcome.Status);
         writer.WriteStartObject();
         writer.WriteNumber("status", outcome.Status);
         if (outcome.Problem is { } problem)

@@ -68,6 +68,9 @@ internal sealed class WatchLimiter : IDisposable
     /// </summary>
     internal Problem InterruptionProblem => RejectionProblem ?? CannotTrackChangesProblem;
 
+    /// <summary>The number of streams and long polls that are open.</summary>
+    internal long OpenWatchCount => MaxWatchers - _watchers.GetStatistics()!.CurrentAvailablePermits;
+
     /// <summary>Admits a watcher until the permit is disposed.</summary>
     /// <returns>The permit; null if there are too many watchers.</returns>
     internal IDisposable? TryAcquire()

@@ -1,0 +1,116 @@
+using System.Buffers;
+using System.Text;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.ServiceDefaults.Requests;
+
+namespace DaprDynamo.Node.Telemetry;
+
+/// <summary>
+/// Finds the keys, key prefixes and callers with the most requests. It counts in periods of 30 seconds and reports the current period
+/// together with the previous one. The result contains keys, so it must not reach logs or metrics. Thread-safe.
+/// </summary>
+internal sealed class HotSpots : IKeyRequestObserver, IDisposable
+{
+    /// <summary>The length of one counting period.</summary>
+    internal static readonly TimeSpan PeriodDuration = TimeSpan.FromSeconds(30);
+
+    private const int MaxReportedItems = 20;
+
+    // Two levels show the kind of key behind a tenant or an application, as in the Dapr state key "shop||cart:42".
+    private const int MaxPrefixLevels = 2;
+
+    private static readonly SearchValues<byte> Separators = SearchValues.Create("/:|"u8);
+
+    private readonly TimeProvider _time;
+    private readonly ITimer _timer;
+    private volatile Periods _periods;
+
+    public HotSpots(TimeProvider time)
+    {
+        _time = time;
+        _periods = new Periods(new Period(time.GetTimestamp()), new Period(time.GetTimestamp()));
+        _timer = time.CreateTimer(_ => StartPeriod(), state: null, PeriodDuration, PeriodDuration);
+    }
+
+    public void OnCompleted(in CompletedKeyRequest request)
+    {
+        Span<char> name = stackalloc char[RequestCaller.MaxLength];
+        Span<byte> utf8Name = stackalloc byte[RequestCaller.MaxLength];
+        Ascii.FromUtf16(name[..RequestCaller.Write(request.Context, name)], utf8Name, out var length);
+        _periods.Current.Callers.Add(utf8Name[..length]);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    /// <summary>Counts one operation for a key and for the key's prefixes.</summary>
+    internal void RecordKey(Key key)
+    {
+        var period = _periods.Current;
+        var utf8 = key.Utf8.Span;
+        period.Keys.Add(utf8);
+        var prefixLength = 0;
+        for (var level = 0; level < MaxPrefixLevels; level++)
+        {
+            var segmentLength = LengthOfFirstSegment(utf8[prefixLength..]);
+            if (segmentLength == 0)
+            {
+                return;
+            }
+
+            prefixLength += segmentLength;
+            period.Prefixes.Add(utf8[..prefixLength]);
+        }
+    }
+
+    internal HotStatsResponse Read()
+    {
+        var (previous, current) = _periods;
+        var keys = Merge(previous.Keys.Read(), current.Keys.Read());
+
+        // A key counts for several prefixes or for none, so a prefix's share must refer to the number of key operations.
+        var prefixes = Merge(previous.Prefixes.Read(), current.Prefixes.Read()) with { Total = keys.Total };
+        var callers = Merge(previous.Callers.Read(), current.Callers.Read());
+        return new(_time.GetElapsedTime(previous.StartedAt).TotalSeconds, keys, prefixes, callers);
+    }
+
+    /// <summary>Returns the length of a key's first segment, including the separators that end it.</summary>
+    /// <returns>Zero if the key has no separator, or nothing follows it.</returns>
+    private static int LengthOfFirstSegment(ReadOnlySpan<byte> key)
+    {
+        var start = key.IndexOfAny(Separators);
+        var separatorLength = start < 0 ? -1 : key[start..].IndexOfAnyExcept(Separators);
+        return separatorLength < 0 ? 0 : start + separatorLength;
+    }
+
+    /// <summary>Adds up the counts of two periods, and keeps the most frequent names.</summary>
+    private static HotListResponse Merge(HotListResponse previous, HotListResponse current)
+    {
+        var before = previous.Items.ToDictionary(static item => item.Name, StringComparer.Ordinal);
+        var now = current.Items.ToDictionary(static item => item.Name, StringComparer.Ordinal);
+        var items = (
+            from name in before.Keys.Union(now.Keys, StringComparer.Ordinal)
+            let first = before.GetValueOrDefault(name) ?? new(name, 0, previous.MaxUnlistedCount)
+            let second = now.GetValueOrDefault(name) ?? new(name, 0, current.MaxUnlistedCount)
+            select new HotItemResponse(name, first.Count + second.Count, first.MaxError + second.MaxError))
+            .OrderByDescending(static item => item.Count).ThenBy(static item => item.Name, StringComparer.Ordinal).ToList();
+        var maxUnlistedCount = items.Skip(MaxReportedItems).Select(static item => item.Count + item.MaxError)
+            .Append(previous.MaxUnlistedCount + current.MaxUnlistedCount).Max();
+        return new(previous.Total + current.Total, [.. items.Take(MaxReportedItems)], maxUnlistedCount);
+    }
+
+    private void StartPeriod() => _periods = new Periods(_periods.Current, new Period(_time.GetTimestamp()));
+
+    private sealed record Periods(Period Previous, Period Current);
+
+    private sealed class Period(long startedAt)
+    {
+        internal long StartedAt => startedAt;
+
+        internal HeavyHitterSketch Keys { get; } = new();
+
+        internal HeavyHitterSketch Prefixes { get; } = new();
+
+        internal HeavyHitterSketch Callers { get; } = new();
+    }
+}
