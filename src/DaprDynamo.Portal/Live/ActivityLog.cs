@@ -31,9 +31,9 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     private readonly ChangeNotifier _subscribers = new();
     private readonly SortedDictionary<string, ActivityNode> _nodes = new(StringComparer.Ordinal);
     private readonly ActivitySeries _portalSeries = new();
-    private readonly List<UnknownInterval> _closedIntervals = [];
     private readonly DownsampledActivityHistory _downsampledHistory = new();
     private readonly ClockJumpDetector? _clockJumpDetector = time is null ? null : new(time);
+    private List<UnknownInterval> _closedIntervals = [];
     private ActivityCounters _portalCounters = ActivityCounters.None;
     private DateTimeOffset? _firstUpdateAt;
     private DateTimeOffset _latestUpdateAt;
@@ -341,11 +341,7 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
             node.ShiftTimestamps(change);
         }
 
-        for (var i = 0; i < _closedIntervals.Count; i++)
-        {
-            _closedIntervals[i] = _closedIntervals[i] with { From = _closedIntervals[i].From + change, To = _closedIntervals[i].To + change };
-        }
-
+        _closedIntervals = _closedIntervals.ConvertAll(closed => closed with { From = closed.From + change, To = closed.To + change });
         _firstUpdateAt += change;
         _latestUpdateAt += change;
         _advancedAt += change;

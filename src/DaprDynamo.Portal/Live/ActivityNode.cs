@@ -30,7 +30,8 @@ internal sealed class ActivityNode(string nodeId, ActivitySample firstSample)
     }
 
     /// <summary>Returns the time from the latest sample until <paramref name="end"/>, for which no counts have arrived.</summary>
-    internal UnknownInterval UnreportedUntil(DateTimeOffset end) => new(nodeId, LatestSample.At, end > LatestSample.At ? end : LatestSample.At);
+    internal UnknownInterval UnreportedUntil(DateTimeOffset end) =>
+        new(nodeId, LatestSample.At, end > LatestSample.At ? end : LatestSample.At);
 
     internal void ShiftTimestamps(TimeSpan change)
     {

@@ -29,5 +29,6 @@ internal sealed record ActivitySample(
         new(at, stats.UptimeSeconds, stats.Requests?.Session, ActivityCounters.Of(stats, portalId), ActivityGauges.Of(stats), stats.Hot);
 
     /// <summary>Returns whether the node has restarted since an earlier sample.</summary>
-    internal bool HasRestartedSince(ActivitySample earlier) => ProcessRunId != earlier.ProcessRunId || UptimeSeconds < earlier.UptimeSeconds;
+    internal bool HasRestartedSince(ActivitySample earlier) =>
+        ProcessRunId != earlier.ProcessRunId || UptimeSeconds < earlier.UptimeSeconds;
 }

@@ -33,7 +33,7 @@ internal static class HotItemMerger
 
     private static List<HotItem> MergeLists(List<HotStatsResponse> reports, Func<HotStatsResponse, HotListResponse> selectList)
     {
-        var lists = reports.Select(report => (List: selectList(report), Seconds: Math.Max(MinWindowSeconds, report.WindowSeconds))).ToList();
+        var lists = reports.ConvertAll(report => (List: selectList(report), Seconds: Math.Max(MinWindowSeconds, report.WindowSeconds)));
         var totalPerSecond = lists.Sum(static node => node.List.Total / node.Seconds);
         return
         [

@@ -33,7 +33,8 @@ public sealed record OperationCounters(long Count, long Failures, LatencyDistrib
 
     internal static OperationCounters Sum(IReadOnlyCollection<OperationCounters> parts) => parts.Count == 1
         ? parts.First()
-        : new(parts.Sum(part => part.Count), parts.Sum(part => part.Failures), LatencyDistribution.Sum(parts.Select(part => part.Latencies)))
+        : new(
+            parts.Sum(part => part.Count), parts.Sum(part => part.Failures), LatencyDistribution.Sum(parts.Select(part => part.Latencies)))
         {
             Rejected = parts.Sum(part => part.Rejected),
             ErrorsByStatus = SumErrors(parts.SelectMany(part => part.ErrorsByStatus)),
@@ -48,7 +49,8 @@ public sealed record OperationCounters(long Count, long Failures, LatencyDistrib
         new(Math.Max(0, Count - earlier.Count), Math.Max(0, Failures - earlier.Failures), Latencies.Since(earlier.Latencies))
         {
             Rejected = Math.Max(0, Rejected - earlier.Rejected),
-            ErrorsByStatus = SumErrors(ErrorsByStatus.Concat(earlier.ErrorsByStatus.Select(old => KeyValuePair.Create(old.Key, -old.Value)))),
+            ErrorsByStatus = SumErrors(
+                ErrorsByStatus.Concat(earlier.ErrorsByStatus.Select(old => KeyValuePair.Create(old.Key, -old.Value)))),
         };
 
     private static LatencyDistribution LatenciesOf(IReadOnlyList<LatencyBucketResponse> buckets) =>

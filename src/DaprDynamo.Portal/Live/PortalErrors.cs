@@ -4,7 +4,8 @@ namespace DaprDynamo.Portal.Live;
 /// The failed and rejected responses that this portal has given to its clients and pages, until <see cref="ActivityLog"/> collects them.
 /// <para>
 /// Only the portal knows which errors its clients got: it hides some errors of nodes by failing over, and a frozen node may respond after
-/// the portal has timed out. So the portal counts these errors itself, and ignores those that nodes report under its <see cref="PortalId"/>.
+/// the portal has timed out. So the portal counts these errors itself, and ignores those that nodes report under its
+/// <see cref="PortalId"/>.
 /// </para>
 /// Thread-safe.
 /// </summary>

@@ -6,7 +6,7 @@ namespace DaprDynamo.Portal.Proxy;
 /// </summary>
 internal sealed class RelayedResponse
 {
-    /// <summary>The request option that passes this feature to <see cref="FailoverHandler"/>. Requests of the portal's pages lack it.</summary>
+    /// <summary>The request option that passes this feature to the handler. The requests of the portal's pages lack it.</summary>
     internal static readonly HttpRequestOptionsKey<RelayedResponse> OptionKey = new(nameof(RelayedResponse));
 
     private (string NodeId, int Status)? _response;

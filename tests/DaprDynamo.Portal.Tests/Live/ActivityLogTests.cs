@@ -45,13 +45,14 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Request_rate_is_not_plotted_across_a_long_gap_between_samples()
+    public void Requests_during_a_gap_between_samples_count_once_at_their_average_rate()
     {
         _log.Add("node-1", TestStats.Of(100, 0, (1, 50)), Start);
         _log.Add("node-1", TestStats.Of(160, 0, (1, 9050)), Start.AddSeconds(60));
         _log.Add("node-1", TestStats.Of(162, 0, (1, 9060)), Start.AddSeconds(62));
         var window = _log.Read(null, Start.AddSeconds(62));
-        Assert.Equal([5.0], window.Steps.Select(step => step.PerSecond(counters => counters.Requests)).OfType<double>());
+        Assert.Equal([9010 / 62.0], window.Steps.Select(step => step.PerSecond(counters => counters.Requests)).OfType<double>());
+        Assert.Equal(9010, window.Steps.Sum(step => step.Sum(counters => counters.Requests)));
         Assert.Equal(9060, window.CountersSinceNodeStart.Requests);
     }
 
@@ -127,14 +128,41 @@ public sealed class ActivityLogTests
     {
         _log.Add("node-1", TestStats.Of(100), Start);
         _log.Add("node-1", TestStats.Of(101), Start.AddSeconds(1));
-        var version = _log.Version;
+        var window = _log.Current;
         _log.Add("node-1", TestStats.Of(102), Start.AddSeconds(2));
-        Assert.Equal(version, _log.Version);
+        Assert.Same(window, _log.Current);
         _log.Add("node-1", TestStats.Of(103, 0, (1, 1)), Start.AddSeconds(3));
-        Assert.NotEqual(version, _log.Version);
-        version = _log.Version;
+        Assert.NotSame(window, _log.Current);
+        window = _log.Current;
         _log.Add("node-1", TestStats.Of(105, 0, (1, 1)), Start.AddSeconds(5));
-        Assert.NotEqual(version, _log.Version);
+        Assert.NotSame(window, _log.Current);
+    }
+
+    [Fact]
+    public void Idle_cluster_changes_nothing_once_its_last_activity_has_left_the_key_metrics()
+    {
+        var lastActiveSecond = (int)ActivityLog.ScrollDuration.TotalSeconds + 2;
+        _log.Add("node-1", TestStats.Of(100), Start);
+        AddSamplesAfterOneRequest(2, lastActiveSecond);
+        var (window, hot) = (_log.Current, _log.Hot);
+        var notifications = 0;
+        using var subscription = _log.Subscribe(() => notifications++);
+
+        AddSamplesAfterOneRequest(lastActiveSecond + 2, 3600);
+
+        Assert.All(KeyMetrics.Of(window, members: 1, copies: 1).Requests, rate => Assert.Equal(0, rate));
+        Assert.Same(window, _log.Current);
+        Assert.Same(hot, _log.Hot);
+        Assert.Equal(0, notifications);
+
+        void AddSamplesAfterOneRequest(int firstSecond, int lastSecond)
+        {
+            for (var second = firstSecond; second <= lastSecond; second += 2)
+            {
+                _log.Add("node-1", TestStats.Of(100 + second, 0, (1, 1)), Start.AddSeconds(second));
+                _log.Advance(Start.AddSeconds(second), _ => true);
+            }
+        }
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Tests.Access;
+using DaprDynamo.ServiceDefaults.Requests;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 
@@ -43,6 +44,14 @@ public sealed class ForwardingTests : IAsyncLifetime
         var headers = await GetForwardedHeadersAsync(("X-Forwarded-For", "203.0.113.7"));
         var forwarded = new[] { "X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host" }.Select(name => headers[name].ToString());
         Assert.Equal(["127.0.0.1", "http", _portal!.Http.BaseAddress!.Authority], forwarded);
+    }
+
+    [Fact]
+    public async Task Node_gets_the_original_caller_and_the_ID_of_this_portal()
+    {
+        var headers = await GetForwardedHeadersAsync(("User-Agent", "shop/1.2"), (ForwardingPortal.HeaderName, "another"));
+        Assert.Equal("shop/1.2 at 127.0.0.1", headers[RequestCaller.HeaderName]);
+        Assert.Matches("^[0-9a-f]{32}$", headers[ForwardingPortal.HeaderName].ToString());
     }
 
     [Theory]
