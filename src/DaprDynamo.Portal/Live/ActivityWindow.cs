@@ -31,8 +31,8 @@ public sealed class ActivityWindow
         ? ActivityGauges.Sum(gauges)
         : null;
 
-    /// <summary>The activity of the last minute, merged into one step.</summary>
-    public ActivityStep LastMinute => MergeLatestSteps((int)(TimeSpan.FromMinutes(1) / ActivityLog.StepDuration));
+    /// <summary>The activity of the last minute, merged into one step. If steps are longer than a minute, it is the last step.</summary>
+    public ActivityStep LastMinute => MergeLatestSteps(Steps.Count(step => Steps[^1].At - step.At < TimeSpan.FromMinutes(1)));
 
     /// <summary>Merges the given number of most recent steps, including the incomplete one.</summary>
     public ActivityStep MergeLatestSteps(int steps)

@@ -65,7 +65,8 @@ public sealed class ErrorCountTests
         ]);
         using var ledger = new ErrorLedger();
 
-        await Poll.UntilAsync(async () => await ledger.SendAsync(portal.Address, HttpMethod.Get, "/v1/cart") == 429, ledger.DescribeReceived);
+        await Poll.UntilAsync(
+            async () => await ledger.SendAsync(portal.Address, HttpMethod.Get, "/v1/cart") == 429, ledger.DescribeReceived);
 
         await ledger.WaitUntilShownAsync(portal);
         Assert.Equal("429: 1", ErrorLedger.Describe(ErrorLedger.ShownBy(portal, NodeStep.PortalId)));

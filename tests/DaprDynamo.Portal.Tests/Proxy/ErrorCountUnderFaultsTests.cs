@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace DaprDynamo.Portal.Tests.Proxy;
 
-/// <summary>Kills, freezes and fills node processes under load, and compares the driver's errors with those that the portal shows.</summary>
+/// <summary>Kills, freezes and fills node processes under load, and compares the errors received with those shown.</summary>
 [Trait("Check", "Release")]
 public sealed class ErrorCountUnderFaultsTests(ITestOutputHelper output)
 {

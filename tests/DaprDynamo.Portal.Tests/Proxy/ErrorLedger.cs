@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,11 +20,8 @@ internal sealed class ErrorLedger : IDisposable
         portal.Host.Services.GetRequiredService<SnapshotPublisher>().Current.Activity;
 
     /// <summary>Returns the errors in a portal's charts, by status.</summary>
-    internal static IReadOnlyDictionary<int, long> ShownBy(TestPortal portal, string? sourceId = null)
-    {
-        var steps = ActivityOf(portal).Steps.SelectMany(step => step.Nodes).Where(source => sourceId is null || source.NodeId == sourceId);
-        return ActivityCounters.Sum([.. steps.Select(source => source.Counters)]).ErrorsByStatus;
-    }
+    internal static IReadOnlyDictionary<int, long> ShownBy(TestPortal portal, string? sourceId = null) =>
+        ErrorsIn(ActivityOf(portal), sourceId);
 
     /// <summary>Waits until a portal has the statistics of this many nodes, so that it counts all later requests.</summary>
     internal static Task WaitUntilPolledAsync(TestPortal portal, int nodeCount) => Poll.UntilAsync(
@@ -70,12 +68,18 @@ internal sealed class ErrorLedger : IDisposable
         var now = DateTimeOffset.UtcNow;
         return Poll.UntilAsync(
             () => log.Read(nodeId: null, DateTimeOffset.UtcNow).LatestNodeSamples.All(node => node.IsUnresponsive || node.ReportedAt > now)
-                && ReferenceEquals(log.Current, ActivityOf(portal))
+                && Matches(ErrorsIn(log.Current, sourceId: null))
                 && Matches(ShownBy(portal)),
             () => $"Received {DescribeReceived()}, but the portal shows {Describe(ShownBy(portal))}.");
 
         bool Matches(IReadOnlyDictionary<int, long> shown) =>
             shown.All(count => count.Value <= _errors.Count(error => error.Status == count.Key))
             && _errors.Count - shown.Values.Sum() <= maxMissing;
+    }
+
+    private static ImmutableSortedDictionary<int, long> ErrorsIn(ActivityWindow window, string? sourceId)
+    {
+        var steps = window.Steps.SelectMany(step => step.Nodes).Where(source => sourceId is null || source.NodeId == sourceId);
+        return ActivityCounters.Sum([.. steps.Select(source => source.Counters)]).ErrorsByStatus;
     }
 }

@@ -34,7 +34,8 @@ public sealed class RequestCountersTests
         Assert.DoesNotContain("cart/", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);
 
         watch.Dispose();
-        stats = await WaitForStatsAsync(http, stats => stats.Requests is { OpenWatches: 0 } && Describe(stats.Requests).Contains("watch: 1"));
+        stats = await WaitForStatsAsync(
+            http, stats => stats.Requests is { OpenWatches: 0 } && Describe(stats.Requests).Contains("watch: 1"));
         Assert.Empty(stats.Requests!.Operations["watch"].Latencies);
     }
 
@@ -50,7 +51,9 @@ public sealed class RequestCountersTests
         var stats = _counters.Read();
 
         Assert.Equal(["get: 1"], Describe(stats));
-        Assert.Equal([new("get", 401, 1, null), new("get", 503, 1, "portal-1"), new ErrorCountResponse("get", 504, 1, "portal-1")], stats.Errors);
+        Assert.Equal(
+            [new("get", 401, 1, null), new("get", 503, 1, "portal-1"), new ErrorCountResponse("get", 504, 1, "portal-1")],
+            stats.Errors);
         Assert.Equal(2, stats.Operations["get"].Latencies.Sum(bucket => bucket.Count));
     }
 
