@@ -1,7 +1,9 @@
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.InProcess;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -52,11 +54,7 @@ public sealed class ErrorCountTests
     [Fact]
     public async Task Failover_hides_an_error_and_the_rate_limit_counts_as_the_portal()
     {
-        await using var overloaded = await ScriptedNode.StartAsync(context =>
-        {
-            context.Response.StatusCode = 503;
-            return Task.CompletedTask;
-        });
+        await using var overloaded = await ScriptedNode.StartAsync(context => FailAsync(context, 503, ProblemTypes.Overloaded));
         await using var healthy = await ScriptedNode.StartAsync(context => Task.CompletedTask);
         await using var portal = await TestPortal.StartAsync(
         [
@@ -75,11 +73,7 @@ public sealed class ErrorCountTests
     [Fact]
     public async Task Failed_request_of_a_page_counts_as_an_error()
     {
-        await using var node = await ScriptedNode.StartAsync(context =>
-        {
-            context.Response.StatusCode = 507;
-            return Task.CompletedTask;
-        });
+        await using var node = await ScriptedNode.StartAsync(context => FailAsync(context, 507, ProblemTypes.StoreFull));
         await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={node.Address}"]);
 
         await Assert.ThrowsAnyAsync<DaprDynamoException>(
@@ -87,5 +81,13 @@ public sealed class ErrorCountTests
 
         await Poll.UntilAsync(() => ErrorLedger.ShownBy(portal).Count > 0, () => portal.Output(30));
         Assert.Equal("507: 1", ErrorLedger.Describe(ErrorLedger.ActivityOf(portal).PortalCounters.Operations["delete"].ErrorsByStatus));
+    }
+
+    private static Task FailAsync(HttpContext context, int status, string type)
+    {
+        context.Response.StatusCode = status;
+        context.Response.Headers.RetryAfter = "1";
+        var problem = new { type, title = "Error", status, detail = "The node failed.", traceId = context.TraceIdentifier };
+        return context.Response.WriteAsJsonAsync(problem, options: null, "application/problem+json");
     }
 }
