@@ -101,6 +101,21 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     }
 
     [Fact]
+    public async Task Slider_moves_the_page_to_the_past_and_back_even_during_playback()
+    {
+        await using var tab = await portal.OpenAsync("/");
+        var notice = tab.Page.Locator(".past-notice");
+        await tab.Field("Past time to show").PressAsync("ArrowLeft");
+        await Assertions.Expect(notice).ToContainTextAsync("The health in the header stays live.");
+        await tab.ExpectUrlAsync(@"/\?at=.+Z");
+        await tab.Button("Play from here").ClickAsync();
+        await tab.Field("Past time to show").PressAsync("End");
+        await Assertions.Expect(notice).ToHaveCountAsync(0);
+        await tab.ExpectUrlAsync("/");
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
     public async Task Request_animation_respects_reduced_motion()
     {
         await using var tab = await portal.OpenAsync("/");
