@@ -21,14 +21,15 @@ internal static class NodeFaults
     /// <param name="nodeIds">The nodes to explain; null for all.</param>
     internal static string Explain(ClusterSnapshot cluster, IReadOnlySet<string>? nodeIds = null)
     {
+        var availability = ReplicaAvailability.Of(cluster);
         var faults = (cluster.Members?.Members ?? []).Where(member => nodeIds?.Contains(member.NodeId) != false)
-            .GroupBy(member => Classify(member, cluster.Nodes.GetValueOrDefault(member.NodeId)), member => member.NodeId)
+            .GroupBy(member => Classify(member, cluster.Nodes.GetValueOrDefault(member.NodeId), availability), member => member.NodeId)
             .Where(group => group.Key != Fault.None)
             .OrderBy(group => group.Key);
         return string.Join(' ', faults.Select(group => Explain(group.Key, [.. group])));
     }
 
-    private static Fault Classify(MemberResponse member, NodeSnapshot? node) => member switch
+    private static Fault Classify(MemberResponse member, NodeSnapshot? node, ReplicaAvailability availability) => member switch
     {
         { State: MemberState.Left } => Fault.None,
         { IsRemoved: true } => Fault.Removed,
@@ -36,7 +37,7 @@ internal static class NodeFaults
         { Disk: MemberDisk.Full } => Fault.DiskFull,
         { Disk: MemberDisk.Stalled or MemberDisk.Failing } => Fault.DiskFaulty,
         _ when node?.Stats?.ConditionalWrites is { IncompletePartitions.Count: > 0 } => Fault.Incomplete,
-        _ => member.GetHealthProblemLabel() is null ? Fault.None : Fault.NotReady,
+        _ => availability.IsUnavailable(member.NodeId) ? Fault.NotReady : Fault.None,
     };
 
     private static string Explain(Fault fault, List<string> nodeIds)

@@ -21,11 +21,19 @@ public sealed class ReplicaAvailability
     public static ReplicaAvailability Of(ClusterSnapshot cluster)
     {
         ArgumentNullException.ThrowIfNull(cluster);
+        var members = cluster.Members?.Members ?? [];
+        var present = members.Where(member => member.IsPresent()).ToList();
+        var responsive = present.FindAll(member => member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)));
+
+        // A node also reports that it is not ready if too few members remain for any quorum. Its copies are intact then, and must not be
+        // shown as missing.
+        var smallestQuorum = Math.Min(present.Count, Math.Min(cluster.Ring?.ReadQuorum ?? 0, cluster.Ring?.WriteQuorum ?? 0));
+        var areIsolated = responsive.Count < smallestQuorum;
+        var available = responsive.Where(member =>
+            member.GetHealthProblemLabel() is null || (areIsolated && member.Disk == MemberDisk.Healthy));
 
         // A removed member stays in the preference lists until other nodes have copied its partitions.
-        var unavailable = (cluster.Members?.Members ?? []).Where(member => member.IsPresent()
-            ? !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)) || member.GetHealthProblemLabel() is not null
-            : member.IsRemoved);
+        var unavailable = present.Except(available).Concat(members.Where(member => member.IsRemoved));
         var incomplete = cluster.Nodes.SelectMany(
             node => node.Value.Stats?.ConditionalWrites?.IncompletePartitions ?? [], (node, partition) => (node.Key, partition));
         return new([.. unavailable.Select(member => member.NodeId)], [.. incomplete]);

@@ -28,7 +28,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
     public async Task Ring_shows_the_replicas_of_a_partition_selected_by_mouse_or_keyboard()
     {
         await using var tab = await portal.OpenAsync("/");
-        var ring = tab.Page.Locator(".ring svg");
+        var ring = tab.Page.Locator(".ring > svg");
         var readout = tab.Page.Locator(".readout");
         var box = (await ring.BoundingBoxAsync())!;
         var x = box.X + (box.Width / 2) + 40;

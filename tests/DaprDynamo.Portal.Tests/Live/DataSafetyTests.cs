@@ -55,6 +55,19 @@ public sealed class DataSafetyTests
         Evaluate(Lose(Confirmed, "node-2", "node-3")));
 
     [Fact]
+    public void Last_running_node_keeps_its_copies_although_it_is_not_ready()
+    {
+        var cluster = Lose(TestSnapshots.Of(3), "node-2", "node-3")
+            .With("node-1", member => member with { IsReady = false, Disk = MemberDisk.Healthy });
+        Assert.Equal(
+            new(
+                SafetyLevel.Critical,
+                "Do not stop any node: 16 partitions have one copy available",
+                "node-2 and node-3 are not responding. Restart or replace them."),
+            DataSafety.Of(cluster));
+    }
+
+    [Fact]
     public void Ring_change_overrides_safe_verdicts() => Assert.Equal(
         (SafetyLevel.Changing, "Do not stop any node: node-5 is joining"),
         Evaluate(Confirmed.With("node-5", member => member with { State = MemberState.Pending, Phase = ChangePhase.Copying })));
