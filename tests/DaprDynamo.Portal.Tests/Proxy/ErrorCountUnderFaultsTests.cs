@@ -42,7 +42,7 @@ public sealed class ErrorCountUnderFaultsTests(ITestOutputHelper output)
             second.Freeze();
             await WaitForIntervalAsync(portal, second, isOpen: true);
             second.Thaw();
-            await third.RestartAsync();
+            third.Start();
             await ErrorLedger.WaitUntilPolledAsync(portal, nodeCount: 3);
             await FillAsync(ledger, servers[0]);
         });
