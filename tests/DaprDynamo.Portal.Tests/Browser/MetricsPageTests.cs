@@ -75,6 +75,15 @@ public sealed class MetricsPageTests(PortalFixture portal)
         tab.AssertNoErrors();
     }
 
+    [Fact]
+    public async Task Hot_prefix_opens_its_keys()
+    {
+        await portal.CreateAsync($"metrics/{Guid.NewGuid():n}", 1);
+        await using var tab = await portal.OpenAsync("/charts");
+        await tab.ClickUntilUrlAsync(tab.Page.Locator(".who-and-what a[href^='keys?prefix=']").First, @"/keys\?prefix=.+");
+        tab.AssertNoErrors();
+    }
+
     /// <summary>
     /// Moves the pointer over a chart until the crosshair is shown, because the chart's script attaches shortly after the page loads.
     /// </summary>

@@ -122,7 +122,11 @@ public sealed class EventTimeline
         var isLateReport = !isFinished
             && member.State is not (MemberState.New or MemberState.Pending or MemberState.Leaving)
             && member.At - _lastChangeFinishedAt.GetValueOrDefault(member.NodeId) < LateRingChangeReportWindow;
-        if (isLateReport)
+
+        // A node that starts reports every member as ready, although nothing has changed for them.
+        var isRepeatedReady = member is { IsRemoved: false, State: MemberState.Ready, Phase: ChangePhase.None }
+            && _lastChangeFinishedAt.ContainsKey(member.NodeId) && !_ringChangesByNode.ContainsKey(member.NodeId);
+        if (isLateReport || isRepeatedReady)
         {
             return;
         }

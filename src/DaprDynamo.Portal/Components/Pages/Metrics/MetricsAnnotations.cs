@@ -29,6 +29,7 @@ internal static class MetricsAnnotations
     {
         // Every peer reports the same outage and the same recovery, so mark only the first report of each.
         var isSuspectByNode = new Dictionary<string, bool>(StringComparer.Ordinal);
+        var changingNodeIds = new HashSet<string>(StringComparer.Ordinal);
         foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At))
         {
             if (clusterEvent.Payload is HealthEvent health)
@@ -42,9 +43,20 @@ internal static class MetricsAnnotations
                         : new(health.At, Tone.Good, $"{health.NodeId} is reachable again.");
                 }
             }
-            else if (clusterEvent.Payload is MemberEvent member && ToneOf(member) is { } tone)
+            else if (clusterEvent.Payload is MemberEvent member)
             {
-                yield return new(member.At, tone, EventMessage.Format(clusterEvent)!);
+                // A node that starts reports every member as ready. That is an event only for a member whose change was in progress.
+                var isReady = member is { IsRemoved: false, State: MemberState.Ready, Phase: ChangePhase.None };
+                var wasChanging = changingNodeIds.Remove(member.NodeId);
+                if (!isReady)
+                {
+                    changingNodeIds.Add(member.NodeId);
+                }
+
+                if ((wasChanging || !isReady) && ToneOf(member) is { } tone)
+                {
+                    yield return new(member.At, tone, EventMessage.Format(clusterEvent)!);
+                }
             }
         }
     }

@@ -12,8 +12,6 @@ public sealed class MetricsCharts
     /// <param name="errors">The errors in the range. Each of their statuses and sources gets a series.</param>
     internal MetricsCharts(List<ActivityStep> steps, IReadOnlyList<string> operations, ErrorTotals errors)
     {
-        // The portal reports only its errors. Without this filter, a step in which no node reported would show as zero and not as a gap.
-        var nodeSteps = steps.ConvertAll(step => step with { Nodes = [.. step.Nodes.Where(node => !node.IsPortal)] });
         var latencies = steps.ConvertAll(step => step.Latencies);
         Requests = [.. operations.Select(operation => CreateRequestLine(steps, operation))];
         Latencies =
@@ -44,10 +42,10 @@ public sealed class MetricsCharts
         HasNoReplicationActivity = new[] { Siblings, ReroutedRequests, Repairs, Hints }.All(lines => lines.All(line => line.IsEmptyOrZero));
 
         ChartLine CreateRateLine(string name, Func<ActivityCounters, long> count) =>
-            new(name, nodeSteps.ConvertAll(step => step.PerSecond(count)));
+            new(name, steps.ConvertAll(step => step.PerSecond(count)));
 
         ChartLine CreateGaugeLine(string name, Func<ActivityGauges, long> gauge) =>
-            new(name, nodeSteps.ConvertAll(step => step.SumGauge(gauge)));
+            new(name, steps.ConvertAll(step => step.SumGauge(gauge)));
     }
 
     /// <summary>Requests per second, by operation.</summary>

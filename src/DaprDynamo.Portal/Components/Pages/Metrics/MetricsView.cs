@@ -32,6 +32,7 @@ public sealed class MetricsView
         Errors = ErrorTotals.Of(Total);
         Charts = new MetricsCharts(steps, query.Operation is null ? Operations : [query.Operation], Errors);
         Nodes = [.. window.LatestNodeSamples.OrderBy(node => node.NodeId, NodePalette.NaturalOrder)];
+        PortalCounters = window.PortalCounters;
         OldNodeIds = [.. Nodes.Where(node => !node.CountsAllRequests).Select(node => node.NodeId)];
         Gauges = query.Range.EndsNow ? window.Gauges : FindLastGauges(steps);
         UnknownIntervals = [.. window.UnknownIntervals.Where(interval => interval.To > Times.Start && interval.From < To)];
@@ -68,6 +69,9 @@ public sealed class MetricsView
     /// <summary>The latest statistics of each node.</summary>
     public IReadOnlyList<NodeActivity> Nodes { get; }
 
+    /// <summary>The errors that the portal itself has returned since it started.</summary>
+    public ActivityCounters PortalCounters { get; }
+
     /// <summary>The IDs of the nodes whose release reports only the four verbs, and no statuses, rejections or watches.</summary>
     public IReadOnlyList<string> OldNodeIds { get; }
 
@@ -94,7 +98,7 @@ public sealed class MetricsView
         steps is [var first, var second, ..] ? second.At - first.At : ActivityLog.StepDuration;
 
     private static ActivityGauges? FindLastGauges(List<ActivityStep> steps) =>
-        steps.FindLast(step => step.Nodes.Any(node => !node.IsPortal)) is { } last
+        steps.FindLast(step => step.ReportingNodeCount > 0) is { } last
             ? ActivityGauges.Sum([.. last.Nodes.Select(node => node.Gauges)])
             : null;
 

@@ -28,11 +28,18 @@ public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory 
     {
         var (from, to) = query.Range.GetBounds(end, history.Retention.Duration);
         var window = await history.ReadActivityAsync(query.NodeId, from, to, CancellationToken.None);
+        if (window.Steps is [var onlyStep])
+        {
+            // Also read the step before. A line needs two points, and the duration of a single step is not known.
+            from = onlyStep.At - ActivityLog.StepDuration;
+            window = await history.ReadActivityAsync(query.NodeId, from, to, CancellationToken.None);
+        }
+
         var steps = TrimEmptyStart(window.Steps);
         if (steps.Count < window.Steps.Count / 2 && MetricsView.StepDurationOf(window.Steps) > ActivityLog.StepDuration)
         {
             // Most of the range is empty. Read only the rest, because a shorter range has finer steps.
-            var firstDataAt = steps.Find(step => step.Nodes.Count > 0)?.At ?? from;
+            var firstDataAt = steps.Find(step => step.HasData)?.At ?? from;
             var latestStart = to - (ActivityLog.StepDuration * MinChartSteps);
             from = firstDataAt < latestStart ? firstDataAt : latestStart;
             window = await history.ReadActivityAsync(query.NodeId, from, to, CancellationToken.None);
@@ -40,7 +47,11 @@ public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory 
         }
 
         var events = await history.ReadEventsAsync(from, to, CancellationToken.None);
-        var trimmed = new ActivityWindow(steps, window.LatestNodeSamples) { UnknownIntervals = window.UnknownIntervals };
+        var trimmed = new ActivityWindow(steps, window.LatestNodeSamples)
+        {
+            UnknownIntervals = window.UnknownIntervals,
+            PortalCounters = query.NodeId is null ? snapshot.Activity.PortalCounters : ActivityCounters.None,
+        };
         return new MetricsView(query, trimmed, events, to)
         {
             DistinctKeys = query is { NodeId: null, Range.EndsNow: true } && snapshot.Metrics.Keys is [.., var keys] ? keys : null,
@@ -49,7 +60,7 @@ public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory 
 
     private static List<ActivityStep> TrimEmptyStart(IReadOnlyList<ActivityStep> steps)
     {
-        var emptySteps = steps.TakeWhile(step => step.Nodes.Count == 0).Count();
+        var emptySteps = steps.TakeWhile(step => !step.HasData).Count();
         return [.. steps.Skip(Math.Min(emptySteps, steps.Count - MinChartSteps))];
     }
 }

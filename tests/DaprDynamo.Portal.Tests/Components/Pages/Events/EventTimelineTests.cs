@@ -89,6 +89,14 @@ public sealed class EventTimelineTests
     }
 
     [Fact]
+    public void Restarted_node_that_reports_a_ready_member_again_adds_no_event()
+    {
+        AddEvent("node-1", Member("node-2", MemberState.Ready, ChangePhase.None, 0));
+        AddEvent("node-5", Member("node-2", MemberState.Ready, ChangePhase.None, 600));
+        Assert.Equal(Start, Assert.Single(EventTimeline.Of(_events)).UpdatedAt);
+    }
+
+    [Fact]
     public void Hint_backlogs_that_are_hours_apart_are_separate_events()
     {
         foreach (var (minute, pending) in new[] { (0, 30), (1, 0), (300, 2), (301, 0) })

@@ -1,5 +1,6 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Metrics;
+using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.Extensions.DependencyInjection;
@@ -65,6 +66,21 @@ public sealed class MetricsUpdateTests : PortalTestContext
         var view = await Views.GetAsync(new(new(MetricsSpan.Custom, Start.AddSeconds(20), Start.AddSeconds(60))));
         Assert.Equal((Start.AddSeconds(20), Start.AddSeconds(60), 40), (view.Times.Start, view.To, view.Counters.Requests));
         Assert.Empty((await Views.GetAsync(new(new(MetricsSpan.Custom, Start.AddDays(-3), Start.AddDays(-2))))).Total.Nodes);
+    }
+
+    [Fact]
+    public async Task Day_range_counts_the_requests_of_20_hours_ago_exactly()
+    {
+        RunNode(seconds: 100, requestsPerSecond: 3);
+        _time.Advance(TimeSpan.FromSeconds(10));
+        await Services.GetRequiredService<PortalHistory>().SaveAsync(Publisher.Current);
+        _time.Advance(TimeSpan.FromHours(20));
+        Assert.Equal(300, (await Views.GetAsync(new(new(MetricsSpan.Day)))).Counters.Requests);
+        Assert.False((await Views.GetAsync(new(new(MetricsSpan.SixHours)))).Total.HasData);
+
+        // The range is shorter than a stored step, so the totals must state the longer time that they cover.
+        var zoomed = await Views.GetAsync(new(new(MetricsSpan.Custom, Start.AddSeconds(61), Start.AddSeconds(62))));
+        Assert.True(zoomed.Times.Count > 1 && zoomed.To >= Start.AddSeconds(62));
     }
 
     [Fact]

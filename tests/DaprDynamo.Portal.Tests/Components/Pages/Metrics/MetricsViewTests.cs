@@ -78,6 +78,7 @@ public sealed class MetricsViewTests : PortalTestContext
             new HealthEvent("node-3", false) { At = Start.AddSeconds(3) },
             new HealthEvent("node-3", false) { At = Start.AddSeconds(4) },
             new MemberEvent("node-4", MemberState.Left, ChangePhase.None, false) { At = Start.AddSeconds(5) },
+            new MemberEvent("node-2", MemberState.Ready, ChangePhase.None, false) { At = Start.AddSeconds(6) },
         ];
         var events = reports.Select((report, index) => new ClusterEvent(index, "node-1", report));
         Assert.Equal(
