@@ -64,10 +64,14 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
 
     private static bool RendersSameAs(StatsResponse? one, StatsResponse? other) => one is null || other is null
         ? one == other
-        : one.Version == other.Version && one.Store == other.Store
+        : one.Version == other.Version && WithSizeInWholeMiB(one.Store) == WithSizeInWholeMiB(other.Store)
             && HaveSameContent(one.ConditionalWrites, other.ConditionalWrites)
             && one.Hints.Pending.Count == other.Hints.Pending.Count
             && one.Hints.Pending.All(hint => other.Hints.Pending.TryGetValue(hint.Key, out var pending) && pending == hint.Value);
+
+    // Ignores small changes of a store's size. The disk probe of an idle node adds a page to SQLite's log every few seconds.
+    private static StoreStatsResponse WithSizeInWholeMiB(StoreStatsResponse store) =>
+        store with { SizeBytes = store.SizeBytes / (1024 * 1024) };
 
     private static bool HaveSameContent(ConditionalWriteStatusResponse? one, ConditionalWriteStatusResponse? other) =>
         one is null || other is null

@@ -128,6 +128,18 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal(renderCounts.Item2, list.RenderCount);
     }
 
+    [Theory]
+    [InlineData(8 * 1024, true)]
+    [InlineData(2 * 1024 * 1024, false)]
+    public void Growth_of_an_idle_store_by_a_disk_probe_causes_no_render(long sizeBytes, bool rendersSame)
+    {
+        var stats = TestStats.Of(100);
+        var node = Cluster.Current.Nodes["node-1"] with { Stats = stats };
+
+        Assert.Equal(
+            rendersSame, node.RendersSameAs(node with { Stats = stats with { Store = stats.Store with { SizeBytes = sizeBytes } } }));
+    }
+
     [Fact]
     public async Task Smoothing_does_not_hide_the_approach_to_a_limit()
     {
