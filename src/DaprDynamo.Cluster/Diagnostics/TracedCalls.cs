@@ -50,7 +50,22 @@ public sealed class TracedCalls
         }
     }
 
-    internal OperationTrace.InFlightCall? Begin(string nodeId, CallKind kind, string? fallbackForId, bool isHedge)
+    /// <summary>How long a linearizable operation waited behind earlier operations on its key; null if it did not wait.</summary>
+    public TimeSpan? QueuedFor { get; private set; }
+
+    /// <summary>The number of other operations that shared this operation's Paxos rounds.</summary>
+    public int BatchedWith { get; private set; }
+
+    /// <summary>Records that a linearizable operation has left its key's queue, and that its Paxos rounds begin.</summary>
+    /// <param name="hasWaited">Whether earlier operations on the key had to finish first.</param>
+    /// <param name="batchedWith">See <see cref="BatchedWith"/>.</param>
+    internal void NoteDequeued(bool hasWaited, int batchedWith)
+    {
+        QueuedFor = hasWaited ? _time.GetElapsedTime(_startedAt) : null;
+        BatchedWith = batchedWith;
+    }
+
+    internal OperationTrace.InFlightCall? Begin(string nodeId, CallKind kind, string? fallbackForId, bool isHedge, PaxosPhase? phase = null)
     {
         if (!IsRecording)
         {
@@ -59,7 +74,7 @@ public sealed class TracedCalls
 
         lock (_lock)
         {
-            _calls.Add(new TracedCall(nodeId, kind, fallbackForId, isHedge, _time.GetElapsedTime(_startedAt)));
+            _calls.Add(new TracedCall(nodeId, kind, fallbackForId, isHedge, _time.GetElapsedTime(_startedAt)) { Phase = phase });
             _inFlightCallCount++;
             return new OperationTrace.InFlightCall(this, _calls.Count - 1);
         }
@@ -92,6 +107,9 @@ public sealed class TracedCalls
 /// <param name="Start">When the call began, relative to the start of the operation.</param>
 public sealed record TracedCall(string NodeId, CallKind Kind, string? FallbackForId, bool IsHedge, TimeSpan Start)
 {
+    /// <summary>The Paxos phase; null for a call outside Paxos.</summary>
+    public PaxosPhase? Phase { get; init; }
+
     /// <summary>The duration of the call; null while it is in flight.</summary>
     public TimeSpan? Duration { get; init; }
 
@@ -125,4 +143,23 @@ public enum CallKind
 
     /// <summary>Forwards the whole operation to the member, which coordinates it.</summary>
     Coordinate,
+}
+
+/// <summary>The Paxos round to which a call belongs.</summary>
+public enum PaxosPhase
+{
+    /// <summary>Reads the acceptors' state, without a ballot.</summary>
+    Read,
+
+    /// <summary>Asks the acceptors to promise a ballot (phase 1).</summary>
+    Prepare,
+
+    /// <summary>Proposes the new record (phase 2).</summary>
+    Accept,
+
+    /// <summary>Makes the replicas store the chosen record.</summary>
+    Commit,
+
+    /// <summary>Stores the result of a linearizable read on the replicas that lack it.</summary>
+    WriteBack,
 }

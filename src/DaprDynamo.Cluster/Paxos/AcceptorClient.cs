@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -22,19 +23,19 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     /// <param name="allocateEpoch">Allocates an actor epoch (the number that keeps this node's write IDs unique) if this node's Paxos state
     /// for the key has none.</param>
     internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
-        StartRound(context, CallKind.Read, isVote: request.Ballot != Ballot.None, nodeId => nodeId == node.SelfId
+        StartRound(context, request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare, nodeId => nodeId == node.SelfId
             ? acceptor.PrepareAsync(request, allocateEpoch)
             : replicas.RequestAsync(context.View, nodeId, request, context.Deadline, CancellationToken.None));
 
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
-        StartRound(context, CallKind.Write, isVote: true, nodeId => nodeId == node.SelfId
+        StartRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
             ? acceptor.AcceptAsync(request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
             : SendAsync(context, nodeId, request));
 
     /// <summary>Starts to commit a chosen proposal.</summary>
     internal AcceptorRound Commit(RoundContext context, Proposal proposal) =>
-        StartRound(context, CallKind.Write, isVote: false, nodeId => nodeId == node.SelfId
+        StartRound(context, PaxosPhase.Commit, nodeId => nodeId == node.SelfId
             ? acceptor.CommitAsync(new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
             : SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default)));
 
@@ -47,7 +48,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         // Build the acceptor response to report for each replica that stores the written-back record. Mark it as granted and complete, so
         // that the replica counts towards the majority even if it has not copied the rest of the partition yet.
         var merged = new AcceptorResponse(IsGranted: true, Ballot.None) { Versions = versions, HasCompletePartitionCopy = true };
-        return StartRound(context, CallKind.Repair, isVote: false, MergeAsync);
+        return StartRound(context, PaxosPhase.WriteBack, MergeAsync);
 
         async Task<PeerResponse> MergeAsync(string nodeId)
         {
@@ -65,16 +66,34 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     private Task<PeerResponse> SendAsync(RoundContext context, string nodeId, ExpiringRequest request) =>
         replicas.SendExpiringRequestAsync(context.View, nodeId, request, context.StartedAt, context.Deadline, CancellationToken.None);
 
-    private AcceptorRound StartRound(RoundContext context, CallKind kind, bool isVote, Func<string, Task<PeerResponse>> send)
+    private AcceptorRound StartRound(RoundContext context, PaxosPhase phase, Func<string, Task<PeerResponse>> send)
     {
-        var round = new AcceptorRound(node, detector, context.View, context.Key, isVote);
-        round.SendToAll(nodeId =>
-        {
-            var call = context.Trace?.BeginCall(nodeId, kind);
-            var response = send(nodeId);
-            return call?.AwaitAndRecordAsync(response) ?? response;
-        });
+        var round = new AcceptorRound(node, detector, context.View, context.Key, isVote: phase is PaxosPhase.Prepare or PaxosPhase.Accept);
+        round.SendToAll(nodeId => context.Traces.IsEmpty ? send(nodeId) : SendAndTraceAsync(context.Traces, phase, nodeId, send));
         return round;
+    }
+
+    /// <summary>Sends one request, and records it as a call in the trace of every operation that depends on it.</summary>
+    private static async Task<PeerResponse> SendAndTraceAsync(
+        ImmutableArray<TracedCalls> traces, PaxosPhase phase, string nodeId, Func<string, Task<PeerResponse>> send)
+    {
+        var kind = phase switch
+        {
+            PaxosPhase.Read or PaxosPhase.Prepare => CallKind.Read,
+            PaxosPhase.WriteBack => CallKind.Repair,
+            _ => CallKind.Write,
+        };
+        var calls = traces.Select(trace => trace.Begin(nodeId, kind, fallbackForId: null, isHedge: false, phase)!).ToList();
+        try
+        {
+            var response = await send(nodeId);
+            calls.ForEach(call => call.Response = response);
+            return response;
+        }
+        finally
+        {
+            calls.ForEach(static call => call.Dispose());
+        }
     }
 }
 
@@ -83,5 +102,5 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
 /// <param name="Key">The key.</param>
 /// <param name="StartedAt">A timestamp from before the attempt read anything; see <see cref="ClockEcho"/>.</param>
 /// <param name="Deadline">When to stop waiting.</param>
-/// <param name="Trace">The trace of the batch's first operation; null for none.</param>
-internal sealed record RoundContext(ClusterView View, Key Key, long StartedAt, Deadline Deadline, OperationTrace? Trace);
+/// <param name="Traces">The traces of those operations of the batch whose calls are recorded.</param>
+internal sealed record RoundContext(ClusterView View, Key Key, long StartedAt, Deadline Deadline, ImmutableArray<TracedCalls> Traces);

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
@@ -52,7 +54,7 @@ internal sealed class BatchExecution(
             }
 
             var requestIds = batch.SelectMany(static queued => queued.Write?.IdempotencyIdentity.ReceiptLookupIds ?? []).Distinct();
-            await session.BeginAttemptAsync([.. requestIds], deadline, batch[0].Operation.Trace);
+            await session.BeginAttemptAsync([.. requestIds], deadline, RecordingTraces());
             var isDone = await AttemptAsync();
             if (isDone)
             {
@@ -68,6 +70,20 @@ internal sealed class BatchExecution(
         }
 
         batch.ForEach(queued => queued.Fail(OperationStatus.QuorumNotReached, node.SelfId));
+    }
+
+    private ImmutableArray<TracedCalls> RecordingTraces()
+    {
+        ImmutableArray<TracedCalls> traces = [];
+        foreach (var queued in batch)
+        {
+            if (queued.Operation.Trace?.Calls is { IsRecording: true } calls)
+            {
+                traces = traces.Add(calls);
+            }
+        }
+
+        return traces;
     }
 
     /// <summary>Makes one attempt to answer the batch, from a majority read or through a Paxos proposal.</summary>

@@ -30,7 +30,7 @@ internal sealed class PaxosSession(
     internal ProposerState State => state;
 
     /// <summary>The key, ring view, start time and deadline that all Paxos rounds of the current attempt use.</summary>
-    internal RoundContext Context { get; private set; } = new(view, key, StartedAt: 0, Deadline.Never, Trace: null);
+    internal RoundContext Context { get; private set; } = new(view, key, StartedAt: 0, Deadline.Never, Traces: []);
 
     internal KnownReceipts Receipts { get; } = new();
 
@@ -65,9 +65,9 @@ internal sealed class PaxosSession(
     /// Starts a new Paxos attempt by rereading this node's record of the key. Data that an earlier attempt read from other replicas is
     /// discarded, because replicas reject proposals that are based on data that was read too long ago.
     /// </summary>
-    internal async Task BeginAttemptAsync(ImmutableArray<ulong> requestIds, Deadline deadline, OperationTrace? trace)
+    internal async Task BeginAttemptAsync(ImmutableArray<ulong> requestIds, Deadline deadline, ImmutableArray<TracedCalls> traces)
     {
-        Context = new(view, key, node.Time.GetTimestamp(), deadline, trace);
+        Context = new(view, key, node.Time.GetTimestamp(), deadline, traces);
         Receipts.RequestIdsToLookUp = requestIds;
         HasReadFromMajority = false;
         var stored = await records.ReadAsync(key, CancellationToken.None);

@@ -130,8 +130,15 @@ internal sealed class Proposer(
 
     private async Task ProcessAsync(ProposalQueue queue)
     {
+        var followsAnotherBatch = false;
         for (var batch = queue.DequeueBatch(); batch.Count > 0; batch = queue.DequeueBatch())
         {
+            foreach (var queued in batch)
+            {
+                queued.Operation.Trace?.Calls.NoteDequeued(followsAnotherBatch, batchedWith: batch.Count - 1);
+            }
+
+            followsAnotherBatch = true;
             try
             {
                 using var lease = ringEpochs.AcquireViewLease();
