@@ -85,6 +85,7 @@ public static class NodeHost
 
         var app = builder.Build();
         app.UseServiceDefaults();
+        app.Use(app.Services.GetRequiredService<HttpRequestRecorder>().BeginAsync);
         app.UseMiddleware<RequestTallyMiddleware>();
         app.UseProblemDetails();
         app.UseSidecarPolicy();
@@ -147,10 +148,12 @@ public static class NodeHost
         services.AddSingleton<RequestTally>();
         services.AddHostedService<ActivitySummary>();
         services.AddSingleton<AuditEvents>();
-        services.AddSingleton(new EventBuffer(EventBufferCapacity));
+        services.AddSingleton(new EventViews(EventBufferCapacity));
         services.AddSingleton<RequestRecorder>();
         services.AddHostedService(provider => provider.GetRequiredService<RequestRecorder>());
         services.AddSingleton<IOperationObserver>(provider => provider.GetRequiredService<RequestRecorder>());
+        services.AddSingleton<HttpRequestRecorder>();
+        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<HttpRequestRecorder>());
         services.AddHostedService<ClusterEventMonitor>();
         services.AddSingleton<TelemetryEndpoints>();
         services.AddSingleton<CausalContextCodec>();

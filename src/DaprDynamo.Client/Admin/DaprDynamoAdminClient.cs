@@ -137,17 +137,30 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// <param name="after">The <see cref="TelemetryResponse.Next"/> of the previous response; 0 for the first request.</param>
     /// <param name="wait">How long the node may wait for an event if it has no new events yet.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    public async Task<TelemetryResponse> ReadEventsAsync(
-        NodeAddress node, long after, TimeSpan wait, CancellationToken cancellationToken = default)
+    public Task<TelemetryResponse> ReadEventsAsync(
+        NodeAddress node, long after, TimeSpan wait, CancellationToken cancellationToken = default) =>
+        PollEventsAsync(node, after, wait, extraQuery: "", cancellationToken);
+
+    /// <summary>
+    /// Like <see cref="ReadEventsAsync"/>, but a request event describes a whole HTTP request, such as a listing, a batch or a rejected
+    /// request. Nodes before 0.3.0 return one event per key operation instead. The two methods have separate sequence numbers.
+    /// </summary>
+    /// <inheritdoc cref="ReadEventsAsync" path="/param"/>
+    public Task<TelemetryResponse> ReadEventsByRequestAsync(
+        NodeAddress node, long after, TimeSpan wait, CancellationToken cancellationToken = default) =>
+        PollEventsAsync(node, after, wait, "&requests=true", cancellationToken);
+
+    /// <inheritdoc/>
+    public void Dispose() => _http.Dispose();
+
+    private async Task<TelemetryResponse> PollEventsAsync(
+        NodeAddress node, long after, TimeSpan wait, string extraQuery, CancellationToken cancellationToken)
     {
-        var path = string.Create(CultureInfo.InvariantCulture, $"/telemetry/events?after={after}&wait={wait.TotalSeconds}");
+        var path = string.Create(CultureInfo.InvariantCulture, $"/telemetry/events?after={after}&wait={wait.TotalSeconds}{extraQuery}");
         var response = await SendAsync<TelemetryResponse>(node, HttpMethod.Get, path, wait + LongPollTimeoutMargin, cancellationToken)
             .ConfigureAwait(false);
         return response with { Events = [.. response.Events.Where(received => received is not UnknownEvent)] };
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
 
     private Task<T> GetAsync<T>(NodeAddress node, string pathAndQuery, CancellationToken cancellationToken) =>
         SendAsync<T>(node, HttpMethod.Get, pathAndQuery, _timeout, cancellationToken);

@@ -25,8 +25,8 @@ public interface IClusterHubClient
     Task RingChanged(RingMessage message);
 
     /// <summary>
-    /// Sent to the group <c>traces</c> at most four times per second. The message contains the requests that were traced since the previous
-    /// message.
+    /// Sent to the group <c>traces</c> at most four times per second. The message contains the key operations that were traced since the
+    /// previous message. A batch has an entry per key, and other requests without a key operation have none.
     /// </summary>
     /// <param name="messages">The most recent requests, oldest first.</param>
     /// <param name="missed">The number of requests that were omitted because the message was full or the client was too slow.</param>

@@ -34,7 +34,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     public string? TraceId { get; init; }
 
     /// <summary>
-    /// <c>get</c>, <c>create</c>, <c>put</c> or <c>delete</c>. In the view <c>requests</c>, a request that does not address a single key
+    /// <c>get</c>, <c>create</c>, <c>put</c> or <c>delete</c>. With <c>requests=true</c>, a request that does not address a single key
     /// has the name of its operation here.
     /// </summary>
     public required string Verb { get; init; }
@@ -104,7 +104,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
 
     /// <summary>
     /// The name of the operation, such as <c>conditionalWrite</c>, <c>list</c> or <c>batch</c>. Future releases may add names. Null
-    /// outside the view <c>requests</c>, and in the report of a forwarded operation.
+    /// without <c>requests=true</c>, and in the report of a forwarded operation.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Operation { get; init; }
@@ -115,6 +115,13 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? HttpStatus { get; init; }
+
+    /// <summary>
+    /// The duration of the whole HTTP request in milliseconds, including the transfer of its bodies; null unless it is much longer than
+    /// <c>durationMs</c>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? HttpDurationMs { get; init; }
 
     /// <summary>The explanation in the error response that the client received, possibly truncated; null if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -138,6 +145,10 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// <summary>The number of the request's key operations that <c>rows</c> omits.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int OmittedRows { get; init; }
+
+    /// <summary>The number of a batch's operations that were invalid. They were not executed, so they have no rows.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int InvalidOperations { get; init; }
 
     /// <summary>
     /// How long a linearizable operation waited behind earlier operations on its key, in milliseconds; null if it did not wait.

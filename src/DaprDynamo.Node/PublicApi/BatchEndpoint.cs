@@ -58,6 +58,7 @@ internal sealed class BatchEndpoint(
         List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
         operations.ForEach(log.RecordKeyUse);
+        RequestOperations.Current?.InvalidCount = parts.Count - operations.Count;
         var deadline = Deadline.After(_timeout, time);
 
         using var permit = TryAcquireConcurrencyPermits(operations.Count);

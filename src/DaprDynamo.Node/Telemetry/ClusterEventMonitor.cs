@@ -10,7 +10,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// Emits telemetry events for changes in membership, peer health, transfers and hints by polling the node's state twice a second. A change
 /// that is reverted between two polls produces no event; it would be too brief to display.
 /// </summary>
-internal sealed class ClusterEventMonitor(RunningNode running, EventBuffer events, TimeProvider time, ILogger<ClusterEventMonitor> logger)
+internal sealed class ClusterEventMonitor(RunningNode running, EventViews events, TimeProvider time, ILogger<ClusterEventMonitor> logger)
     : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -53,7 +53,8 @@ internal sealed class ClusterEventMonitor(RunningNode running, EventBuffer event
         {
             var previous = _members.GetValueOrDefault(member.NodeId);
             if (previous is null
-                || (previous.State, previous.RingChangePhase, previous.IsRemoved) != (member.State, member.RingChangePhase, member.IsRemoved))
+                || (previous.State, previous.RingChangePhase, previous.IsRemoved)
+                    != (member.State, member.RingChangePhase, member.IsRemoved))
             {
                 var state = MemberStateMapper.Of(member.State);
                 var phase = MemberStateMapper.Of(member.RingChangePhase);

@@ -5,7 +5,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// <summary>
 /// A bounded buffer of the node's latest telemetry events, which readers long-poll by sequence number. When the buffer is full, it evicts
 /// the oldest event of an ordinary (neither failed nor slow) request. Events of failed or slow requests and cluster events are evicted only
-/// if they fill more than half of the buffer.
+/// if they fill more than half of the buffer. The rows of an event count towards the capacity.
 /// </summary>
 internal sealed class EventBuffer(int capacity)
 {
@@ -13,6 +13,8 @@ internal sealed class EventBuffer(int capacity)
     private readonly Queue<TelemetryEvent> _ordinaryRequestEvents = new();
     private readonly Queue<TelemetryEvent> _highPriorityEvents = new();
     private long _lastSequence;
+    private int _ordinaryWeight;
+    private int _highPriorityWeight;
 
     // Completes when the next event arrives. It is allocated only while a reader waits, because most events arrive when no reader does.
     private TaskCompletionSource? _nextEventArrived;
@@ -23,12 +25,10 @@ internal sealed class EventBuffer(int capacity)
         lock (_lock)
         {
             _lastSequence++;
-            var queue = IsFastSuccessfulRequest(telemetryEvent) ? _ordinaryRequestEvents : _highPriorityEvents;
-            queue.Enqueue(telemetryEvent with { Sequence = _lastSequence });
-            if (_ordinaryRequestEvents.Count + _highPriorityEvents.Count > capacity)
+            Enqueue(telemetryEvent with { Sequence = _lastSequence });
+            while (_ordinaryWeight + _highPriorityWeight > capacity)
             {
-                var evictFrom = _highPriorityEvents.Count > capacity / 2 ? _highPriorityEvents : _ordinaryRequestEvents;
-                evictFrom.Dequeue();
+                EvictOne();
             }
 
             arrived = _nextEventArrived;
@@ -84,5 +84,35 @@ internal sealed class EventBuffer(int capacity)
     }
 
     private static bool IsFastSuccessfulRequest(TelemetryEvent telemetryEvent) =>
-        telemetryEvent is RequestEvent { IsFailure: false } request && request.DurationMs < RequestRecorder.SlowThreshold.TotalMilliseconds;
+        telemetryEvent is RequestEvent { IsFailure: false, HttpStatus: not >= StatusCodes.Status500InternalServerError } request
+        && (request.IsLongLived || request.DurationMs < RequestRecorder.SlowThreshold.TotalMilliseconds)
+        && request.Rows?.Any(static row => row.IsFailure) != true;
+
+    private static int WeightOf(TelemetryEvent telemetryEvent) => 1 + ((telemetryEvent as RequestEvent)?.Rows?.Count ?? 0);
+
+    private void Enqueue(TelemetryEvent telemetryEvent)
+    {
+        if (IsFastSuccessfulRequest(telemetryEvent))
+        {
+            _ordinaryRequestEvents.Enqueue(telemetryEvent);
+            _ordinaryWeight += WeightOf(telemetryEvent);
+        }
+        else
+        {
+            _highPriorityEvents.Enqueue(telemetryEvent);
+            _highPriorityWeight += WeightOf(telemetryEvent);
+        }
+    }
+
+    private void EvictOne()
+    {
+        if (_highPriorityWeight > capacity / 2)
+        {
+            _highPriorityWeight -= WeightOf(_highPriorityEvents.Dequeue());
+        }
+        else
+        {
+            _ordinaryWeight -= WeightOf(_ordinaryRequestEvents.Dequeue());
+        }
+    }
 }

@@ -14,7 +14,7 @@ internal sealed class RejectedRequestRecorder(
     NodeOptions options,
     OperationMetrics metrics,
     RequestRecorder recorder,
-    EventBuffer events,
+    EventViews events,
     TimeProvider time,
     ILogger<RejectedRequestRecorder> logger) : BackgroundService
 {
@@ -46,7 +46,7 @@ internal sealed class RejectedRequestRecorder(
 
         _alerts.Warn(OverloadAlertKey,
             "The node is overloaded and is rejecting excess requests with 503. These requests count as failures in /admin/stats.");
-        events.Add(new RequestEvent
+        var rejected = new RequestEvent
         {
             At = time.GetUtcNow(),
             TraceId = Activity.Current?.TraceId.ToHexString(),
@@ -63,7 +63,12 @@ internal sealed class RejectedRequestRecorder(
             Siblings = 0,
             Calls = [],
             HasCallsNoted = false,
-        });
+        };
+        events.Operations.Add(rejected);
+        if (rejected.Key.Length > 0)
+        {
+            RequestOperations.GetOrAttach()?.Add(new RecordedOperation(rejected, Calls: null));
+        }
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
@@ -40,20 +41,34 @@ internal static class RequestEventFactory
     internal static RequestEvent WithReplicaCalls(this RequestEvent request, TracedCalls calls)
     {
         var current = calls.Current;
-        return request with { Calls = [.. current.Select(Of)], QuorumMs = TimeToQuorumMs(current, request.Needed) };
+        return request with
+        {
+            Calls = [.. current.Select(Of)],
+            QuorumMs = TimeToQuorumMs(QuorumCallsOf(current, request.DurationMs), request.Needed),
+            QueuedMs = calls.QueuedFor?.TotalMilliseconds,
+            BatchedWith = calls.BatchedWith,
+        };
+    }
+
+    /// <summary>Returns the calls whose responses count towards the quorum that the client waited for.</summary>
+    private static List<TracedCall> QuorumCallsOf(IReadOnlyList<TracedCall> calls, double durationMs)
+    {
+        // Every Paxos round has its own quorum. Use the last round that started before the response. A round calls each member once.
+        var beforeResponse = calls.Where(call => call.Start.TotalMilliseconds <= durationMs).ToList();
+        if (beforeResponse is [.., { Phase: { } phase }])
+        {
+            return [.. Enumerable.Reverse(beforeResponse).TakeWhile(call => call.Phase == phase).DistinctBy(call => call.NodeId)];
+        }
+
+        // Select only the calls that store the write, on a replica or as a hint. A write may first read the versions that it replaces, but
+        // those calls do not count towards its quorum.
+        var writes = calls.Where(call => call.Kind is CallKind.Write or CallKind.Hint).ToList();
+        return writes.Count > 0 ? writes : [.. calls.Where(call => call.Kind == CallKind.Read)];
     }
 
     /// <summary>Returns the milliseconds from the operation's start until its quorum was reached; null if it was not reached.</summary>
-    private static double? TimeToQuorumMs(IReadOnlyList<TracedCall> calls, int needed)
+    private static double? TimeToQuorumMs(List<TracedCall> quorumCalls, int needed)
     {
-        // Select only the calls that store the write, on a replica or as a hint. A write may first read the versions that it replaces, but
-        // those calls do not count towards its quorum.
-        var quorumCalls = calls.Where(call => call.Kind is CallKind.Write or CallKind.Hint).ToList();
-        if (quorumCalls.Count == 0)
-        {
-            quorumCalls = [.. calls.Where(call => call.Kind == CallKind.Read)];
-        }
-
         var responseTimesMs = quorumCalls.Where(call => call is { Duration: not null, HasResponse: true, Failure: null })
             .Select(call => (call.Start + call.Duration!.Value).TotalMilliseconds)
             .Order()
@@ -70,7 +85,10 @@ internal static class RequestEventFactory
         call.Duration?.TotalMilliseconds,
         OutcomeOf(call),
         call.SiblingCount,
-        call.CausalContext is { } known ? Truncate(known.ToString()) : null);
+        call.CausalContext is { } known ? Truncate(known.ToString()) : null)
+    {
+        Phase = call.Phase is { } phase ? JsonNamingPolicy.CamelCase.ConvertName(phase.ToString()) : null,
+    };
 
     private static RequestCallOutcome? OutcomeOf(TracedCall call) => call switch
     {

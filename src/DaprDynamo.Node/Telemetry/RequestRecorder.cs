@@ -14,7 +14,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// request may list no replica calls.
 /// </summary>
 internal sealed class RequestRecorder(
-    NodeOptions options, EventBuffer events, LoggedTraces logged, TimeProvider time, ILogger<RequestRecorder> logger)
+    NodeOptions options, EventViews events, LoggedTraces logged, TimeProvider time, ILogger<RequestRecorder> logger)
     : BackgroundService, IOperationObserver
 {
     /// <summary>The latency from which a request counts as slow and is exempt from sampling.</summary>
@@ -41,6 +41,9 @@ internal sealed class RequestRecorder(
     private readonly ConcurrentQueue<CompletedOperation> _completedOperations = [];
     private readonly SemaphoreSlim _publishLoopSignal = new(0);
     private readonly List<CompletedOperation> _operationsAwaitingReplicaCalls = [];
+    private readonly Action<TelemetryEvent> _addToBothViews = events.Add;
+    private readonly Action<TelemetryEvent> _addToOperationsView = events.Operations.Add;
+    private readonly Action<TelemetryEvent> _addToRequestsView = events.Requests.Add;
     private long _unrecordedCount;
     private volatile int _unpublishedOperationCount;
     private int _isPublishLoopAwake;
@@ -57,18 +60,34 @@ internal sealed class RequestRecorder(
         var traceId = CurrentTraceId;
         var isNotable = trace.Duration >= SlowThreshold || RequestOutcome.Of(trace).IsFailure;
         var isSampled = isNotable || _sampler.TrySample(traceId);
-        if (!isSampled || _unpublishedOperationCount >= (isNotable ? MaxPendingOperations : MaxPendingFastSuccesses))
+        var isPublished = isSampled && HasCapacity(isNotable);
+        if (!isPublished)
         {
             CountUnrecordedOperation();
+            AddUnsampledToRequest(trace);
             return;
         }
 
-        // Convert the operation's trace to a small event now, and queue that. Queuing the trace itself would keep the values of thousands
-        // of requests in memory.
-        var request = RequestEventFactory.Of(trace, options.NodeId, Activity.Current is null ? null : traceId.ToHexString());
-        Interlocked.Increment(ref _unpublishedOperationCount);
-        _completedOperations.Enqueue(new CompletedOperation(request, trace.Calls, time.GetTimestamp()));
-        WakePublishLoop();
+        // The report of a forwarded operation belongs to no HTTP request of this node, so it is an event of its own in both views.
+        var operation = Record(trace);
+        var request = trace.IsForwarded ? null : RequestOperations.GetOrAttach();
+        request?.Add(operation);
+        Enqueue(operation, request is null ? _addToBothViews : _addToOperationsView);
+    }
+
+    /// <summary>Publishes the event of an HTTP request as soon as its calls to replicas have ended.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="isNotable">Whether the request failed, was rejected or was slow.</param>
+    /// <returns>False if too many events are waiting.</returns>
+    internal bool TryPublish(RecordedRequest request, bool isNotable)
+    {
+        if (!HasCapacity(isNotable))
+        {
+            return false;
+        }
+
+        Enqueue(request, _addToRequestsView);
+        return true;
     }
 
     /// <inheritdoc/>
@@ -152,7 +171,8 @@ internal sealed class RequestRecorder(
     {
         try
         {
-            events.Add(completed.Request.WithReplicaCalls(completed.Calls) with { IsLogged = logged.Contains(completed.Request.TraceId) });
+            var request = completed.Event.ToEvent();
+            completed.AddToViews(request with { IsLogged = logged.Contains(request.TraceId) });
         }
         catch (Exception failure)
         {
@@ -167,8 +187,34 @@ internal sealed class RequestRecorder(
         // Publish an operation no sooner than one poll interval after it completed, even if no replica call is in flight. A read repair
         // starts only after the last replica has responded, and would otherwise be missing from the event.
         var since = time.GetElapsedTime(completed.CompletedAt);
-        return since >= MaxWaitForReplicaCalls || (since >= PollInterval && !completed.Calls.HasCallsInFlight);
+        return since >= MaxWaitForReplicaCalls || (since >= PollInterval && !completed.Event.HasCallsInFlight);
     }
 
-    private readonly record struct CompletedOperation(RequestEvent Request, TracedCalls Calls, long CompletedAt);
+    private bool HasCapacity(bool isNotable) => _unpublishedOperationCount < (isNotable ? MaxPendingOperations : MaxPendingFastSuccesses);
+
+    // Converts the operation's trace to a small event. Keeping the trace itself would keep the values of thousands of requests in memory.
+    private RecordedOperation Record(OperationTrace trace) =>
+        new(RequestEventFactory.Of(trace, options.NodeId, Activity.Current?.TraceId.ToHexString()), trace.Calls);
+
+    private void AddUnsampledToRequest(OperationTrace trace)
+    {
+        var request = trace.IsForwarded ? null : RequestOperations.Current;
+        if (request is { WantsEveryOperation: true })
+        {
+            request.Add(Record(trace));
+        }
+        else
+        {
+            request?.CountOmitted();
+        }
+    }
+
+    private void Enqueue(IPendingEvent pending, Action<TelemetryEvent> addToViews)
+    {
+        Interlocked.Increment(ref _unpublishedOperationCount);
+        _completedOperations.Enqueue(new CompletedOperation(pending, addToViews, time.GetTimestamp()));
+        WakePublishLoop();
+    }
+
+    private readonly record struct CompletedOperation(IPendingEvent Event, Action<TelemetryEvent> AddToViews, long CompletedAt);
 }

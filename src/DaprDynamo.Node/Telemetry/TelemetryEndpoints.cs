@@ -6,7 +6,12 @@ namespace DaprDynamo.Node.Telemetry;
 
 /// <summary>Serves <c>GET /telemetry/events</c>, which portals long-poll with a cursor to read the node's telemetry events.</summary>
 internal sealed class TelemetryEndpoints(
-    NodeOptions options, EventBuffer events, RequestRecorder recorder, TimeProvider time, IHostApplicationLifetime lifetime)
+    NodeOptions options,
+    EventViews views,
+    RequestRecorder recorder,
+    HttpRequestRecorder httpRecorder,
+    TimeProvider time,
+    IHostApplicationLifetime lifetime)
 {
     private const int MaxEventsPerResponse = 500;
     private const double MaxWaitSeconds = 30;
@@ -16,14 +21,17 @@ internal sealed class TelemetryEndpoints(
     /// <summary>Maps the endpoint in the <c>/telemetry</c> group, which already requires the cluster token.</summary>
     internal void Map(RouteGroupBuilder group) =>
         group.MapGet("/events", ReadAsync).DisableHttpMetrics().WithName("getEvents").Produces<TelemetryResponse>().Produces(400)
-            .WithSummary("Get this node's events that follow a given sequence number (long polling)");
+            .WithSummary("Get this node's events that follow a given sequence number (long polling)")
+            .WithDescription("With requests=true, a request event describes a whole HTTP request instead of one key operation.");
 
-    internal async Task<TelemetryResponse> ReadAsync(CancellationToken cancellationToken, long after = 0, double wait = 0)
+    internal async Task<TelemetryResponse> ReadAsync(
+        CancellationToken cancellationToken, long after = 0, double wait = 0, bool requests = false)
     {
+        var events = requests ? views.Requests : views.Operations;
         var cursor = Math.Max(0, after);
         if (wait > 0)
         {
-            await WaitAsync(cursor, TimeSpan.FromSeconds(Math.Min(wait, MaxWaitSeconds)), cancellationToken);
+            await WaitAsync(events, cursor, TimeSpan.FromSeconds(Math.Min(wait, MaxWaitSeconds)), cancellationToken);
         }
 
         var (found, next, dropped) = events.Read(cursor, MaxEventsPerResponse);
@@ -34,11 +42,12 @@ internal sealed class TelemetryEndpoints(
             Next = next,
             Dropped = dropped,
             SampledOut = recorder.UnrecordedOperationCount,
+            UntracedErrors = requests ? httpRecorder.UntracedErrorCount : null,
             Events = found,
         };
     }
 
-    private async Task WaitAsync(long cursor, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task WaitAsync(EventBuffer events, long cursor, TimeSpan timeout, CancellationToken cancellationToken)
     {
         // Shutdown waits for requests in flight, so a long poll must end as soon as the host begins to stop.
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lifetime.ApplicationStopping);

@@ -45,6 +45,12 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     // Relaxed escaping keeps messages readable. It is safe, because the body is never embedded in HTML.
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>
+    /// The latest problem that this host created for the current request, for the request's trace; null if there is none. Ordinary
+    /// results (404, 409 and 412) are not remembered.
+    /// </summary>
+    public static HttpProblem? Current => Activity.Current?.GetCustomProperty(nameof(HttpProblem)) as HttpProblem;
+
     /// <summary>Writes additional JSON properties (extension members); null if there are none.</summary>
     public Action<Utf8JsonWriter>? WriteExtraJsonProperties { get; init; }
 
@@ -81,10 +87,15 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
         await response.Body.WriteAsync(body, context.RequestAborted);
     }
 
-    /// <summary>Serializes the problem as UTF-8 JSON.</summary>
+    /// <summary>Serializes the problem as UTF-8 JSON, and remembers it as <see cref="Current"/>.</summary>
     /// <param name="requestId">The value of <c>traceId</c> if there is no current trace.</param>
     protected internal ReadOnlyMemory<byte> ToJson(string? requestId = null)
     {
+        if (Status is not (StatusCodes.Status404NotFound or StatusCodes.Status409Conflict or StatusCodes.Status412PreconditionFailed))
+        {
+            Activity.Current?.SetCustomProperty(nameof(HttpProblem), this);
+        }
+
         var body = new ArrayBufferWriter<byte>();
         using (var writer = new Utf8JsonWriter(body, WriterOptions))
         {

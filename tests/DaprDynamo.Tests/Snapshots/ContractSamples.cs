@@ -64,14 +64,24 @@ internal static class ContractSamples
         return dictionary;
     }
 
-    private static object CreateRecord(Type type, int variant)
+    private static object CreateRecord(Type type, int variant, bool isNestedInSameType = false)
     {
         var constructor = type.GetConstructors().Single();
         var record = constructor.Invoke([.. constructor.GetParameters().Select(parameter => Create(parameter.ParameterType, variant))]);
         var settable = type.GetProperties().Where(property => property.CanWrite && !property.IsDefined(typeof(EditorBrowsableAttribute)));
         foreach (var property in settable)
         {
-            property.SetValue(record, Create(property.PropertyType, variant));
+            if (!property.PropertyType.GenericTypeArguments.Contains(type))
+            {
+                property.SetValue(record, Create(property.PropertyType, variant));
+            }
+            else if (!isNestedInSameType)
+            {
+                // A record that contains a list of its own type, such as the rows of a request, is nested one level deep.
+                var rows = Array.CreateInstance(type, 1);
+                rows.SetValue(CreateRecord(type, variant, isNestedInSameType: true), 0);
+                property.SetValue(record, rows);
+            }
         }
 
         return record;

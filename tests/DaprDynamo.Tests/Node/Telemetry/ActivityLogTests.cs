@@ -153,7 +153,7 @@ public sealed class ActivityLogTests
         {
             ["Serilog:MinimumLevel:Default"] = level,
         });
-        var events = cluster[1].Host.Services.GetRequiredService<EventBuffer>();
+        var events = cluster[1].Host.Services.GetRequiredService<EventViews>().Operations;
         RequestEvent? request = null;
 
         await SendAsync(cluster[1], "GET /v1/absent");

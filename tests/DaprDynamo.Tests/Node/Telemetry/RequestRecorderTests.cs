@@ -17,7 +17,7 @@ namespace DaprDynamo.Tests.Node.Telemetry;
 public sealed class RequestRecorderTests : IDisposable
 {
     private readonly ManualTime _time = new();
-    private readonly EventBuffer _events = new(4096);
+    private readonly EventViews _events = new(4096);
     private readonly RequestRecorder _recorder;
 
     public RequestRecorderTests() => _recorder = new RequestRecorder(
@@ -219,5 +219,5 @@ public sealed class RequestRecorderTests : IDisposable
         }
     }
 
-    private List<RequestEvent> RecordedRequests() => [.. _events.Read(0, 4096).Events.OfType<RequestEvent>()];
+    private List<RequestEvent> RecordedRequests() => [.. _events.Operations.Read(0, 4096).Events.OfType<RequestEvent>()];
 }

@@ -14,10 +14,11 @@ public class TelemetryEndpointsTests
     {
         var lifetime = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
         var options = new NodeOptions { NodeId = "node-1" };
-        var events = new EventBuffer(10);
+        var events = new EventViews(10);
         using var recorder = new RequestRecorder(
             options, events, new LoggedTraces(), TimeProvider.System, NullLogger<RequestRecorder>.Instance);
-        var endpoints = new TelemetryEndpoints(options, events, recorder, TimeProvider.System, lifetime);
+        var httpRecorder = new HttpRequestRecorder(options, recorder, TimeProvider.System);
+        var endpoints = new TelemetryEndpoints(options, events, recorder, httpRecorder, TimeProvider.System, lifetime);
         var waiting = endpoints.ReadAsync(CancellationToken.None, after: 0, wait: 30);
         Assert.False(waiting.IsCompleted);
 

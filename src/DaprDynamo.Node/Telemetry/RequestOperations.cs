@@ -1,0 +1,81 @@
+using System.Diagnostics;
+using DaprDynamo.Contracts.Telemetry;
+
+namespace DaprDynamo.Node.Telemetry;
+
+/// <summary>
+/// Collects the key operations of one HTTP request until the request ends. It is attached to the request's <see cref="Activity"/>, which
+/// is all that the engine's observer knows about the request. An unsampled request for a single key never has one. Thread-safe.
+/// </summary>
+/// <param name="isSampled">Whether to record the request and its operations, even if none of the operations is sampled.</param>
+internal sealed class RequestOperations(bool isSampled)
+{
+    /// <summary>The maximum number of operations that a request's event contains.</summary>
+    internal const int MaxRows = 25;
+
+    private readonly Lock _lock = new();
+    private readonly List<RecordedOperation> _recorded = [];
+    private int _executedCount;
+
+    /// <summary>The collection of the current request; null if it has none.</summary>
+    internal static RequestOperations? Current => Activity.Current?.GetCustomProperty(nameof(RequestOperations)) as RequestOperations;
+
+    /// <summary>Whether the request was sampled, or any of its operations was recorded.</summary>
+    internal bool IsWorthTracing => isSampled || _recorded.Count > 0;
+
+    /// <summary>Whether to add an operation even if it was not sampled.</summary>
+    internal bool WantsEveryOperation => isSampled && _recorded.Count < MaxRows;
+
+    /// <summary>The number of operations of a batch that were invalid, and therefore not executed.</summary>
+    internal int InvalidCount { get; set; }
+
+    /// <summary>Returns the collection of the current request, and attaches one if necessary.</summary>
+    /// <returns>Null if there is no current activity.</returns>
+    internal static RequestOperations? GetOrAttach() => Current ?? Attach(isSampled: false);
+
+    /// <summary>Attaches a collection to the current request. Call it before the request starts concurrent operations.</summary>
+    /// <returns>Null if there is no current activity.</returns>
+    internal static RequestOperations? Attach(bool isSampled)
+    {
+        if (Activity.Current is not { } activity)
+        {
+            return null;
+        }
+
+        var operations = new RequestOperations(isSampled);
+        activity.SetCustomProperty(nameof(RequestOperations), operations);
+        return operations;
+    }
+
+    /// <summary>Counts an operation that is not recorded.</summary>
+    internal void CountOmitted() => Interlocked.Increment(ref _executedCount);
+
+    /// <summary>Adds an operation. If the collection is full, a failure replaces a success, and any other operation is omitted.</summary>
+    internal void Add(RecordedOperation operation)
+    {
+        Interlocked.Increment(ref _executedCount);
+        lock (_lock)
+        {
+            if (_recorded.Count < MaxRows)
+            {
+                _recorded.Add(operation);
+            }
+            else if (operation.Event.IsFailure && _recorded.FindLastIndex(static kept => !kept.Event.IsFailure) is >= 0 and var index)
+            {
+                _recorded[index] = operation;
+            }
+        }
+    }
+
+    /// <summary>Combines the operations with the event of their HTTP request.</summary>
+    internal RecordedRequest Complete(RequestEvent http)
+    {
+        lock (_lock)
+        {
+            return new(
+                http with { InvalidOperations = InvalidCount },
+                [.. _recorded.OrderBy(static kept => kept.Event.At)],
+                Volatile.Read(ref _executedCount) - _recorded.Count);
+        }
+    }
+}
