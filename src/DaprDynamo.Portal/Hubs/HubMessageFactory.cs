@@ -7,6 +7,9 @@ namespace DaprDynamo.Portal.Hubs;
 /// <summary>Builds the hub's messages from the portal's cluster state.</summary>
 internal sealed class HubMessageFactory(LiveCluster cluster, TimeProvider time)
 {
+    // Each row of a trace needs a message ID of its own that stays the same when the trace is sent again.
+    private const int MessageIdsPerTrace = 100;
+
     internal RingMessage CreateRingMessage()
     {
         var current = cluster.Current;
@@ -18,10 +21,17 @@ internal sealed class HubMessageFactory(LiveCluster cluster, TimeProvider time)
     internal ActivityMessage CreateActivityMessage() =>
         new(time.GetUtcNow(), [.. cluster.Current.Nodes.Values.Select(node => node.Stats).OfType<StatsResponse>()]);
 
-    internal static TraceMessage CreateTraceMessage(RequestTrace trace) => new(
-        trace.FirstAssignedId,
-        trace.NodeId,
-        trace.Request,
-        trace.NodeReports.Length > 1 ? trace.NodeReports[1].NodeId : null,
-        trace.NodeReports.Length > 1 ? trace.NodeReports[1].Request : null);
+    /// <summary>
+    /// Converts traces to the form that released clients expect: one message per key operation, with one of the four verbs. A batch
+    /// becomes a message per row, and a request without key operations becomes none.
+    /// </summary>
+    internal static List<TraceMessage> CreateTraceMessages(IEnumerable<RequestTrace> traces) =>
+        [.. traces.SelectMany(static trace => trace.SplitByKeyOperation().Take(MessageIdsPerTrace).Select(CreateTraceMessage))];
+
+    private static TraceMessage CreateTraceMessage(RequestTrace operation, int rowIndex) => new(
+        (operation.FirstAssignedId * MessageIdsPerTrace) + rowIndex,
+        operation.NodeId,
+        operation.Request,
+        operation.NodeReports.ElementAtOrDefault(1)?.NodeId,
+        operation.NodeReports.ElementAtOrDefault(1)?.Request);
 }

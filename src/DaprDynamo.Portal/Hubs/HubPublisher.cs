@@ -8,7 +8,7 @@ namespace DaprDynamo.Portal.Hubs;
 
 /// <summary>
 /// Sends updates to the hub's subscribers four times per second at most. It sends to each client individually, because a SignalR group send
-/// completes only when the slowest client has accepted the message.
+/// completes only when the slowest client has accepted the message. It sleeps while there is no subscriber.
 /// </summary>
 internal sealed class HubPublisher(
     IHubContext<ClusterHub, IClusterHubClient> hub,
@@ -21,7 +21,7 @@ internal sealed class HubPublisher(
     : BackgroundService
 {
     private const int MaxTraces = 500;
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ActivityInterval = TimeSpan.FromSeconds(1);
 
     private (RingResponse? Ring, MembersResponse? Members, string? Nodes, string? Trouble) _lastRingState;
@@ -39,9 +39,10 @@ internal sealed class HubPublisher(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        while (true)
         {
+            await subscriptions.WaitForSubscriberAsync(stoppingToken);
+            await Task.Delay(SendInterval, time, stoppingToken);
             try
             {
                 PublishAll();
@@ -85,8 +86,12 @@ internal sealed class HubPublisher(
         foreach (var subscriber in subscriptions.GetSubscribers(ClusterHubGroups.Traces).Where(subscriber => subscriber.ShouldSend(latest)))
         {
             var (added, lastId, missed) = traces.ReadSince(subscriber.SentVersion, MaxTraces);
-            subscriber.StartSend(lastId, () =>
-                hub.Clients.Client(subscriber.ConnectionId).TracesAdded([.. added.Select(HubMessageFactory.CreateTraceMessage)], missed));
+            var operations = HubMessageFactory.CreateTraceMessages(added);
+            List<TraceMessage> sent = [.. operations.TakeLast(MaxTraces)];
+            var omitted = missed + (operations.Count - sent.Count) + added.Sum(static trace => trace.Request.OmittedRows);
+            var hasNews = sent.Count > 0 || omitted > 0;
+            subscriber.StartSend(
+                lastId, () => hasNews ? hub.Clients.Client(subscriber.ConnectionId).TracesAdded(sent, omitted) : Task.CompletedTask);
         }
     }
 

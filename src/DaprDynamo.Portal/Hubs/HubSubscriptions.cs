@@ -8,12 +8,25 @@ namespace DaprDynamo.Portal.Hubs;
 internal sealed class HubSubscriptions(TraceLog traces)
 {
     private readonly ConcurrentDictionary<(string ConnectionId, string Group), HubSubscription> _subscriptions = [];
+    private readonly ChangeSignal _subscribed = new();
 
     // Adds a subscription. A subscriber to the traces group receives only the requests that are traced from now on. A subscriber to any
     // other group first receives the current state.
-    internal void Subscribe(string connectionId, string group) =>
-        _subscriptions.TryAdd(
-            (connectionId, group), new HubSubscription(connectionId, group == ClusterHubGroups.Traces ? traces.LastId : 0));
+    internal void Subscribe(string connectionId, string group)
+    {
+        var initialVersion = group == ClusterHubGroups.Traces ? traces.LastId : 0;
+        _subscriptions.TryAdd((connectionId, group), new HubSubscription(connectionId, initialVersion));
+        _subscribed.Set();
+    }
+
+    /// <summary>Completes as soon as there is a subscription. Only one caller may wait at a time.</summary>
+    internal async Task WaitForSubscriberAsync(CancellationToken cancellationToken)
+    {
+        while (_subscriptions.IsEmpty)
+        {
+            await _subscribed.WaitAsync(cancellationToken);
+        }
+    }
 
     internal void Unsubscribe(string connectionId, string group) => _subscriptions.TryRemove((connectionId, group), out _);
 

@@ -14,4 +14,7 @@ internal sealed class EventCursor
 
     /// <summary>The sequence number of the last event that was read or dropped; 0 before the first event.</summary>
     internal long LastSequenceNumber { get; set; }
+
+    /// <summary>The number of untraced errors in the node's previous response.</summary>
+    internal long UntracedErrors { get; set; }
 }

@@ -60,13 +60,14 @@ internal sealed class NodeFeed(
         {
             try
             {
-                var response = await api.ReadEventsAsync(node, cursor.LastSequenceNumber, LongPollTimeout, cancellationToken);
+                var response = await api.ReadEventsByRequestAsync(node, cursor.LastSequenceNumber, LongPollTimeout, cancellationToken);
                 if (response.Session != cursor.NodeProcessRunId && cursor.LastSequenceNumber != 0)
                 {
                     // Read the node's events again from the start. The node has restarted and renumbered them, so the old read position may
                     // have skipped some.
                     cursor.NodeProcessRunId = response.Session;
                     cursor.LastSequenceNumber = 0;
+                    cursor.UntracedErrors = 0;
                     continue;
                 }
 
@@ -92,6 +93,12 @@ internal sealed class NodeFeed(
     private void ApplyEvents(TelemetryResponse response, bool isFirst)
     {
         stores.Traces.Add(response.NodeId, response.Events.OfType<RequestEvent>());
+        if (response.UntracedErrors is { } untracedErrors && untracedErrors > cursor.UntracedErrors)
+        {
+            stores.Traces.AddUntracedErrors(untracedErrors - cursor.UntracedErrors, time.GetUtcNow());
+            cursor.UntracedErrors = untracedErrors;
+        }
+
         foreach (var telemetryEvent in response.Events.Where(telemetryEvent => telemetryEvent is not RequestEvent))
         {
             stores.Events.Add(response.NodeId, telemetryEvent);

@@ -29,4 +29,7 @@ public sealed record PortalSnapshot
 
     /// <summary>The latest request traces, in the order in which they reached the portal.</summary>
     public IReadOnlyList<RequestTrace> Traces { get; init; } = [];
+
+    /// <summary>The operations and callers that traces have shown, and the errors that have no trace.</summary>
+    public TraceSummary TraceSummary { get; init; } = TraceSummary.Empty;
 }

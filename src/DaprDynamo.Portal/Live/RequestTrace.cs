@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Live;
 
@@ -24,7 +25,7 @@ public sealed record RequestTrace
     }
 
     /// <summary>
-    /// The reports: first from the node that received the request, then from the coordinator if the request was forwarded. Never empty.
+    /// The reports: first from the node that received the request, then from the coordinator of each forwarded operation. Never empty.
     /// </summary>
     public required ImmutableArray<TracePart> NodeReports { get; init; }
 
@@ -47,16 +48,18 @@ public sealed record RequestTrace
     public string? Caller => Request.Caller;
 
     /// <summary>Whether the request, or an operation of its batch, failed with a server error.</summary>
-    public bool IsFailure => Request.IsFailure || Request.Rows?.Any(static row => row.IsFailure) == true;
+    public bool IsFailure =>
+        Request.IsFailure || Request.HttpStatus >= StatusCodes.Status500InternalServerError
+        || Request.Rows?.Any(static row => row.IsFailure) == true;
 
     /// <summary>Whether the request was rejected with 401, 403 or 429.</summary>
-    public bool IsRejected => Request.HttpStatus is 401 or 403 or 429;
+    public bool IsRejected => Request.HttpStatus is { } status && ResponseStatuses.IsRejected(status);
 
     /// <summary>Whether the request failed or was rejected.</summary>
     public bool IsError => IsFailure || IsRejected;
 
     /// <summary>The time that the client waited, in milliseconds; null for a watch or a long poll, which waits on purpose.</summary>
-    public double? LatencyMs => Request.IsLongLived ? null : Request.DurationMs;
+    public double? LatencyMs => Request.IsLongLived ? null : Request.HttpDurationMs ?? Request.DurationMs;
 
     /// <summary>Whether only the coordinator's report has arrived. The receiving node's report usually replaces this trace soon.</summary>
     public bool IsPartial => Request.IsForwarded;
@@ -68,19 +71,62 @@ public sealed record RequestTrace
     public IReadOnlyList<RequestEvent> KeyOperations =>
         Request.Rows ?? (Request is { HttpStatus: not null, Status: RequestStatus.Unknown } ? [] : [Request]);
 
-    /// <summary>
-    /// Whether <paramref name="part"/> is the missing second report of this forwarded request. Such a request has two reports: one from the
-    /// node that forwarded it, and one from the coordinator.
-    /// </summary>
-    internal bool IsMissingOtherNodeReport(TracePart part) =>
-        NodeReports is [var existing] && existing.NodeId != part.NodeId && existing.Request.IsForwarded != part.Request.IsForwarded
-        && existing.Request.TraceId is not null && existing.Request.TraceId == part.Request.TraceId
-        && existing.Request.Key == part.Request.Key && existing.Request.Verb == part.Request.Verb
-        && (existing.Request.IsForwarded ? WasForwardedTo(part, existing.NodeId) : WasForwardedTo(existing, part.NodeId));
+    /// <summary>The calls in all reports and rows.</summary>
+    internal IEnumerable<RequestCall> AllCalls =>
+        NodeReports.Select(static report => report.Request).Concat(Request.Rows ?? []).SelectMany(static request => request.Calls);
 
-    /// <summary>Returns a copy that includes the second report of a forwarded request. The forwarding node's report comes first.</summary>
-    internal RequestTrace WithOtherNodeReport(TracePart part) =>
-        this with { NodeReports = part.Request.IsForwarded ? [NodeReports[0], part] : [part, NodeReports[0]] };
+    /// <summary>Identifies the request independently of <see cref="Id"/>, which changes when the trace is read back from disk.</summary>
+    internal (string NodeId, long Sequence, DateTimeOffset At) Identity => (NodeId, Request.Sequence, At);
+
+    /// <summary>Returns a trace for each of <see cref="KeyOperations"/>, with its coordinator's report if that has arrived.</summary>
+    internal IReadOnlyList<RequestTrace> SplitByKeyOperation()
+    {
+        if (Request.Rows is not { } rows)
+        {
+            return KeyOperations.Count == 0 ? [] : [this];
+        }
+
+        var unassigned = NodeReports.Skip(1).ToList();
+        List<RequestTrace> traces = [];
+        foreach (var row in rows)
+        {
+            ImmutableArray<TracePart> reports = [new(NodeId, row)];
+            if (unassigned.Find(report => IsCoordinatedIn(row, report)) is { } coordination)
+            {
+                unassigned.Remove(coordination);
+                reports = reports.Add(coordination);
+            }
+
+            traces.Add(this with { NodeReports = reports });
+        }
+
+        return traces;
+    }
+
+    /// <summary>Returns whether this trace lacks the given report of a coordinator, which must have the same trace ID.</summary>
+    internal bool IsMissingReport(TracePart coordination)
+    {
+        if (IsPartial || coordination.NodeId == NodeId)
+        {
+            return false;
+        }
+
+        if (Request.Rows is not { } rows)
+        {
+            return NodeReports.Length == 1 && IsSameOperation(Request, coordination.Request)
+                && WasForwardedTo(NodeReports[0], coordination.NodeId);
+        }
+
+        var received = NodeReports.Count(
+            report => report.NodeId == coordination.NodeId && IsSameOperation(report.Request, coordination.Request));
+        return rows.Count(row => IsCoordinatedIn(row, coordination)) > received;
+    }
+
+    private static bool IsSameOperation(RequestEvent one, RequestEvent other) => one.Key == other.Key && one.Verb == other.Verb;
+
+    // Compare the coordinator instead of the calls, because most rows of a batch have no recorded calls.
+    private static bool IsCoordinatedIn(RequestEvent row, TracePart report) =>
+        row.Coordinator == report.NodeId && IsSameOperation(row, report.Request);
 
     private static bool WasForwardedTo(TracePart from, string toId) =>
         from.Request.Calls.Any(call => call.Kind == RequestCallKind.Coordinate && call.NodeId == toId);

@@ -16,7 +16,6 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     private readonly Lock _lock = new();
     private volatile PortalSnapshot _current = PortalSnapshot.Empty;
     private bool _isFailing;
-    private long _tracesVersion = -1;
 
     /// <summary>The latest snapshot.</summary>
     public PortalSnapshot Current => _current;
@@ -108,13 +107,12 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)
     {
-        var tracesVersion = stores.Traces.Version;
         var next = previous with
         {
             Events = stores.Events.Current,
-            Traces = tracesVersion == _tracesVersion ? previous.Traces : stores.Traces.Snapshot(),
+            Traces = stores.Traces.Current,
+            TraceSummary = stores.Traces.Summary,
         };
-        _tracesVersion = tracesVersion;
         var cluster = stores.Cluster.Displayed;
         if (includeStatistics)
         {

@@ -4,13 +4,16 @@ namespace DaprDynamo.Portal.Live;
 
 /// <summary>
 /// A bounded log of recent request traces from all nodes. It evicts in arrival order, so clock skew between nodes does not affect
-/// retention. The two reports of a forwarded request are merged into one trace. Thread-safe.
+/// retention. The reports of a forwarded request are merged into one trace. Thread-safe.
 /// </summary>
-/// <param name="capacity">The maximum number of retained traces.</param>
+/// <param name="capacity">The maximum number of retained traces. Each row of a batch counts as one more.</param>
 public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeSource
 {
     /// <summary>The default number of retained traces.</summary>
     public const int CapacityDefault = 6000;
+
+    // How many of the latest traces with one trace ID are searched for a request's other reports. A client may reuse an ID without limit.
+    private const int MaxMergeCandidates = 1024;
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
@@ -18,6 +21,9 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     // The retained traces, in ascending order of their Id.
     private readonly List<RequestTrace> _traces = new(capacity + 1);
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
+    private volatile TraceSummary _summary = TraceSummary.Empty;
+    private RequestTrace[]? _current;
+    private int _rowCount;
     private long _lastId;
     private long _lastEvictedId;
     private long _version;
@@ -37,17 +43,21 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
     }
 
-    /// <summary>The ID of the oldest retained trace; 0 if the log is empty.</summary>
-    public long OldestId
+    /// <summary>The retained traces, in ascending order of their ID. It is the same instance until a trace is added.</summary>
+    public IReadOnlyList<RequestTrace> Current
     {
         get
         {
             lock (_lock)
             {
-                return _traces is [var first, ..] ? first.Id : 0;
+                _current ??= [.. _traces];
+                return _current;
             }
         }
     }
+
+    /// <summary>The operations and callers that have occurred, and the errors that have no trace.</summary>
+    public TraceSummary Summary => _summary;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -67,13 +77,26 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         _subscribers.Notify();
     }
 
+    /// <summary>Records error responses that a node or the portal has left untraced.</summary>
+    /// <param name="count">The number of responses since the previous report.</param>
+    /// <param name="now">The current time.</param>
+    public void AddUntracedErrors(long count, DateTimeOffset now)
+    {
+        lock (_lock)
+        {
+            _summary = _summary with { UntracedErrorCount = _summary.UntracedErrorCount + count, UntracedErrorsNoticedAt = now };
+        }
+
+        _subscribers.Notify();
+    }
+
     /// <summary>Returns the traces that match a filter, ordered by start time, newest first.</summary>
     /// <param name="accepts">The filter.</param>
     /// <param name="limit">The maximum number of traces.</param>
     public IReadOnlyList<RequestTrace> Read(Func<RequestTrace, bool> accepts, int limit = int.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(accepts);
-        return [.. ((IEnumerable<RequestTrace>)Snapshot()).Reverse().Where(accepts).OrderByDescending(static trace => trace.At)
+        return [.. Current.Reverse().Where(accepts).OrderByDescending(static trace => trace.At)
             .Take(limit)];
     }
 
@@ -106,43 +129,64 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
     }
 
-    /// <summary>Returns a copy of the retained traces, in arrival order.</summary>
-    internal RequestTrace[] Snapshot()
-    {
-        lock (_lock)
-        {
-            return [.. _traces];
-        }
-    }
-
     private void Add(TracePart part)
     {
         _version++;
-        if (part.Request.TraceId is { } traceId && _byTraceId.TryGetValue(traceId, out var related)
-            && related.FindIndex(trace => trace.IsMissingOtherNodeReport(part)) is >= 0 and var partialIndex)
+        _lastId++;
+        _current = null;
+        var trace = new RequestTrace { Id = _lastId, NodeReports = [part] };
+        var related = trace.TraceId is { } traceId ? _byTraceId.GetValueOrDefault(traceId) : null;
+        if (related is not null)
         {
-            _lastId++;
-            var completed = related[partialIndex].WithOtherNodeReport(
-                part) with { Id = _lastId, FirstAssignedId = related[partialIndex].FirstAssignedId };
-            // Remove the trace that holds only the other node's report of this forwarded request, because the merged trace replaces it.
-            // Search from the end, because that report usually arrived just before.
-            Remove(_traces.FindLastIndex(retained => retained.Id == related[partialIndex].Id));
-            Append(completed);
-            return;
+            List<RequestTrace> candidates = [.. related.TakeLast(MaxMergeCandidates)];
+            trace = trace.IsPartial ? MergeIntoRequest(trace, candidates) : MergeCoordinatorReports(trace, candidates);
         }
 
-        _lastId++;
-        Append(new RequestTrace { Id = _lastId, NodeReports = [part] });
-        if (_traces.Count > capacity)
+        Append(trace);
+        _summary = _summary.Including(trace);
+        while (_traces.Count + _rowCount > capacity && _traces.Count > 1)
         {
             _lastEvictedId = _traces[0].Id;
             Remove(0);
         }
     }
 
+    /// <summary>Replaces the trace that lacks a coordinator's report with one that has it.</summary>
+    /// <returns>The merged trace, or the coordinator's own if the receiving node's report has not arrived.</returns>
+    private RequestTrace MergeIntoRequest(RequestTrace coordination, List<RequestTrace> candidates)
+    {
+        var report = coordination.NodeReports[0];
+        if (candidates.Find(candidate => candidate.IsMissingReport(report)) is not { } request)
+        {
+            return coordination;
+        }
+
+        Remove(request);
+        var reports = request.NodeReports.Add(report);
+        return request with { Id = coordination.Id, FirstAssignedId = request.FirstAssignedId, NodeReports = reports };
+    }
+
+    /// <summary>Moves the coordinators' reports that arrived before the receiving node's report into its trace.</summary>
+    private RequestTrace MergeCoordinatorReports(RequestTrace request, List<RequestTrace> candidates)
+    {
+        foreach (var coordination in candidates.Where(static candidate => candidate.IsPartial))
+        {
+            var report = coordination.NodeReports[0];
+            if (request.IsMissingReport(report))
+            {
+                Remove(coordination);
+                var firstId = Math.Min(request.FirstAssignedId, coordination.FirstAssignedId);
+                request = request with { FirstAssignedId = firstId, NodeReports = request.NodeReports.Add(report) };
+            }
+        }
+
+        return request;
+    }
+
     private void Append(RequestTrace trace)
     {
         _traces.Add(trace);
+        _rowCount += trace.Request.Rows?.Count ?? 0;
         if (trace.TraceId is { } traceId)
         {
             if (!_byTraceId.TryGetValue(traceId, out var related))
@@ -155,10 +199,14 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
     }
 
+    // Search from the end, because the reports of one request usually arrive close together.
+    private void Remove(RequestTrace trace) => Remove(_traces.FindLastIndex(retained => retained.Id == trace.Id));
+
     private void Remove(int index)
     {
         var trace = _traces[index];
         _traces.RemoveAt(index);
+        _rowCount -= trace.Request.Rows?.Count ?? 0;
         if (trace.TraceId is not { } traceId || !_byTraceId.TryGetValue(traceId, out var related))
         {
             return;

@@ -1,5 +1,8 @@
+using System.Net;
+using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Playwright;
 using Xunit;
@@ -40,6 +43,41 @@ public sealed class TracesPageTests(PortalFixture portal)
         await using var other = await portal.Browser.OpenAsync(portal.Portal.Address);
         await other.GoToAsync(new Uri(tab.Page.Url).AbsolutePath);
         await Assertions.Expect(other.Page.Locator(".request a")).ToHaveTextAsync(key);
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
+    public async Task Batch_through_the_portal_is_one_trace_that_its_caller_filter_finds()
+    {
+        await using var tab = await portal.OpenAsync("/traces?caller=checkout-app");
+        using var http = new HttpClient { BaseAddress = portal.Portal.Address };
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1");
+        request.Headers.Add(RequestCaller.HeaderName, "checkout-app");
+        request.Content = JsonContent.Create(new { operations = new[] { new { get = "first" }, new { get = "second" } } });
+        using var response = await http.SendAsync(request);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "2 operations" }).ClickAsync();
+
+        await Assertions.Expect(tab.Page.Locator(".trace-row .verb")).ToHaveTextAsync(["batch"]);
+        await Assertions.Expect(tab.Page.Locator(".waterfall .key-text")).ToHaveTextAsync(["first", "second"]);
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
+    public async Task Rejection_by_the_portal_is_found_by_the_trace_ID_that_the_client_got()
+    {
+        Needs.Chromium();
+        using var http = new HttpClient { BaseAddress = portal.Portal.Address };
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/secret");
+        request.Headers.Host = "other.example";
+        using var response = await http.SendAsync(request);
+        var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
+
+        await using var tab = await portal.OpenAsync($"/traces/{problem.GetProperty("traceId")}");
+
+        await Assertions.Expect(tab.Page.Locator(".verdict")).ToContainTextAsync("the portal responded with 403 Forbidden");
+        await Assertions.Expect(tab.Page.Locator(".trace .error")).ToContainTextAsync(problem.GetProperty("detail").GetString()!);
         tab.AssertNoErrors();
     }
 

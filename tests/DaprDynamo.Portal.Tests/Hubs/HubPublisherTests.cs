@@ -80,6 +80,24 @@ public sealed class HubPublisherTests : IDisposable
         Assert.Equal((500, 100), (last.Messages.Count, last.Missed));
     }
 
+    [Fact]
+    public void Subscriber_receives_one_entry_per_key_operation_and_no_other_requests()
+    {
+        _subscriptions.Subscribe("a", ClusterHubGroups.Traces);
+        _traces.Add("node-1", [WholeRequests.Of("list"), WholeRequests.Of("put", 401, "secret")]);
+        _publisher.PublishAll();
+        Assert.Empty(_clients.ReceivedBy("a"));
+
+        _traces.Add("node-1", [WholeRequests.Batch() with { OmittedRows = 4 }]);
+        _traces.Add("node-2", [WholeRequests.Coordination("b")]);
+        _publisher.PublishAll();
+
+        var (messages, missed) = Assert.IsType<TraceBatch>(Assert.Single(_clients.ReceivedBy("a")));
+        Assert.Equal(
+            ["put a ", "put b node-2", "put c "], messages.Select(one => $"{one.Request.Verb} {one.Request.Key} {one.CoordinatorId}"));
+        Assert.Equal((3, 4), (messages.DistinctBy(message => message.Id).Count(), missed));
+    }
+
     private sealed record TraceBatch(IReadOnlyList<TraceMessage> Messages, int Missed);
 
     private sealed class FakeHubContext : IHubContext<ClusterHub, IClusterHubClient>, IHubClients<IClusterHubClient>

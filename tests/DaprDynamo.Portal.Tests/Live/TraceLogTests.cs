@@ -37,6 +37,53 @@ public sealed class TraceLogTests
         Assert.Equal(3, log.Find("t1").Count);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Batch_and_its_coordinator_reports_become_one_trace_in_any_order(int reportsBeforeBatch)
+    {
+        var log = new TraceLog();
+        RequestEvent[] reports = [WholeRequests.Coordination("c"), WholeRequests.Coordination("b")];
+
+        log.Add("node-2", reports[..reportsBeforeBatch]);
+        log.Add("node-1", [WholeRequests.Batch()]);
+        log.Add("node-2", reports[reportsBeforeBatch..]);
+
+        Assert.Equal(
+            ["a", "b b", "c c"],
+            Assert.Single(log.Current).SplitByKeyOperation()
+                .Select(operation => string.Join(' ', operation.NodeReports.Select(report => report.Request.Key))));
+    }
+
+    [Fact]
+    public void Traces_that_were_evicted_unread_are_reported_as_missed()
+    {
+        var log = new TraceLog(capacity: 3);
+        log.Add("node-1", Enumerable.Repeat(WholeRequests.Of("list"), 10));
+
+        Assert.Equal([5, 0, 0], new long[] { 2, 7, 10 }.Select(lastId => log.ReadSince(lastId, limit: 100).Missed));
+        Assert.Equal(7, log.ReadSince(2, limit: 1).Missed);
+    }
+
+    [Fact]
+    public void Rows_count_towards_the_capacity()
+    {
+        var log = new TraceLog(capacity: 8);
+        log.Add("node-1", Enumerable.Repeat(WholeRequests.Batch(), 5));
+
+        Assert.Equal(2, log.Current.Count);
+    }
+
+    [Fact]
+    public void Summary_keeps_only_the_latest_100_callers()
+    {
+        var log = new TraceLog();
+        log.Add("node-1", Enumerable.Range(1, 500).Select(number => WholeRequests.Of("list") with { Caller = $"{number}" }));
+
+        Assert.Equal((100, "500"), (log.Summary.Callers.Length, log.Summary.Callers[^1]));
+    }
+
     [Fact]
     public void Traces_are_sorted_by_start_time()
     {

@@ -11,8 +11,11 @@ internal static class CriticalPath
     /// <param name="rows">The waterfall's rows, each after its parent.</param>
     internal static IReadOnlySet<int> FindRowIndexes(IReadOnlyList<WaterfallRow> rows)
     {
-        var path = new HashSet<int>();
-        AddCriticalCalls(rows, 0, path);
+        // A request with several key operations waits for the one that ends last.
+        var lastOperation = Enumerable.Range(0, rows.Count).Where(at => rows[at].IsKeyOperation).DefaultIfEmpty(0)
+            .MaxBy(at => rows[at].EndMs);
+        var path = new HashSet<int> { 0 };
+        AddCriticalCalls(rows, lastOperation, path);
         return path;
     }
 
@@ -28,6 +31,8 @@ internal static class CriticalPath
         var missedQuorum = part.NodeRequestEvent.QuorumMs is null;
         var calls = Enumerable.Range(partIndex + 1, rows.Count - partIndex - 1).TakeWhile(at => rows[at].NestingLevel > part.NestingLevel)
             .Where(at => rows[at].NestingLevel == part.NestingLevel + 1).ToList();
+        path.UnionWith(calls.Where(at => rows[at].IsQueueWait));
+        calls.RemoveAll(at => rows[at].IsQueueWait);
         WaterfallRow? after = null;
 
         int? LastPredecessor() => calls.Where(at => CanPrecedeOnCriticalPath(rows[at], after, until, missedQuorum))
@@ -59,8 +64,9 @@ internal static class CriticalPath
             return missedQuorum && row.StartMs < until;
         }
 
-        // Among calls of the same kind, only a failed call can precede another on the critical path. Such calls normally run in parallel,
-        // so one waits for another only if it is sent to replace a failed one.
-        return after is null || row.Call!.Kind != after.Call!.Kind || row.Call.Outcome != RequestCallOutcome.Ok;
+        // Among calls of the same kind and phase, only a failed call can precede another on the critical path. Such calls normally run
+        // in parallel, so one waits for another only if it is sent to replace a failed one.
+        return after is null || (row.Call!.Kind, row.Call.Phase) != (after.Call!.Kind, after.Call.Phase)
+            || row.Call.Outcome != RequestCallOutcome.Ok;
     }
 }

@@ -1,10 +1,11 @@
 // Plots requests by start time (x) and duration (y, logarithmic). A canvas avoids creating a DOM element per request.
-const left = 52, bottom = 18, top = 4, maxPoints = 6000, windowMs = 15 * 60_000, hitRadiusPx = 10;
+const left = 52, bottom = 18, top = 4, maxPoints = 12_000, hitRadiusPx = 10;
 
-export function create(canvas, page, zoneMs) {
+export function create(canvas, page) {
     const context = canvas.getContext("2d");
     const points = new Map();
-    let selectedRange = [null, null];
+    // The selected time range, the bounds of the axis if they are fixed, and otherwise its maximum length.
+    let view = { selection: [null, null], from: null, to: null, windowMs: 60_000 };
     let begin = 0, end = 1, minMs = 0.1, maxMs = 1000, width = 0, height = 0;
     let drag = null, hover = null, isDrawPending = false;
 
@@ -12,7 +13,7 @@ export function create(canvas, page, zoneMs) {
     const timeAt = x => Math.round(begin + (Math.min(Math.max(x, left), width) - left) / (width - left) * (end - begin));
     const yOf = ms =>
         top + (1 - Math.log(Math.min(Math.max(ms, minMs), maxMs) / minMs) / Math.log(maxMs / minMs)) * (height - top - bottom);
-    const formatTime = at => new Date(at + zoneMs).toISOString().slice(11, 19);
+    const formatTime = at => new Date(at).toLocaleTimeString("en-GB");
     const formatDuration = ms => ms >= 1000 ? `${ms / 1000} s` : `${ms} ms`;
 
     function fit() {
@@ -23,9 +24,40 @@ export function create(canvas, page, zoneMs) {
             slowest = Math.max(slowest, ms);
         }
 
-        end = Math.max(last, selectedRange[1] ?? 0) || Date.now();
-        begin = Math.min(Math.max(first, end - windowMs), selectedRange[0] ?? Infinity, end - 10_000);
+        end = view.to ?? (view.from === null ? last || Date.now() : Math.max(last, Date.now()));
+        begin = Math.min(view.from ?? Math.max(first, end - view.windowMs), end - 10_000);
+        // Leave a margin, so that the latest point is not cut off at the edge.
+        end += (end - begin) * 0.01;
         maxMs = 10 ** Math.ceil(Math.log10(slowest));
+    }
+
+    // Drops the points that have left the axis or overlap others, so that new points never displace old errors or outliers.
+    function thin() {
+        for (let columns = 600; points.size > maxPoints * 0.75 && columns >= 1; columns /= 2) {
+            const cells = new Set();
+            for (const [id, [at, ms, failed]] of points) {
+                const cell = `${Math.floor((at - begin) / (end - begin) * columns)} ${Math.round(Math.log10(ms) * 8)} ${failed}`;
+                if (at < begin || cells.has(cell)) {
+                    points.delete(id);
+                }
+
+                cells.add(cell);
+            }
+        }
+    }
+
+    function update() {
+        // Do not rescale the axes while the user is dragging.
+        if (drag) {
+            return;
+        }
+
+        fit();
+        if (points.size > maxPoints) {
+            thin();
+        }
+
+        redraw();
     }
 
     function draw() {
@@ -60,7 +92,7 @@ export function create(canvas, page, zoneMs) {
             context.fillText(formatTime(begin + (end - begin) * step / steps), left + (width - left) * step / steps, height - 6);
         }
 
-        const range = drag ? [drag.from, drag.to].sort((one, other) => one - other).map(timeAt) : selectedRange;
+        const range = drag ? [drag.from, drag.to].sort((one, other) => one - other).map(timeAt) : view.selection;
         if (range[0] !== null || range[1] !== null) {
             const [from, to] = [xOf(range[0] ?? begin), xOf(range[1] ?? end)];
             context.globalAlpha = 0.14;
@@ -130,14 +162,18 @@ export function create(canvas, page, zoneMs) {
         }
     });
     canvas.addEventListener("pointerup", event => {
+        if (!drag) {
+            return;
+        }
+
         const [from, to] = [drag.from, drag.to].sort((one, other) => one - other);
         drag = null;
         const id = nearest(event.offsetX, event.offsetY);
         if (to - from > 4) {
             invoke("SelectTimeRange", timeAt(from), timeAt(to));
         } else if (id !== null) {
-            invoke("Open", id);
-        } else if (selectedRange.some(bound => bound !== null)) {
+            invoke("OpenAsync", ...points.get(id).slice(0, 2));
+        } else if (view.selection.some(bound => bound !== null)) {
             invoke("SelectTimeRange", null, null);
         }
 
@@ -161,29 +197,17 @@ export function create(canvas, page, zoneMs) {
     theme.observe(document.documentElement, { attributeFilter: ["data-theme"] });
 
     return {
-        show(numbers, isReset, from, to) {
-            if (isReset) {
-                points.clear();
-            }
-
+        reset(nextView) {
+            points.clear();
+            view = nextView;
+            update();
+        },
+        add(numbers) {
             for (let at = 0; at < numbers.length; at += 4) {
                 points.set(numbers[at], numbers.slice(at + 1, at + 4));
             }
 
-            for (const id of points.keys()) {
-                if (points.size <= maxPoints) {
-                    break;
-                }
-
-                points.delete(id);
-            }
-
-            selectedRange = [from, to];
-            // Do not rescale the axes while the user is dragging.
-            if (!drag) {
-                fit();
-                redraw();
-            }
+            update();
         },
     };
 }

@@ -51,6 +51,9 @@ public static class RequestLabels
         ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
+            { Phase: "writeBack" } => "write-back to",
+            { Phase: "read" } => "read from",
+            { Phase: { } phase } => $"{phase} on",
             { Kind: RequestCallKind.Read, ServesId: { } serves } => $"fallback read for {serves} from",
             { Kind: RequestCallKind.Read, IsHedge: true } => "hedged read from",
             { Kind: RequestCallKind.Read } => "read from",
@@ -91,10 +94,18 @@ public static class RequestLabels
         ArgumentNullException.ThrowIfNull(call);
         return call switch
         {
+            { Phase: "read" } =>
+                "Paxos read: the coordinator reads the key from a majority of its replicas, to learn the latest value without proposing.",
+            { Phase: "prepare" } => "Paxos phase 1: the coordinator asks a majority of the replicas to promise its ballot. "
+                + "Later writes to the key reuse the ballot and skip this phase.",
+            { Phase: "accept" } =>
+                "Paxos phase 2: the coordinator proposes the new record. It is chosen as soon as a majority of the replicas accepts it.",
+            { Phase: "commit" } => "Paxos commit: the replicas store the chosen record. The write is acknowledged once a quorum has it.",
+            { Phase: "writeBack" } => "The coordinator stores the value that it read on a majority, so that no later read misses it.",
             { IsHedge: true } => "A replica was slow, so the coordinator also sent the request to this node. "
                 + "The coordinator uses whichever response arrives first.",
             { Kind: RequestCallKind.Coordinate } =>
-                "The node that received the request is not a replica of the key, so it forwarded the request to a replica.",
+                "The node that received the request forwarded it to the replica that coordinates such operations on this key.",
             { Kind: RequestCallKind.Read } => "The coordinator reads from only as many replicas as the quorum requires.",
             { Kind: RequestCallKind.Write } =>
                 "The coordinator sends the value to all replicas, and responds as soon as a quorum of replicas has stored the value.",

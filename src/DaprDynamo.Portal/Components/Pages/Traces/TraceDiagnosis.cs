@@ -17,14 +17,46 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     public static TraceDiagnosis Of(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        var calls = trace.NodeReports.SelectMany(part => part.Request.Calls).ToList();
+        var (tone, reason) = trace.Request.Rows is null && TraceLabels.IsExplainedByKeyOperation(trace)
+            ? DescribeKeyOperation(trace)
+            : DescribeWholeRequest(trace);
+        return new(tone, $"{TraceLabels.DescribeDuration(trace)}: {reason}");
+    }
+
+    private static (Tone Tone, string Reason) DescribeKeyOperation(RequestTrace trace)
+    {
+        var calls = trace.AllCalls.ToList();
         var isUnsuccessful = trace.Request.IsFailure
             || trace.Request.Status is RequestStatus.GivenUp or RequestStatus.NotServing or RequestStatus.TooManySiblings;
-        var (tone, reason) = isUnsuccessful
-            ? (RequestLabels.ToneOf(trace.Request), DescribeFailure(trace.NodeReports[^1].Request, trace.NodeReports[^1].NodeId, calls))
+        return isUnsuccessful
+            ? (TraceLabels.OutcomeOf(trace).Tone, DescribeFailure(trace.NodeReports[^1].Request, trace.NodeReports[^1].NodeId, calls))
             : DescribeHintOrHedge(calls) ?? DescribeSlowness(trace)
                 ?? DescribeConflict(trace.Request) ?? (Tone.Good, DescribeNormalRequest(trace));
-        return new(tone, $"{DisplayFormat.Milliseconds(trace.Request.DurationMs)}: {reason}");
+    }
+
+    /// <summary>Describes a request that consists of several key operations, or of none.</summary>
+    private static (Tone Tone, string Reason) DescribeWholeRequest(RequestTrace trace)
+    {
+        var request = trace.Request;
+        var (tone, _) = TraceLabels.OutcomeOf(trace);
+        var host = trace.NodeId == RequestTrace.PortalId ? "the portal" : trace.NodeId;
+        var failed = trace.SplitByKeyOperation().Where(static operation => operation.Request.IsFailure).ToList();
+        var count = DisplayFormat.Count(TraceLabels.OperationCountOf(request), "operation");
+        return request.HttpStatus switch
+        {
+            StatusCodes.Status499ClientClosedRequest => (tone, "the client closed the connection"),
+            >= StatusCodes.Status400BadRequest and var status when !TraceLabels.IsExplainedByKeyOperation(trace) || trace.IsError =>
+                (tone, $"{host} responded with {TraceLabels.OfHttpStatus(status)}"),
+
+            // Failures displace successes from the rows, so a failure can be omitted only if every row is one.
+            _ when failed.Count > 0 => (Tone.Bad, (failed.Count == request.Rows?.Count && request.OmittedRows > 0 ? "at least " : "")
+                + $"{failed.Count} of {count} failed; the first because {DescribeKeyOperation(failed[0]).Reason}"),
+            _ when request.InvalidOperations > 0 => (tone, $"{request.InvalidOperations} of {count} invalid, and not executed"),
+            _ when request.IsLongLived => (tone, "the client waited for changes, so the duration is not a latency"),
+            _ when request.Rows is not null => (tone, $"{count}, none failed"),
+            _ when request.DurationMs >= SlowThresholdMs => (Tone.Warn, "slow; this request has no recorded calls"),
+            _ => (tone, "nothing unusual"),
+        };
     }
 
     private static string DescribeFailure(RequestEvent request, string nodeId, List<RequestCall> calls) => request.Status switch
@@ -78,9 +110,19 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     private static (Tone Tone, string Reason)? DescribeSlowness(RequestTrace trace)
     {
         var tookMs = trace.Request.DurationMs;
+        if (trace.Request.HttpDurationMs * SlowCallMinShareOfDuration > tookMs)
+        {
+            return (Tone.Warn, $"most of the time was spent receiving the request or sending the response on {trace.NodeId}");
+        }
+
         if (tookMs < SlowThresholdMs)
         {
             return null;
+        }
+
+        if (trace.NodeReports[^1].Request.QueuedMs >= tookMs * SlowCallMinShareOfDuration)
+        {
+            return (Tone.Warn, "the key is contended, so the request waited behind other linearizable operations");
         }
 
         if (trace.NodeReports.Any(part => !part.Request.HasCallsNoted))
@@ -103,9 +145,12 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     {
         var forward = trace.Request.Calls.LastOrDefault(call =>
             call is { Kind: RequestCallKind.Coordinate, Outcome: RequestCallOutcome.Ok });
-        return forward is null
-            ? "nothing unusual"
-            : $"{trace.NodeId} is not a replica of the key, so it forwarded the request to {forward.NodeId}";
+        return forward switch
+        {
+            null => "nothing unusual",
+            _ when trace.Request.IsDecided => $"{trace.NodeId} forwarded the request to {forward.NodeId}, which runs Paxos for the key",
+            _ => $"{trace.NodeId} is not a replica of the key, so it forwarded the request to {forward.NodeId}",
+        };
     }
 
     private static string JoinNodeIds(IEnumerable<RequestCall> calls) =>

@@ -11,7 +11,13 @@ public sealed record TraceFilter
     // later than 1973.
     private const long MinTimestampTreatedAsMs = 100_000_000_000;
 
-    /// <summary>The verb; null for all.</summary>
+    /// <summary>The name of the operation; null for all.</summary>
+    public string? Operation { get; init; }
+
+    /// <summary>The caller's whole name; null for all.</summary>
+    public string? Caller { get; init; }
+
+    /// <summary>The verb of the request, or of one of its rows; null for all.</summary>
     public string? Verb { get; init; }
 
     /// <summary>Text that the key must contain, ignoring case; null for any key.</summary>
@@ -23,7 +29,7 @@ public sealed record TraceFilter
     /// <summary>The request's status; null for any.</summary>
     public RequestStatus? Status { get; init; }
 
-    /// <summary>Whether to match only requests that failed with a server-side error.</summary>
+    /// <summary>Whether to match only requests that failed or were rejected.</summary>
     public bool FailuresOnly { get; init; }
 
     /// <summary>Whether to match only requests after which the key had siblings.</summary>
@@ -51,6 +57,8 @@ public sealed record TraceFilter
         ArgumentNullException.ThrowIfNull(query);
         return new()
         {
+            Operation = NullIfBlank(query("operation")),
+            Caller = NullIfBlank(query("caller")),
             Verb = NullIfBlank(query("verb")),
             Key = query("key") is { Length: > 0 } key ? key : null,
             NodeId = NullIfBlank(query("node")),
@@ -73,6 +81,8 @@ public sealed record TraceFilter
     /// <summary>Converts the filter to query parameters. Conditions that are not set have null values.</summary>
     public IReadOnlyDictionary<string, string?> ToQuery() => new Dictionary<string, string?>(StringComparer.Ordinal)
     {
+        ["operation"] = Operation,
+        ["caller"] = Caller,
         ["verb"] = Verb,
         ["key"] = Key,
         ["node"] = NodeId,
@@ -85,21 +95,21 @@ public sealed record TraceFilter
         ["to"] = To?.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture),
     };
 
-    /// <summary>Whether a request meets the conditions.</summary>
+    /// <summary>
+    /// Whether a request meets the conditions. A coordinator's report alone is not a request, so it matches only if it is a failure.
+    /// </summary>
     public bool Accepts(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        var request = trace.Request;
-        return (Verb is null || request.Verb == Verb)
-            && (Status is null || request.Status == Status)
-            && (!FailuresOnly || request.IsFailure)
-            && (!ConflictsOnly || request.Siblings > 1)
-            && !(request.DurationMs < MinDurationMs)
-            && !(request.At < From)
-            && !(request.At > To)
-            && (Key is null || request.Key.Contains(Key, StringComparison.OrdinalIgnoreCase))
-            && (!HedgedOnly || trace.NodeReports.Any(static part => part.Request.Calls.Any(static call => call.IsHedge)))
-            && (NodeId is null || trace.NodeReports.Any(InvolvesNode));
+        return (!(FailuresOnly || trace.IsPartial) || trace.IsError)
+            && (Operation is null || trace.Operation == Operation)
+            && (Caller is null || trace.Caller == Caller)
+            && (MinDurationMs is null || trace.LatencyMs >= MinDurationMs)
+            && !(trace.At < From)
+            && !(trace.At > To)
+            && (AcceptsOperation(trace.Request) || trace.Request.Rows?.Any(AcceptsOperation) == true)
+            && (!HedgedOnly || trace.AllCalls.Any(static call => call.IsHedge))
+            && (NodeId is null || InvolvesNode(trace));
     }
 
     private static bool IsSet(string? text) => text is "1" or "true";
@@ -118,7 +128,14 @@ public sealed record TraceFilter
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
     }
 
-    private bool InvolvesNode(TracePart part) =>
-        part.NodeId == NodeId || part.Request.Coordinator == NodeId
-            || part.Request.Calls.Any(call => call.NodeId == NodeId || call.ServesId == NodeId);
+    private bool AcceptsOperation(RequestEvent operation) =>
+        (Verb is null || operation.Verb == Verb)
+        && (Status is null || operation.Status == Status)
+        && (!ConflictsOnly || operation.Siblings > 1)
+        && (Key is null || operation.Key.Contains(Key, StringComparison.OrdinalIgnoreCase));
+
+    private bool InvolvesNode(RequestTrace trace) =>
+        trace.NodeReports.Any(part => part.NodeId == NodeId)
+        || trace.KeyOperations.Any(operation => operation.Coordinator == NodeId)
+        || trace.AllCalls.Any(call => call.NodeId == NodeId || call.ServesId == NodeId);
 }

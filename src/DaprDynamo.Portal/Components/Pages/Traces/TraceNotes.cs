@@ -10,10 +10,15 @@ public static class TraceNotes
     public static IEnumerable<string> Of(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        bool Has(Func<RequestCall, bool> isRemarkable) => trace.NodeReports.Any(part => part.Request.Calls.Any(isRemarkable));
+        bool Has(Func<RequestCall, bool> isRemarkable) => trace.AllCalls.Any(isRemarkable);
         if (trace.Request.IsDecided)
         {
             yield return "linearizable";
+        }
+
+        if (trace.NodeReports.Any(static part => part.Request.QueuedMs is not null))
+        {
+            yield return "queued";
         }
 
         if (Has(static call => call.IsHedge))
@@ -26,7 +31,7 @@ public static class TraceNotes
             yield return "hint";
         }
 
-        if (Has(static call => call.Kind == RequestCallKind.Repair))
+        if (Has(static call => call is { Kind: RequestCallKind.Repair, Phase: null }))
         {
             yield return "repair";
         }

@@ -17,18 +17,21 @@ internal static class TraceReference
         return string.Create(CultureInfo.InvariantCulture, $"{trace.TraceId ?? NoTraceId}.{nodeId}.{request.Sequence}");
     }
 
-    /// <summary>Finds the referenced trace; returns null if it is not in the log. A bare trace ID selects its oldest request.</summary>
-    internal static RequestTrace? Find(TraceLog log, string reference)
+    /// <summary>Returns the trace ID that a reference contains.</summary>
+    internal static string TraceIdOf(string reference) => reference.Split('.', 2)[0];
+
+    /// <summary>Finds the referenced trace; returns null if it is not in the list. A bare trace ID selects its oldest request.</summary>
+    internal static RequestTrace? Find(IEnumerable<RequestTrace> traces, string reference)
     {
-        if (reference.Split('.', 2) is not [var traceId, var rest])
+        var traceId = TraceIdOf(reference);
+        var candidates = traces.Where(trace => (trace.TraceId ?? NoTraceId) == traceId);
+        if (reference.Split('.', 2) is not [_, var rest])
         {
-            return log.Find(reference) is [var first, ..] ? first : null;
+            return candidates.MinBy(static trace => trace.At);
         }
 
-        // Match either node's report of a forwarded request, because the URL may have been created when only one of them had arrived.
-        bool Matches(RequestTrace trace) =>
-            trace.NodeReports.Any(part => rest == string.Create(CultureInfo.InvariantCulture, $"{part.NodeId}.{part.Request.Sequence}"));
-        var candidates = traceId == NoTraceId ? log.Read(static trace => trace.TraceId is null) : log.Find(traceId);
-        return candidates.FirstOrDefault(Matches);
+        // Match any node's report of a forwarded request, because the URL may have been created when only one of them had arrived.
+        return candidates.FirstOrDefault(trace =>
+            trace.NodeReports.Any(part => rest == string.Create(CultureInfo.InvariantCulture, $"{part.NodeId}.{part.Request.Sequence}")));
     }
 }

@@ -50,7 +50,15 @@ public sealed class TraceWaterfall
     {
         ArgumentNullException.ThrowIfNull(trace);
         var waterfall = new TraceWaterfall { ResponseSentAtMs = trace.Request.DurationMs };
-        waterfall.AddRowsForNodeReport(trace, 0, 0, 0);
+        if (trace.Request.Rows is null)
+        {
+            waterfall.AddRowsForNodeReport(trace, 0, 0, 0);
+        }
+        else
+        {
+            waterfall.AddRowsForKeyOperations(trace);
+        }
+
         var critical = CriticalPath.FindRowIndexes(waterfall._rows);
         waterfall._rows = [.. waterfall._rows.Select((row, at) => row with { IsOnCriticalPath = critical.Contains(at) })];
         waterfall.EndMs = waterfall._rows.Max(row => row.EndMs ?? row.StartMs);
@@ -80,6 +88,22 @@ public sealed class TraceWaterfall
         return row.EndMs is not { } end || end > Scale.Max;
     }
 
+    /// <summary>Adds a row for the request, and below it the rows of each key operation.</summary>
+    private void AddRowsForKeyOperations(RequestTrace trace)
+    {
+        var request = trace.Request;
+        _rows.Add(new() { NodeId = trace.NodeId, NestingLevel = 0, StartMs = 0, EndMs = request.DurationMs, NodeRequestEvent = request });
+        foreach (var operation in trace.SplitByKeyOperation())
+        {
+            var first = _rows.Count;
+            AddRowsForNodeReport(operation, 0, Math.Max(0, (operation.At - trace.At).TotalMilliseconds), 1);
+            _rows[first] = _rows[first] with { IsKeyOperation = true };
+        }
+
+        // Each operation has a quorum of its own, so the chart marks none.
+        QuorumReachedAtMs = null;
+    }
+
     private void AddRowsForNodeReport(RequestTrace trace, int index, double offsetMs, int level)
     {
         var (nodeId, request) = trace.NodeReports[index];
@@ -94,6 +118,11 @@ public sealed class TraceWaterfall
         if (request.Coordinator == nodeId && request.QuorumMs is { } quorum)
         {
             QuorumReachedAtMs = offsetMs + quorum;
+        }
+
+        if (request.QueuedMs is { } queuedMs)
+        {
+            _rows.Add(new() { NodeId = nodeId, NestingLevel = level + 1, StartMs = offsetMs, EndMs = offsetMs + queuedMs });
         }
 
         // Find the forwarding call under which the coordinator's part of the trace is displayed. The node may have forwarded the request
@@ -125,7 +154,7 @@ public sealed class TraceWaterfall
     }
 }
 
-/// <summary>A span in the waterfall: one node's handling of the request, or one call to another node.</summary>
+/// <summary>A span in the waterfall: one node's handling of the request, its wait in a queue, or one call to a node.</summary>
 public sealed record WaterfallRow
 {
     /// <summary>The node that handled the request, or the target of the call.</summary>
@@ -140,11 +169,17 @@ public sealed record WaterfallRow
     /// <summary>The span's end, in milliseconds; null if the call was still pending when the node reported it.</summary>
     public required double? EndMs { get; init; }
 
-    /// <summary>The node's report of the request; null if this row is a call.</summary>
+    /// <summary>The node's report of the request; null if this row is a call or a wait.</summary>
     public RequestEvent? NodeRequestEvent { get; init; }
 
-    /// <summary>The call; null if this row is a node's handling of the request.</summary>
+    /// <summary>The call; null if this row is a node's handling of the request, or a wait.</summary>
     public RequestCall? Call { get; init; }
+
+    /// <summary>Whether this row is one of several key operations of the request.</summary>
+    public bool IsKeyOperation { get; init; }
+
+    /// <summary>Whether this row is the wait behind earlier linearizable operations on the key.</summary>
+    public bool IsQueueWait => Call is null && NodeRequestEvent is null;
 
     /// <summary>Whether the call ended after the client got its response.</summary>
     public bool EndedAfterResponse { get; init; }

@@ -12,8 +12,8 @@ public sealed class FilteredTraceListTests
     public void Incrementally_filtered_list_equals_a_full_scan_after_every_change()
     {
         var random = new Random(7);
-        var log = new TraceLog(capacity: 50);
-        FilteredTraceList[] selections = [new(log, new TraceFilter()), new(log, new TraceFilter { Key = "cart", MinDurationMs = 5 })];
+        var log = new TraceLog();
+        FilteredTraceList[] selections = [new(new TraceFilter()), new(new TraceFilter { Key = "cart", MinDurationMs = 5 })];
         for (var round = 0; round < 300; round++)
         {
             for (var count = random.Next(12); count > 0; count--)
@@ -23,9 +23,43 @@ public sealed class FilteredTraceListTests
 
             foreach (var selection in selections)
             {
+                selection.Update(log.Current);
                 Assert.Equal(log.Read(selection.Filter.Accepts), selection.Read());
             }
         }
+    }
+
+    [Fact]
+    public void Match_stays_in_the_list_after_the_log_has_evicted_it()
+    {
+        var log = new TraceLog(capacity: 2);
+        var list = new FilteredTraceList(new TraceFilter { FailuresOnly = true });
+        list.AddFromHistory([], isComplete: true);
+        foreach (var status in new[] { 504, 200, 200, 200 })
+        {
+            log.Add("node-1", [WholeRequests.Of("list", status)]);
+            list.Update(log.Current);
+        }
+
+        Assert.Equal(504, Assert.Single(list.Read()).Request.HttpStatus);
+        Assert.False(list.MayLackTraces);
+
+        log.Add("node-1", Enumerable.Repeat(WholeRequests.Of("list"), 3));
+        list.Update(log.Current);
+        Assert.True(list.MayLackTraces);
+    }
+
+    [Fact]
+    public void Trace_from_history_is_not_added_if_the_list_has_it_under_another_ID()
+    {
+        var live = TestRequests.Trace(("node-1", TestRequests.Put(1) with { Sequence = 2 }));
+        var older = TestRequests.Trace(("node-1", TestRequests.Put(1) with { Sequence = 1, At = live.At.AddHours(-9) })) with { Id = -1 };
+        var list = new FilteredTraceList(new TraceFilter());
+        list.Update([live]);
+
+        list.AddFromHistory([older, live with { Id = -2 }], isComplete: true);
+
+        Assert.Equal([live, older], list.Read());
     }
 
     /// <summary>

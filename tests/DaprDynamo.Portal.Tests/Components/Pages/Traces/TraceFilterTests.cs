@@ -58,6 +58,8 @@ public sealed class TraceFilterTests
     {
         var filter = new TraceFilter
         {
+            Operation = "strongGet",
+            Caller = "curl/8 at ::1",
             Verb = "get",
             Key = " a&b=c ",
             NodeId = "node-1",

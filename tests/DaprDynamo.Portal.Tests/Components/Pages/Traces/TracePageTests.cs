@@ -2,6 +2,8 @@ using Bunit;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.History;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -39,7 +41,7 @@ public sealed class TracePageTests()
     public void Page_for_an_unknown_trace_ID_suggests_a_query_to_search_the_logs()
     {
         var page = RenderPage("my-own-id");
-        Assert.Contains("6,000", page.Find(".card").TextContent, StringComparison.Ordinal);
+        Assert.Contains(HistoryRetention.SamplingSummary, page.Find(".card").TextContent, StringComparison.Ordinal);
         Assert.Contains("not a trace ID", page.Find(".card").TextContent, StringComparison.Ordinal);
         Assert.Equal("CorrelationId = 'my-own-id'", page.Find("pre").TextContent);
     }
@@ -95,9 +97,66 @@ public sealed class TracePageTests()
         Assert.DoesNotContain("cut off at the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Batch_has_a_row_per_key_and_says_what_is_omitted()
+    {
+        var batch = WholeRequests.Batch();
+        var failed = batch.Rows![2] with { Status = RequestStatus.Overloaded, IsFailure = true, Calls = [Paxos("accept", 0)] };
+        Traces.Add("node-1", [batch with { Rows = [batch.Rows[0], batch.Rows[1], failed], OmittedRows = 7 }]);
+
+        var page = RenderPage(TestRequests.TraceId);
+
+        Assert.StartsWith("10 ms: 1 of 10 operations failed", page.Find(".verdict span").TextContent, StringComparison.Ordinal);
+        Assert.Equal(["received by node-1 10 ms", "put a 2 ms", "put b 2 ms", "put c Overloaded 2 ms"], Rows(page));
+        Assert.Contains("7 of 10 operations", page.Find(".omitted").TextContent, StringComparison.Ordinal);
+        await page.Find(".fold").ClickAsync();
+        Assert.Equal("accept on node-2 1 ms", Rows(page).Last());
+    }
+
+    [Fact]
+    public void Conditional_write_shows_its_wait_and_phases_on_the_critical_path()
+    {
+        var write = TestRequests.Put(33, Paxos("prepare", 30), Paxos("accept", 31), Paxos("commit", 32));
+        Traces.Add("node-1", [write with { QueuedMs = 30, BatchedWith = 2, QuorumMs = 33 }]);
+
+        var page = RenderPage(TestRequests.TraceId);
+
+        Assert.Equal(
+            [
+                "coordinated by node-1 33 ms", "queued on node-1 30 ms", "prepare on node-2 1 ms", "accept on node-2 1 ms",
+                "commit on node-2 1 ms",
+            ],
+            Rows(page));
+        Assert.Equal(5, page.FindAll(".span[data-critical]").Count);
+        Assert.Contains("the key is contended", page.Find(".verdict").TextContent, StringComparison.Ordinal);
+        Assert.Contains("shared with 2 other operations", page.Find(".columns").TextContent, StringComparison.Ordinal);
+        Assert.Equal("not reported by this release", page.Find(".caller").TextContent.Trim());
+    }
+
+    [Fact]
+    public void Error_of_the_portal_shows_its_explanation_caller_and_trace_ID()
+    {
+        Traces.Add(RequestTrace.PortalId, [WholeRequests.Of("get", 503, "cart") with { Error = "No node is reachable." }]);
+
+        var page = RenderPage(TestRequests.TraceId);
+
+        Assert.Equal("10 ms: the portal responded with 503 Service Unavailable", page.Find(".verdict span").TextContent);
+        Assert.Contains("No node is reachable.", page.Find(".error").TextContent, StringComparison.Ordinal);
+        Assert.Equal("traces?caller=shop", page.Find(".caller a").GetAttribute("href"));
+        Assert.Equal(TestRequests.TraceId, page.Find(".trace-id").TextContent);
+        Assert.Empty(page.FindAll(".waterfall"));
+    }
+
+    private static RequestCall Paxos(string phase, double startMs) =>
+        TestRequests.Call("node-2", phase == "prepare" ? RequestCallKind.Read : RequestCallKind.Write, startMs, 1) with { Phase = phase };
+
     private static IEnumerable<string> Rows(IRenderedComponent<TracePage> page) =>
         page.FindAll(".span").Select(row => string.Join(' ', row.TextContent.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)));
 
-    private IRenderedComponent<TracePage> RenderPage(string traceId) =>
-        Render<TracePage>(parameters => parameters.Add(page => page.TraceId, traceId));
+    private IRenderedComponent<TracePage> RenderPage(string traceId)
+    {
+        var page = Render<TracePage>(parameters => parameters.Add(page => page.TraceId, traceId));
+        page.WaitForState(() => !page.Instance.IsSearching, TestTimeout.Current);
+        return page;
+    }
 }

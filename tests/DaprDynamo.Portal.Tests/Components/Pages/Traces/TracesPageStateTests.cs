@@ -36,11 +36,11 @@ public sealed class TracesPageStateTests
             ]);
         foreach (var trace in log.Read(static _ => true))
         {
-            Assert.Same(trace, TraceReference.Find(log, TraceReference.Format(trace)));
+            Assert.Same(trace, TraceReference.Find(log.Current, TraceReference.Format(trace)));
         }
 
-        Assert.Equal("Cart/7", TraceReference.Find(log, TraceId)!.Request.Key);
-        Assert.Null(TraceReference.Find(log, $"{TraceId}.node-2.1"));
+        Assert.Equal("Cart/7", TraceReference.Find(log.Current, TraceId)!.Request.Key);
+        Assert.Null(TraceReference.Find(log.Current, $"{TraceId}.node-2.1"));
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class TracesPageStateTests
         log.Add(forwarder.NodeId, [forwarder.Request with { Sequence = 5 }]);
         var reference = TraceReference.Format(log.Find(TraceId)[0]);
         log.Add(coordinator.NodeId, [coordinator.Request with { Sequence = 8 }]);
-        Assert.Equal(2, TraceReference.Find(log, reference)!.NodeReports.Length);
+        Assert.Equal(2, TraceReference.Find(log.Current, reference)!.NodeReports.Length);
     }
 
     [Theory]
@@ -72,8 +72,8 @@ public sealed class TracesPageStateTests
         RequestTrace At(double seconds, double ms, bool isFailure = false) =>
             Trace(("node-1", Put(ms) with { At = Start.AddSeconds(seconds), IsFailure = isFailure }));
         RequestTrace[] latestFirst = [At(900, 1), At(0.02, 1), At(0.01, 1, isFailure: true), At(0, 1.01)];
-        Assert.Equal([latestFirst[0], latestFirst[1], latestFirst[2]], ScatterPoints.Downsample(latestFirst));
-        Assert.Empty(ScatterPoints.Downsample([]));
+        var isInFreeCell = ScatterPoints.CreateOverlapFilter(TimeSpan.FromSeconds(900));
+        Assert.Equal([latestFirst[0], latestFirst[1], latestFirst[2]], latestFirst.Where(isInFreeCell).ToList());
         Assert.Equal(3 * ScatterPoints.ArrayElementsPerPoint, ScatterPoints.Encode(latestFirst.Take(3)).Length);
     }
 }

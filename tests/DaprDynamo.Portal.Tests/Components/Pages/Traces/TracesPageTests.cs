@@ -24,7 +24,7 @@ public sealed class TracesPageTests : PortalTestContext
     public void Empty_page_shows_an_example_request()
     {
         var page = Render<TracesPage>();
-        Assert.Contains("curl http://node-1/v1/cart", page.Find(".empty-state").TextContent, StringComparison.Ordinal);
+        Assert.Contains("curl http://node-1/v1/cart", EmptyStateText(page), StringComparison.Ordinal);
         Assert.Empty(page.FindAll("[role=table]"));
     }
 
@@ -61,7 +61,9 @@ public sealed class TracesPageTests : PortalTestContext
         AddTraces(RequestWithKey("one", 1), RequestWithKey("other", 2), RequestWithKey("one more", 3));
         _navigation.NavigateTo($"/traces?key=one&trace={"one".GetHashCode(StringComparison.Ordinal):x}");
         var page = Render<TracesPage>();
-        Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal);
+        page.WaitForAssertion(
+            () => Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal),
+            TestTimeout.Current);
         _navigation.NavigateTo(page.Find(".trace-row a").GetAttribute("href")!);
         Assert.True(page.Find("[title='Previous request']").HasAttribute("disabled"));
         page.Find("[title='Next request']").Click();
@@ -77,10 +79,10 @@ public sealed class TracesPageTests : PortalTestContext
         var page = Render<TracesPage>();
         Assert.Equal(["other"], Keys(page));
 
-        Preset(page, "Failed").Click();
+        Preset(page, "Failed or rejected").Click();
         Assert.EndsWith("/traces?key=OTHER&failures=1", _navigation.Uri, StringComparison.Ordinal);
-        Assert.Equal("true", Preset(page, "Failed").GetAttribute("aria-pressed"));
-        Assert.Contains("No request matches the filters", page.Find(".empty-state").TextContent, StringComparison.Ordinal);
+        Assert.Equal("true", Preset(page, "Failed or rejected").GetAttribute("aria-pressed"));
+        Assert.Contains("No request matches the filters", EmptyStateText(page), StringComparison.Ordinal);
 
         _navigation.NavigateTo(page.Find(".empty-state a").GetAttribute("href")!);
         Assert.Equal(["Cart/7", "other"], Keys(page));
@@ -97,7 +99,7 @@ public sealed class TracesPageTests : PortalTestContext
         page.WaitForAssertion(
             () => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal), TestTimeout.Current);
         Assert.Equal(["first"], Keys(page));
-        await page.Find(".count button").ClickAsync();
+        await page.Find(".count button:not(.load)").ClickAsync();
         Assert.Equal(["second", "first"], Keys(page));
 
         await list.SetReadingAsync(isReading: false);
@@ -118,6 +120,82 @@ public sealed class TracesPageTests : PortalTestContext
             TestTimeout.Current);
         Assert.Contains("1 event dropped", page.Find(".missing").TextContent, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Page_says_when_a_flood_of_errors_exceeded_the_tracing_limit()
+    {
+        var page = Render<TracesPage>();
+
+        Traces.AddUntracedErrors(1200, TestRequests.Start);
+
+        Assert.Contains(
+            "1,200 failed or rejected responses", page.WaitForElement(".flood", TestTimeout.Current).TextContent, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("operation=brandNew", "brandNew Succeeded")]
+    [InlineData("caller=billing", "get Rejected (401)")]
+    [InlineData("failures=1", "list Failed (504)", "get Rejected (401)")]
+    [InlineData("key=b", "batch Succeeded")]
+    [InlineData("verb=put", "batch Succeeded")]
+    public void Filters_select_whole_requests(string query, params string[] expected)
+    {
+        AddTraces(
+            WholeRequests.Of("brandNew"),
+            WholeRequests.Of("get", 401) with { Caller = "billing" },
+            WholeRequests.Of("list", 504),
+            WholeRequests.Batch());
+        _navigation.NavigateTo($"/traces?{query}");
+
+        var rows = Render<TracesPage>().FindAll(".trace-row");
+
+        Assert.Equal(
+            expected,
+            rows.Select(row => $"{row.QuerySelector(".verb")!.TextContent} {row.QuerySelector(".state-mark > span")!.TextContent}"));
+    }
+
+    [Fact]
+    public void Filters_offer_the_operations_and_callers_that_have_occurred()
+    {
+        AddTraces(WholeRequests.Of("brandNew"));
+
+        var offered = Render<TracesPage>().FindComponents<MudSelectItem<string>>().Select(item => item.Instance.Value).ToList();
+
+        Assert.Contains("brandNew", offered);
+        Assert.Contains("shop", offered);
+        Assert.DoesNotContain("put", offered);
+    }
+
+    [Fact]
+    public void Times_are_shown_in_the_zone_of_the_browser()
+    {
+        AddTraces(RequestWithKey("one", 1));
+
+        var page = Render<TracesPage>(parameters => parameters.AddCascadingValue(BrowserZone.Of([new OffsetPeriod(0, 330)])));
+
+        Assert.Equal("08:34:06.000", page.Find(".trace-row .time").TextContent);
+    }
+
+    [Fact]
+    public void Polls_of_an_idle_cluster_do_not_render_the_list()
+    {
+        AddTraces(RequestWithKey("one", 1));
+        var page = Render<TracesPage>();
+        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".count [role=status]")), TestTimeout.Current);
+        var list = page.FindComponent<LiveList>();
+        var renderCount = list.RenderCount;
+
+        Traces.Add("node-1", []);
+        Cluster.Update(snapshot => snapshot with { });
+
+        // The notice refreshes less often than the list. Once it shows a later change, the list has seen the idle polls too.
+        Traces.AddUntracedErrors(1, TestRequests.Start);
+        page.WaitForElement(".flood", TestTimeout.Current);
+        Assert.Equal(renderCount, list.RenderCount);
+    }
+
+    private static string EmptyStateText(IRenderedComponent<TracesPage> page) =>
+        page.WaitForElement(".empty-state", TestTimeout.Current).TextContent;
 
     private static RequestEvent RequestWithKey(string key, int number) =>
         TestRequests.Put(1) with { Key = key, Sequence = number, TraceId = $"{number:x32}", At = TestRequests.Start.AddSeconds(number) };

@@ -1,0 +1,27 @@
+using DaprDynamo.Contracts.Telemetry;
+
+namespace DaprDynamo.Portal.Tests.Live;
+
+/// <summary>Builds the events of HTTP requests that are not the execution of one key operation.</summary>
+internal static class WholeRequests
+{
+    internal static RequestEvent Of(string operation, int status = 200, string key = "") => TestRequests.Put(10) with
+    {
+        Operation = operation,
+        Verb = operation,
+        Key = key,
+        Caller = "shop",
+        HttpStatus = status,
+        Status = RequestStatus.Unknown,
+        IsFailure = status >= 500,
+        Replicas = 0,
+    };
+
+    /// <summary>Builds a batch that node-1 received. It forwarded the writes of the keys b and c to node-2.</summary>
+    internal static RequestEvent Batch() => Of("batch") with { Rows = [Row("a", "node-1"), Row("b", "node-2"), Row("c", "node-2")] };
+
+    /// <summary>Builds node-2's report of one write of <see cref="Batch"/>.</summary>
+    internal static RequestEvent Coordination(string key) => Row(key, "node-2") with { IsForwarded = true };
+
+    private static RequestEvent Row(string key, string coordinator) => TestRequests.Put(2) with { Key = key, Coordinator = coordinator };
+}
