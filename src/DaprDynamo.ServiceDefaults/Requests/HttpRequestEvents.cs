@@ -61,7 +61,7 @@ public static class HttpRequestEvents
         var isBase64Url = query[KeyApi.EncodingParameter] == KeyApi.Base64UrlEncoding;
         if (!KeyPath.TryFind(context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "", out var encodedKey))
         {
-            return (operation, Decode(Uri.EscapeDataString(query[KeyApi.PrefixParameter].ToString()), isBase64Url));
+            return (operation, Decode(Uri.EscapeDataString(query[KeyApi.PrefixParameter].ToString()), isBase64Url: false));
         }
 
         // An unsupported method is text that the client controls, so it does not become the verb.

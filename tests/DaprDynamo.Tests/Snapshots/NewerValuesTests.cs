@@ -20,7 +20,7 @@ public partial class NewerValuesTests
     private static readonly JsonSerializerOptions Web = JsonSerializerOptions.Web;
 
     private static readonly RequestEvent SomeRequest =
-        (RequestEvent)ContractSamples.Of(typeof(RequestEvent)).First() with { Calls = [], Answered = [] };
+        (RequestEvent)ContractSamples.Of(typeof(RequestEvent)).First() with { Calls = [], Answered = [], Rows = null };
 
     [Theory]
     [InlineData("\"SomethingNewer\"")]

@@ -21,8 +21,8 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     [InlineData("GET", "/v1/absent?consistency=strong", null, "strongGet", "absent", 404)]
     [InlineData("PUT", "/v1/over%2Fwritten?overwrite=true", Value, "overwrite", "over/written", 200)]
     [InlineData("GET", "/v1?prefix=a%2Bb", null, "list", "a+b", 200)]
-    [InlineData("GET", "/v1?prefix=YS9i&encoding=base64url", null, "list", "a/b", 200)]
     [InlineData("DELETE", "/v1?prefix=none", null, "deletePrefix", "none", 200)]
+    [InlineData("GET", "/v1/YS9i?encoding=base64url", null, "get", "a/b", 404)]
     [InlineData("GET", "/v1/cart?quorum=x", null, "get", "cart", 400)]
     [InlineData("PATCH", "/v1/cart", Value, "other", "cart", 405)]
     public async Task Request_is_one_event_with_its_operation_and_caller(
