@@ -26,10 +26,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     private int _rowCount;
     private long _lastId;
     private long _lastEvictedId;
-    private long _version;
-
-    /// <summary>A counter that increases whenever a trace is added, or receives a second node's report.</summary>
-    public long Version => Interlocked.Read(ref _version);
 
     /// <summary>The ID of the trace that was last added, or last received a second node's report; 0 if there is none.</summary>
     public long LastId
@@ -131,7 +127,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
 
     private void Add(TracePart part)
     {
-        _version++;
         _lastId++;
         _current = null;
         var trace = new RequestTrace { Id = _lastId, NodeReports = [part] };
