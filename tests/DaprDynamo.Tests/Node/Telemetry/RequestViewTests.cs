@@ -4,7 +4,6 @@ using System.Text.Json;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
-using DaprDynamo.TestKit.Processes;
 using Xunit;
 
 namespace DaprDynamo.Tests.Node.Telemetry;
