@@ -17,8 +17,8 @@ namespace DaprDynamo.Portal.History;
 /// </summary>
 internal static class HistoryJson
 {
-    // The properties that are not stored with their object, because other entries hold the same data.
-    private static readonly HashSet<(Type Type, string Name)> StoredElsewhere =
+    /// <summary>The properties that are not stored with their object, because other entries hold the same data.</summary>
+    internal static readonly HashSet<(Type Type, string Name)> StoredElsewhere =
     [
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Activity)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Events)),

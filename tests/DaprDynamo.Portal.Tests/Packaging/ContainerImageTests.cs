@@ -36,7 +36,7 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
 
         await Artifact.AssertPortalWorksAsync(browser, portalUrl);
         Assert.NotEmpty(Directory.GetFileSystemEntries(nodeImage.DataFolder));
-        Assert.NotEmpty(Directory.GetFileSystemEntries(portalImage.DataFolder));
+        Assert.True(File.Exists(Path.Combine(portalImage.DataFolder, "history.db")));
     }
 
     public void Dispose() => _folder.Dispose();
