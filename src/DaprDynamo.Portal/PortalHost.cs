@@ -155,9 +155,6 @@ public static class PortalHost
         services.AddSingleton<AuditSummarizer>();
         services.AddSingleton<ActivityLog>();
         services.AddHostedService<ActivityTicker>();
-        services.AddSingleton<ClusterHealthCache>();
-        services.AddSingleton<KeyMetricsCache>();
-        services.AddSingleton<ClusterHistory>();
         services.AddSingleton<PortalHistory>();
         services.AddHostedService<HistoryRecorder>();
         services.AddSingleton<Demo>();

@@ -6,7 +6,7 @@ namespace DaprDynamo.Portal.History;
 /// Saves <see cref="PortalHistory"/> periodically and at shutdown. It has its own loop, so a slow disk never delays the polling of nodes.
 /// </summary>
 internal sealed class HistoryRecorder(
-    PortalHistory history, ClusterHistory clusters, SnapshotPublisher publisher, TimeProvider time, ILogger<HistoryRecorder> logger)
+    PortalHistory history, SnapshotPublisher publisher, TimeProvider time, ILogger<HistoryRecorder> logger)
     : BackgroundService
 {
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(2);
@@ -33,7 +33,6 @@ internal sealed class HistoryRecorder(
     {
         try
         {
-            clusters.Add(publisher.Current.Cluster, time.GetUtcNow());
             await history.SaveAsync(publisher.Current, isFinal);
             _isFailing = false;
         }

@@ -15,13 +15,13 @@ public sealed class EventLog : IChangeSource
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
-    private volatile State _state = new([], 0);
+    private volatile ImmutableList<ClusterEvent> _events = [];
 
-    /// <summary>The retained events, oldest first.</summary>
-    public IReadOnlyList<ClusterEvent> Current => _state.Events;
+    /// <summary>The retained events, oldest first. The list is immutable, and stays the same instance until an event is added.</summary>
+    public IReadOnlyList<ClusterEvent> Current => _events;
 
     /// <summary>A counter that increases with every added event.</summary>
-    public long Version => _state.Version;
+    public long Version => _events.IsEmpty ? 0 : _events[^1].Id;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -32,14 +32,15 @@ public sealed class EventLog : IChangeSource
         ArgumentNullException.ThrowIfNull(telemetryEvent);
         lock (_lock)
         {
-            var (events, version) = _state;
+            var events = _events;
             if (telemetryEvent is MemberEvent changed && events.Any(existing => IsDuplicate(existing, changed)))
             {
                 return;
             }
 
-            var next = events.Add(new ClusterEvent(version + 1, nodeId, telemetryEvent));
-            _state = new(next.Count > Capacity ? next.RemoveAt(0) : next, version + 1);
+            var id = events.IsEmpty ? 1 : events[^1].Id + 1;
+            var next = events.Add(new ClusterEvent(id, nodeId, telemetryEvent));
+            _events = next.Count > Capacity ? next.RemoveAt(0) : next;
         }
 
         _subscribers.Notify();
@@ -51,8 +52,6 @@ public sealed class EventLog : IChangeSource
         && (member.At - changed.At).Duration() < DuplicateWindow
         && (member.NodeId, member.State, member.Phase, member.IsRemoved)
             == (changed.NodeId, changed.State, changed.Phase, changed.IsRemoved);
-
-    private sealed record State(ImmutableList<ClusterEvent> Events, long Version);
 }
 
 /// <summary>A cluster event and the node that reported it.</summary>

@@ -49,14 +49,12 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton(Activity);
         Services.AddSingleton(Audit);
         var stores = new LiveStores(Cluster, Traces, Events, Activity);
-        var health = new ClusterHealthCache(Cluster, Activity, TimeProvider.System);
         Publisher = new SnapshotPublisher(stores, TimeProvider.System, NullLogger<SnapshotPublisher>.Instance);
 
         // Publish every change synchronously, so that a test can change a store and then render.
         _storeSubscription = stores.Subscribe(Publisher.Publish);
         Publisher.Publish();
         Services.AddSingleton(Publisher);
-        Services.AddSingleton(health);
         Services.AddSingleton<PageVisibility>();
         Services.AddSingleton<PortalSearch>();
         Services.AddSingleton<MetricsViewCache>();
@@ -71,10 +69,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton<KeyWatchHub>();
         Services.AddScoped<AuditedKeyWriter>();
         Services.AddScoped<KeyScript>();
-        Services.AddSingleton(History);
         Services.AddSingleton(provider => new PortalHistory(
             stores, options with { HistoryHours = 0 }, provider.GetRequiredService<TimeProvider>(), NullLogger<PortalHistory>.Instance));
-        Services.AddSingleton<KeyMetricsCache>();
         Services.AddSingleton<Demo>();
         // Register the service that starts nodes. It is null unless a test sets it, because only a local cluster has one.
         Services.AddTransient(_ => Starter!);
@@ -96,8 +92,6 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     private protected EventLog Events { get; } = new();
 
     private protected ActivityLog Activity { get; } = new();
-
-    private protected ClusterHistory History { get; } = new();
 
     private protected AuditLog Audit { get; }
 

@@ -43,6 +43,6 @@ public sealed class EventLogTests
 
         Assert.Equal(500, log.Current.Count);
         Assert.Equal(100, ((HintsEvent)log.Current[0].Payload).Pending);
-        Assert.Equal(600, log.Version);
+        Assert.Equal(600, log.Current[^1].Id);
     }
 }

@@ -61,6 +61,7 @@ public sealed class SnapshotPublisherTests : IDisposable
         _publisher.Publish();
 
         Assert.NotSame(first.Cluster, _publisher.Current.Cluster);
+        Assert.Same(first.Health, _publisher.Current.Health);
         Assert.Same(first.Metrics, _publisher.Current.Metrics);
         Assert.Same(first.Traces, _publisher.Current.Traces);
     }

@@ -57,20 +57,6 @@ public sealed class WallClockJumpTests
         Assert.Equal(10, cache.Read().Metrics.Keys[^1]);
     }
 
-    [Fact]
-    public void Cluster_history_continues_after_the_clock_is_set_back()
-    {
-        var history = new ClusterHistory(_time);
-        var cluster = TestSnapshots.Of(3);
-        history.Add(cluster, _time.Now);
-        _time.Now -= TimeSpan.FromHours(1);
-        _time.Advance(TimeSpan.FromSeconds(10));
-        history.Add(cluster.With("node-1", node => node with { Stats = TestStats.Of(1) }), _time.Now);
-
-        Assert.NotNull(history.SnapshotAt(_time.Now)!.Nodes["node-1"].Stats);
-        Assert.Equal(_time.Now.AddSeconds(-10), history.OldestTime);
-    }
-
     private void AddSamples(ActivityLog log, int seconds)
     {
         for (var second = 0; second < seconds; second += 2)
