@@ -20,9 +20,6 @@ public sealed class EventLog : IChangeSource
     /// <summary>The retained events, oldest first. The list is immutable, and stays the same instance until an event is added.</summary>
     public IReadOnlyList<ClusterEvent> Current => _events;
 
-    /// <summary>A counter that increases with every added event.</summary>
-    public long Version => _events.IsEmpty ? 0 : _events[^1].Id;
-
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 

@@ -7,7 +7,7 @@ public sealed class LiveCluster : IChangeSource
 {
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
-    private volatile State _state = new(ClusterSnapshot.Empty, ClusterSnapshot.Empty, 0, 0);
+    private volatile State _state = new(ClusterSnapshot.Empty, ClusterSnapshot.Empty);
 
     /// <summary>The latest snapshot.</summary>
     public ClusterSnapshot Current => _state.Snapshot;
@@ -16,12 +16,6 @@ public sealed class LiveCluster : IChangeSource
     /// The snapshot after the latest change that pages display. It stays the same instance while only counters such as the uptime advance.
     /// </summary>
     public ClusterSnapshot Displayed => _state.Displayed;
-
-    /// <summary>A counter that increases with every snapshot that changes what pages display.</summary>
-    public long Version => _state.Version;
-
-    /// <summary>A counter that increases when the ring, the members or a node's reachability changes. It ignores statistics.</summary>
-    public long TopologyVersion => _state.TopologyVersion;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -36,13 +30,12 @@ public sealed class LiveCluster : IChangeSource
         ArgumentNullException.ThrowIfNull(change);
         lock (_lock)
         {
-            var (snapshot, displayed, version, topologyVersion) = _state;
+            var (snapshot, displayed) = _state;
             var next = change(snapshot);
             if (!ReferenceEquals(next, snapshot))
             {
                 var isVisible = isVisibleChange is null || isVisibleChange(snapshot, next);
-                _state =
-                    new(next, isVisible ? next : displayed, isVisible ? version + 1 : version, DifferOnlyInStats(snapshot, next) ? topologyVersion : topologyVersion + 1);
+                _state = new(next, isVisible ? next : displayed);
             }
         }
 
@@ -57,5 +50,5 @@ public sealed class LiveCluster : IChangeSource
     private static (NodeAddress Address, FeedState Feed, bool HasStats) ConnectionStateOf(NodeSnapshot node) =>
         (node.Address, node.Feed, node.Stats is not null);
 
-    private sealed record State(ClusterSnapshot Snapshot, ClusterSnapshot Displayed, long Version, long TopologyVersion);
+    private sealed record State(ClusterSnapshot Snapshot, ClusterSnapshot Displayed);
 }

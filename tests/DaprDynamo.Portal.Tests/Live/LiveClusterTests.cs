@@ -6,17 +6,16 @@ namespace DaprDynamo.Portal.Tests.Live;
 public sealed class LiveClusterTests
 {
     [Fact]
-    public void Snapshot_version_increases_only_for_an_update_that_is_visible_to_users()
+    public void Displayed_snapshot_changes_only_for_an_update_that_is_visible_to_users()
     {
         var cluster = new LiveCluster();
         cluster.Update(_ => TestSnapshots.Of(1));
         var before = cluster.Current;
-        var version = cluster.Version;
         cluster.Update(snapshot => snapshot with { }, (_, _) => false);
         Assert.NotSame(before, cluster.Current);
-        Assert.Equal(version, cluster.Version);
+        Assert.Same(before, cluster.Displayed);
         cluster.Update(snapshot => snapshot with { }, (_, _) => true);
-        Assert.Equal(version + 1, cluster.Version);
+        Assert.Same(cluster.Current, cluster.Displayed);
     }
 
     [Fact]
