@@ -89,6 +89,23 @@ internal sealed class HistoryRig : IDisposable
         Stores.Activity.Add("node-1", TestStats.Of(Clock.Uptime.TotalSeconds, _failures, (2, _gets)), Clock.Now);
     }
 
+    /// <summary>Reports requests and statistics every ten seconds. The statistics count one failure each time.</summary>
+    internal async Task RunTrafficAsync(double hours, int requestsPerSecond, int savesPerHour)
+    {
+        var random = new Random(1);
+        for (var interval = 1; interval <= hours * 360; interval++)
+        {
+            Clock.Advance(TimeSpan.FromSeconds(10));
+            var requests = Enumerable.Range(0, 10 * requestsPerSecond).Select(_ => NewRequest(durationMs: 20 * random.NextDouble()));
+            Stores.Traces.Add("node-1", requests.ToList());
+            AddStatistics(10 * requestsPerSecond, failures: 1);
+            if (interval % (360 / savesPerHour) == 0)
+            {
+                await SaveAfterAsync(TimeSpan.Zero);
+            }
+        }
+    }
+
     internal Task SaveAfterAsync(TimeSpan delay)
     {
         Clock.Advance(delay);
