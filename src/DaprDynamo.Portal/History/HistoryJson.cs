@@ -24,8 +24,8 @@ internal static class HistoryJson
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Events)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Traces)),
         (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Ring)),
-        (typeof(StatsResponse), "Requests"),
-        (typeof(StatsResponse), "Hot"),
+        (typeof(StatsResponse), nameof(StatsResponse.Requests)),
+        (typeof(StatsResponse), nameof(StatsResponse.Hot)),
         (typeof(OperationStatsResponse), nameof(OperationStatsResponse.Latencies)),
     ];
 

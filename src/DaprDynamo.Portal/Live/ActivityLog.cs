@@ -31,7 +31,6 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     private readonly ChangeNotifier _subscribers = new();
     private readonly SortedDictionary<string, ActivityNode> _nodes = new(StringComparer.Ordinal);
     private readonly ActivitySeries _portalSeries = new();
-    private readonly DownsampledActivityHistory _downsampledHistory = new();
     private readonly ClockJumpDetector? _clockJumpDetector = time is null ? null : new(time);
     private List<UnknownInterval> _closedIntervals = [];
     private ActivityCounters _portalCounters = ActivityCounters.None;
@@ -40,14 +39,10 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     private DateTimeOffset? _advancedAt;
     private DateTimeOffset? _lastActivityAt;
     private bool _hasChanged;
-    private long _version;
 
     // These two are null after a change, until they are read again.
     private ActivityWindow? _current = new([], []);
     private HotItems? _hot = HotItems.None;
-
-    /// <summary>A counter that increases when <see cref="Current"/> changes.</summary>
-    public long Version => Interlocked.Read(ref _version);
 
     /// <summary>The activity of all nodes in the last 15 minutes. It stays the same instance while the cluster is idle.</summary>
     public ActivityWindow Current
@@ -113,18 +108,6 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
         {
             AdjustForClockJump();
             return BuildWindow(nodeId, now);
-        }
-    }
-
-    /// <summary>Returns the time series since the first sample. The longer the history, the longer its steps.</summary>
-    /// <param name="nodeId">The node's ID; null for the whole cluster.</param>
-    /// <param name="now">The current time.</param>
-    public ActivityWindow ReadAll(string? nodeId, DateTimeOffset now)
-    {
-        lock (_lock)
-        {
-            AdjustForClockJump();
-            return new ActivityWindow(_downsampledHistory.Read(nodeId, now), BuildWindow(nodeId, now).LatestNodeSamples);
         }
     }
 
@@ -274,7 +257,6 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
         }
 
         series.Add(step, at);
-        _downsampledHistory.Add(step, at);
     }
 
     private void CloseUnreportedInterval(ActivityNode node, DateTimeOffset end)
@@ -301,7 +283,6 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     private void InvalidateWindow()
     {
         _current = null;
-        _version++;
         _hasChanged = true;
     }
 
@@ -334,7 +315,6 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
             return;
         }
 
-        _downsampledHistory.ShiftTimestamps(change);
         _portalSeries.ShiftTimestamps(change);
         foreach (var node in _nodes.Values)
         {

@@ -108,22 +108,6 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Full_history_is_downsampled_to_a_bounded_number_of_time_buckets()
-    {
-        for (var second = 0; second <= 36_000; second += 5)
-        {
-            _log.Add("node-1", TestStats.Of(1000 + second, 0, (1, 1000 + second)), Start.AddSeconds(second));
-        }
-
-        var steps = _log.ReadAll(null, Start.AddSeconds(36_000)).Steps;
-        Assert.InRange(steps.Count, 100, 240);
-        Assert.InRange(steps[0].At, Start.AddSeconds(-320), Start);
-        Assert.All(steps, step => Assert.Equal(1, step.PerSecond(counters => counters.Requests)!.Value, 6));
-        Assert.Equal(36_000, steps.Sum(step => step.Sum(counters => counters.Requests)));
-        Assert.All(_log.ReadAll("node-2", Start.AddSeconds(36_000)).Steps, step => Assert.Empty(step.Nodes));
-    }
-
-    [Fact]
     public void Idle_samples_within_one_time_bucket_do_not_mark_the_activity_log_as_changed()
     {
         _log.Add("node-1", TestStats.Of(100), Start);

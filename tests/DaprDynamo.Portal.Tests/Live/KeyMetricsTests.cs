@@ -34,18 +34,4 @@ public sealed class KeyMetricsTests
         Assert.Equal(20, metrics.Requests[^1]);
         Assert.Equal(1, metrics.P99Ms[^1]);
     }
-
-    [Fact]
-    public void Cache_version_increases_only_when_the_key_metrics_change()
-    {
-        var time = new Microsoft.Extensions.Time.Testing.FakeTimeProvider(Start);
-        var cache = new KeyMetricsCache(new LiveCluster(), _activity, time);
-        Assert.Equal(1, cache.Read().Version);
-        _activity.Add("node-1", TestStats.Of(1, 0, (1, 10)), Start);
-        Assert.Equal(1, cache.Read().Version);
-        time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(2, cache.Read().Version);
-        time.Advance(TimeSpan.FromSeconds(1));
-        Assert.Equal(2, cache.Read().Version);
-    }
 }

@@ -3,13 +3,13 @@ using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;
 
-/// <summary>Tests the portal's histories and caches when the system clock jumps forward or back.</summary>
+/// <summary>Tests the activity log when the system clock jumps forward or back.</summary>
 public sealed class WallClockJumpTests
 {
     private readonly SettableClock _time = new();
 
     [Fact]
-    public void Activity_history_is_not_downsampled_when_the_clock_jumps_forward_from_1970()
+    public void Activity_history_is_kept_when_the_clock_jumps_forward_from_1970()
     {
         _time.Now = DateTimeOffset.UnixEpoch;
         var log = new ActivityLog(_time);
@@ -17,7 +17,7 @@ public sealed class WallClockJumpTests
         _time.Now = TestRequests.Start;
         AddSamples(log, seconds: 600);
 
-        var steps = log.ReadAll(null, _time.Now).Steps;
+        var steps = log.Read(null, _time.Now).Steps;
 
         Assert.Equal(ActivityLog.StepDuration, steps[1].At - steps[0].At);
         Assert.InRange(steps.Count(step => step.Nodes.Count > 0), 620 / 5, 640 / 5);
@@ -43,18 +43,6 @@ public sealed class WallClockJumpTests
         AddSamples(log, seconds: 60);
 
         Assert.InRange(log.Read(null, _time.Now).Steps.Count(step => step.Nodes.Count > 0), 50 / 5, 70 / 5);
-    }
-
-    [Fact]
-    public void Key_metrics_are_refreshed_after_the_clock_is_set_back()
-    {
-        var log = new ActivityLog(_time);
-        var cache = new KeyMetricsCache(new LiveCluster(), log, _time);
-        cache.Read();
-        _time.Now -= TimeSpan.FromHours(1);
-        AddSamples(log, seconds: 10);
-
-        Assert.Equal(10, cache.Read().Metrics.Keys[^1]);
     }
 
     private void AddSamples(ActivityLog log, int seconds)
