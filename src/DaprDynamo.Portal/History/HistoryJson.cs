@@ -23,6 +23,7 @@ internal static class HistoryJson
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Activity)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Events)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Traces)),
+        (typeof(PortalSnapshot), nameof(PortalSnapshot.TraceSummary)),
         (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Ring)),
         (typeof(StatsResponse), nameof(StatsResponse.Requests)),
         (typeof(StatsResponse), nameof(StatsResponse.Hot)),
