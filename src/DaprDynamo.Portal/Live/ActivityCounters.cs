@@ -157,6 +157,12 @@ public sealed record ActivityGauges(long HintsPending, long LiveKeys, long Tombs
     /// <summary>The number of open streams and long polls.</summary>
     public long OpenWatches { get; init; }
 
+    /// <summary>
+    /// Returns a copy for deciding whether anything has happened. It omits the size, which grows even on an idle node, because the node
+    /// probes its disk with a small write every few seconds.
+    /// </summary>
+    internal ActivityGauges WithoutSize() => this with { SizeBytes = 0 };
+
     internal static ActivityGauges Of(StatsResponse stats) =>
         new(stats.Hints.Pending.Values.Sum(), stats.Store.LiveKeys, stats.Store.Tombstones, stats.Store.SizeBytes, stats.Store.Conflicts)
         {

@@ -205,7 +205,7 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
             InvalidateHotItems();
         }
 
-        if (hasRestarted || sample.Gauges != previous.Gauges)
+        if (hasRestarted || sample.Gauges.WithoutSize() != previous.Gauges.WithoutSize())
         {
             _lastActivityAt = sample.At;
             InvalidateWindow();

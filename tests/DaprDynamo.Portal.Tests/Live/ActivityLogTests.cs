@@ -143,7 +143,8 @@ public sealed class ActivityLogTests
         {
             for (var second = firstSecond; second <= lastSecond; second += 2)
             {
-                _log.Add("node-1", TestStats.Of(100 + second, 0, (1, 1)), Start.AddSeconds(second));
+                var stats = TestStats.Of(100 + second, 0, (1, 1)).WithDiskProbes();
+                _log.Add("node-1", stats, Start.AddSeconds(second));
                 _log.Advance(Start.AddSeconds(second), _ => true);
             }
         }

@@ -61,5 +61,5 @@ internal sealed record MetricsProgress(DateTimeOffset Until, DateTimeOffset Last
     }
 
     private static HashSet<(string NodeId, ActivityGauges Gauges)> GaugesOf(ActivityStep step) =>
-        [.. step.Nodes.Where(node => !node.IsPortal).Select(node => (node.NodeId, node.Gauges))];
+        [.. step.Nodes.Where(node => !node.IsPortal).Select(node => (node.NodeId, node.Gauges.WithoutSize()))];
 }

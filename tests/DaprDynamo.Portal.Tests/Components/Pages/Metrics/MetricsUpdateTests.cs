@@ -149,7 +149,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
                 ReadsWithSiblings = 0,
                 Hints = new(new Dictionary<string, long> { ["node-2"] = hasHints ? 5 : 0 }, 100, 0, 0, 0, 1),
             };
-            Activity.Add("node-1", stats, now);
+            Activity.Add("node-1", stats.WithDiskProbes(), now);
         }
     }
 }
