@@ -16,6 +16,9 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     /// <summary>The duration of one step of the time series.</summary>
     public static readonly TimeSpan StepDuration = TimeSpan.FromSeconds(5);
 
+    /// <summary>How long it can take until a responsive node's counts arrive. Nodes are polled every two seconds.</summary>
+    internal static readonly TimeSpan MaxReportDelay = TimeSpan.FromSeconds(3);
+
     /// <summary>How long a node may go without a statistics sample before it counts as unresponsive.</summary>
     internal static readonly TimeSpan UnresponsiveAfter = TimeSpan.FromSeconds(10);
 

@@ -21,7 +21,7 @@ internal sealed record MetricsProgress(DateTimeOffset Until, DateTimeOffset Last
     internal static MetricsProgress Of(PortalSnapshot snapshot, DateTimeOffset now, TimeSpan interval)
     {
         var end = RoundDown(now, interval);
-        var lastChangeAt = Min(end, RoundUp(FindLastChange(snapshot, RoundDown(now, ActivityLog.StepDuration)), interval));
+        var lastChangeAt = Min(end, RoundUp(FindLastChange(snapshot, now), interval));
         return new(Min(end, RoundUp(lastChangeAt + PauseAfter, interval)), lastChangeAt, snapshot.Activity.LatestNodeSamples.Count);
     }
 
@@ -33,16 +33,17 @@ internal sealed record MetricsProgress(DateTimeOffset Until, DateTimeOffset Last
 
     private static DateTimeOffset Min(DateTimeOffset one, DateTimeOffset other) => one < other ? one : other;
 
-    private static DateTimeOffset FindLastChange(PortalSnapshot snapshot, DateTimeOffset completeUntil)
+    private static DateTimeOffset FindLastChange(PortalSnapshot snapshot, DateTimeOffset now)
     {
-        var lastEventAt = snapshot.Events is [.., var last] ? Min(last.Payload.At, completeUntil) : DateTimeOffset.MinValue;
+        // Ignore an event from a node whose clock is ahead, because the charts could not pause until the portal's clock had reached it.
+        var lastEventAt = snapshot.Events is [.., var last] && last.Payload.At <= now ? last.Payload.At : DateTimeOffset.MinValue;
         return snapshot.Activity.UnknownIntervals.Select(interval => interval.To)
             .Append(lastEventAt)
-            .Append(FindEndOfLastChangedStep(snapshot.Activity.Steps, completeUntil))
+            .Append(FindEndOfLastChangedStep(snapshot.Activity.Steps))
             .Max();
     }
 
-    private static DateTimeOffset FindEndOfLastChangedStep(IReadOnlyList<ActivityStep> steps, DateTimeOffset completeUntil)
+    private static DateTimeOffset FindEndOfLastChangedStep(IReadOnlyList<ActivityStep> steps)
     {
         for (var index = steps.Count - 1; index > 0; index--)
         {
@@ -51,7 +52,7 @@ internal sealed record MetricsProgress(DateTimeOffset Until, DateTimeOffset Last
             var gauges = GaugesOf(step);
             var previousGauges = GaugesOf(steps[index - 1]);
             var hasSameGauges = index == steps.Count - 1 ? gauges.IsSubsetOf(previousGauges) : gauges.SetEquals(previousGauges);
-            if (step.At < completeUntil && (!hasSameGauges || step.Nodes.Any(node => node.Counters.HasActivity)))
+            if (!hasSameGauges || step.Nodes.Any(node => node.Counters.HasActivity))
             {
                 return step.At + ActivityLog.StepDuration;
             }

@@ -118,6 +118,24 @@ public sealed class MetricsUpdateTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Page_opened_with_the_portal_shows_the_first_counts_of_an_idle_cluster()
+    {
+        Render<MudPopoverProvider>();
+        RunNode(seconds: 1, requestsPerSecond: 0);
+        var page = Render<MetricsPage>();
+        page.WaitForElement(".tiles", TestTimeout.Current);
+        Assert.False(page.FindComponent<MetricsTiles>().Instance.View.Total.HasData);
+
+        await Poll.UntilAsync(
+            () =>
+            {
+                _time.Advance(TimeSpan.FromSeconds(1));
+                return page.FindComponent<MetricsTiles>().Instance is { View.Total.HasData: true, IsPaused: true };
+            },
+            () => "The charts did not show the first step and then pause.");
+    }
+
+    [Fact]
     public async Task Replication_charts_are_collapsed_without_activity()
     {
         Render<MudPopoverProvider>();
