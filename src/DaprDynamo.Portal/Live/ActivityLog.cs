@@ -216,7 +216,15 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
 
         node.HasStopped = false;
         node.LatestSample = sample;
-        AddActivitySince(hasRestarted ? sample.AtProcessStart : previous, node);
+        var baseline = hasRestarted ? sample.AtProcessStart : previous;
+        if (sample.At - baseline.At > Window)
+        {
+            // The counts of such a long gap are not added, because they would appear as recent activity.
+            _closedIntervals.Add(new UnknownInterval(node.NodeId, baseline.At, sample.At));
+            InvalidateWindow();
+        }
+
+        AddActivitySince(baseline, node);
     }
 
     /// <summary>
@@ -275,9 +283,10 @@ public sealed class ActivityLog(TimeProvider? time = null) : IChangeSource
     private void RemoveExpired(DateTimeOffset now)
     {
         _closedIntervals.RemoveAll(interval => now - interval.To > Window);
-        foreach (var node in _nodes.Values.Where(node => now - node.LatestSample.At > Window).ToList())
+
+        // Keep a node that is only unreachable. It may still serve other clients, so its counts must remain marked as unknown.
+        foreach (var node in _nodes.Values.Where(node => node.HasStopped && now - node.LatestSample.At > Window).ToList())
         {
-            CloseUnreportedInterval(node, now);
             _nodes.Remove(node.NodeId);
             InvalidateWindow();
         }

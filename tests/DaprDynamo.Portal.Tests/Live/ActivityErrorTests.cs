@@ -78,6 +78,19 @@ public sealed class ActivityErrorTests
     }
 
     [Fact]
+    public void Counts_of_a_node_that_is_cut_off_for_an_hour_are_unknown_for_that_hour()
+    {
+        Advance(1000);
+        Advance(3599);
+        Assert.Equal([new UnknownInterval("node-1", Start, Start.AddSeconds(3599)) { IsOpen = true }], _log.Current.UnknownIntervals);
+
+        Add(3600, Stats(3700, Error(504, 9)));
+
+        Assert.Equal([new UnknownInterval("node-1", Start, Start.AddHours(1))], _log.Current.UnknownIntervals);
+        Assert.Equal("", ErrorsOf("node-1"));
+    }
+
+    [Fact]
     public void Last_seconds_of_a_killed_node_are_unknown()
     {
         _log.RecordStop("node-1", Start.AddSeconds(2));

@@ -92,6 +92,7 @@ public sealed class ActivityLogTests
     public void Detailed_activity_history_retains_only_the_last_15_minutes()
     {
         _log.Add("node-gone", TestStats.Of(100), Start);
+        _log.RecordStop("node-gone", Start);
         for (var second = 0; second <= 3600; second += 2)
         {
             _log.Add("node-1", TestStats.Of(1000 + second, 0, (1, second)), Start.AddSeconds(second));

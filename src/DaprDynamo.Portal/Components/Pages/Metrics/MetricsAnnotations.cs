@@ -23,7 +23,7 @@ internal static class MetricsAnnotations
 
     private static string Describe(UnknownInterval interval) => interval.IsOpen
         ? $"{interval.NodeId} last reported its counts. Later ones are unknown."
-        : $"{interval.NodeId} stopped before it reported its last counts.";
+        : $"{interval.NodeId} stopped or became unreachable before it reported its counts.";
 
     private static IEnumerable<ChartMarker> MarkEvents(IReadOnlyList<ClusterEvent> events)
     {

@@ -36,6 +36,9 @@ public sealed class MetricsView
         OldNodeIds = [.. Nodes.Where(node => !node.CountsAllRequests).Select(node => node.NodeId)];
         Gauges = query.Range.EndsNow ? window.Gauges : FindLastGauges(steps);
         UnknownIntervals = [.. window.UnknownIntervals.Where(interval => interval.To > Times.Start && interval.From < To)];
+
+        // A running portal adds its own counts to every step, so only a step that it missed has no source at all.
+        HasPortalDowntime = query.NodeId is null && steps.SkipWhile(step => step.Nodes.Count == 0).Any(step => step.Nodes.Count == 0);
         Annotations = MetricsAnnotations.Of(events, UnknownIntervals, Times.Start);
     }
 
@@ -86,6 +89,9 @@ public sealed class MetricsView
 
     /// <summary>The times within the range for which a node's counts are missing.</summary>
     public IReadOnlyList<UnknownInterval> UnknownIntervals { get; }
+
+    /// <summary>Whether the portal missed at least one whole step after the first one with data. It is false for a single node.</summary>
+    public bool HasPortalDowntime { get; }
 
     /// <summary>The events and missing counts, as the charts mark them.</summary>
     public ChartAnnotations Annotations { get; }

@@ -68,6 +68,17 @@ public sealed class MetricsViewTests : PortalTestContext
     }
 
     [Fact]
+    public void Totals_say_that_they_omit_the_time_in_which_the_portal_was_down()
+    {
+        NodeStep[] busy = [Served("node-1", "get", 5)];
+        NodeStep[] onlyPortal = [Served(NodeStep.PortalId, "get", 0)];
+        Assert.False(ViewOf(WindowOf([], busy, onlyPortal, busy)).HasPortalDowntime);
+
+        var tiles = Render<MetricsTiles>(parameters => parameters.Add(it => it.View, ViewOf(WindowOf(busy, [], busy))));
+        Assert.Contains("portal was not running", tiles.Find(".downtime").TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Outage_that_all_peers_report_is_marked_once_at_each_end()
     {
         TelemetryEvent[] reports =
