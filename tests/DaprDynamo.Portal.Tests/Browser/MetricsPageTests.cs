@@ -66,9 +66,11 @@ public sealed class MetricsPageTests(PortalFixture portal)
         await tab.Page.Mouse.MoveAsync(0, 0);
         await errors.PressAsync("Home");
         var shown = await tab.Page.Locator("[data-pointed] .moment").EvaluateAsync<string[]>(
-            "link => [link.textContent, new URL(link.href).searchParams.get('from')]");
+            "link => [link.textContent, new URL(link.href).searchParams.get('from'), link.closest('[data-lead]').dataset.lead]");
+        var lead = TimeSpan.FromMilliseconds(long.Parse(shown[2], CultureInfo.InvariantCulture));
+        Assert.True(lead > TimeSpan.Zero);
         var from = DateTimeOffset.Parse(shown[1], CultureInfo.InvariantCulture).ToOffset(TimeSpan.FromHours(5.5));
-        Assert.StartsWith(from.ToString("HH:mm:ss", CultureInfo.InvariantCulture), shown[0], StringComparison.Ordinal);
+        Assert.StartsWith((from + lead).ToString("HH:mm:ss", CultureInfo.InvariantCulture), shown[0], StringComparison.Ordinal);
 
         await errors.PressAsync("Enter");
         await tab.ExpectUrlAsync(@"/traces\?node=node-1&operation=create&from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z&failures=1");

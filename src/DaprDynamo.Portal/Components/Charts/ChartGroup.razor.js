@@ -26,9 +26,9 @@ export function attach(group) {
         return new Date(timeOf(step)).toLocaleString("en-US", { ...date, ...time, ...offset }).replace("GMT", "UTC");
     };
 
-    const withTimeRange = (href, first, last) => {
+    const withTimeRange = (href, first, last, leadMs = 0) => {
         const url = new URL(href, document.baseURI);
-        url.searchParams.set("from", new Date(timeOf(first)).toISOString().replace(/\.\d+/, ""));
+        url.searchParams.set("from", new Date(timeOf(first) - leadMs).toISOString().replace(/\.\d+/, ""));
         url.searchParams.set("to", new Date(timeOf(last + 1)).toISOString().replace(/\.\d+/, ""));
         return url;
     };
@@ -45,10 +45,11 @@ export function attach(group) {
             group.querySelector("[data-pointed]")?.removeAttribute("data-pointed");
             plot.parentElement.dataset.pointed = "";
             const link = plot.nextElementSibling;
-            const url = withTimeRange(group.dataset.traces, index, index);
+            const url = withTimeRange(group.dataset.traces, index, index, number("lead"));
             new URLSearchParams(plot.dataset.query ?? "").forEach((value, name) => url.searchParams.set(name, value));
             link.href = url.href;
-            const isIncomplete = [...plot.querySelectorAll(".unknown")].some(gap => gap.dataset.first <= index && index <= gap.dataset.last);
+            const isIncomplete = [...plot.querySelectorAll(".unknown")]
+                .some(gap => gap.dataset.first <= index && index <= gap.dataset.last);
             const moment = isIncomplete ? `${formatTime(index)} (incomplete)` : formatTime(index);
             link.textContent = `${moment} · traces`;
             plot.ariaValueNow = index;

@@ -7,6 +7,9 @@ namespace DaprDynamo.Portal.Components.Pages.Metrics;
 /// <summary>Everything that the metrics page shows for one query. It is immutable, so that open pages can share it.</summary>
 public sealed class MetricsView
 {
+    // The time after which the portal's proxy responds with a timeout, by default.
+    private const double MaxRequestDurationMs = 31_000;
+
     /// <summary>Computes the view.</summary>
     /// <param name="query">The selected range, node and operation.</param>
     /// <param name="window">The activity of the selected node, or of all nodes, in the range.</param>
@@ -30,6 +33,11 @@ public sealed class MetricsView
                 .Select(operation => operation.Key).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
         ];
         Errors = ErrorTotals.Of(Total);
+
+        // The latencies omit the portal's own failures, which may be timeouts.
+        var hasPortalFailures = Total.Nodes.Any(source => source is { IsPortal: true, Counters.Failures: > 0 });
+        var slowestMs = hasPortalFailures ? MaxRequestDurationMs : Math.Min(MaxRequestDurationMs, Latencies.PercentileMs(1) ?? 0);
+        MaxCountingDelay = ActivityLog.MaxReportDelay + TimeSpan.FromSeconds(Math.Round(slowestMs / 1000));
         Charts = new MetricsCharts(steps, query.Operation is null ? Operations : [query.Operation], Errors);
         Nodes = [.. window.LatestNodeSamples.OrderBy(node => node.NodeId, NodePalette.NaturalOrder)];
         PortalCounters = window.PortalCounters;
@@ -96,8 +104,18 @@ public sealed class MetricsView
     /// <summary>The events and missing counts, as the charts mark them.</summary>
     public ChartAnnotations Annotations { get; }
 
+    /// <summary>
+    /// How long before its step a counted request may have started. A request is counted after it has ended and its node has been polled,
+    /// but its trace has the time of its start. Links to traces therefore begin this much earlier.
+    /// </summary>
+    public TimeSpan MaxCountingDelay { get; }
+
     /// <summary>The URL of the traces of the failed and rejected requests that the totals count.</summary>
-    public string ErrorTracesHref => Query.GetErrorTracesHref(Times.Start, To);
+    public string ErrorTracesHref => GetErrorTracesHref(Query.NodeId);
+
+    /// <summary>Returns the URL of the traces of the errors that the totals count for one source, or for all if the ID is null.</summary>
+    public string GetErrorTracesHref(string? sourceId) =>
+        (Query with { NodeId = sourceId }).GetErrorTracesHref(Times.Start - MaxCountingDelay, To);
 
     /// <summary>Returns the duration of one of several consecutive steps.</summary>
     internal static TimeSpan StepDurationOf(IReadOnlyList<ActivityStep> steps) =>

@@ -40,10 +40,19 @@ public sealed class MetricsViewTests : PortalTestContext
             ["node-1 7 0 139 0 146", "node-2 0 0 0 2 2", "Portal 0 123,456 0 0 123,456", "All 7 123,456 139 2 123,604"],
             table.FindAll("tbody tr").Select(row => string.Join(' ', row.Children.Select(cell => cell.TextContent.Trim()))));
         Assert.Equal(
-            "traces?node=node-1&failures=1&from=2026-01-02T03%3A00%3A00Z&to=2026-01-02T03%3A00%3A10Z",
+            "traces?node=node-1&failures=1&from=2026-01-02T02%3A59%3A26Z&to=2026-01-02T03%3A00%3A10Z",
             table.Find("td a").GetAttribute("href"));
         Assert.Equal(123_604, view.Charts.ErrorsByStatus.SelectMany(line => line.Values).Sum());
         Assert.Equal(123_604, view.Charts.ErrorsBySource.SelectMany(line => line.Values).Sum());
+    }
+
+    [Theory]
+    [InlineData(2, "02%3A59%3A57")]
+    [InlineData(5000, "02%3A59%3A52")]
+    public void Link_to_traces_includes_requests_that_started_before_they_were_counted(double durationMs, string expectedFrom)
+    {
+        var view = ViewOf(WindowOf([StepOf("node-1", "get", new(1, 1, LatencyDistribution.Of([(durationMs, 1)])))]));
+        Assert.Contains($"from=2026-01-02T{expectedFrom}Z", view.ErrorTracesHref, StringComparison.Ordinal);
     }
 
     [Fact]
