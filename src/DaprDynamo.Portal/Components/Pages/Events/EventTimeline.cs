@@ -6,50 +6,6 @@ using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Events;
 
-/// <summary>The category of a timeline event.</summary>
-public enum EventKind
-{
-    /// <summary>A node joins, leaves, rebalances or is removed.</summary>
-    Change,
-
-    /// <summary>A node does not respond to its peers.</summary>
-    Outage,
-
-    /// <summary>A node holds hints for another node.</summary>
-    Hints,
-}
-
-/// <summary>One entry on the events page, which combines all reports of one ring change, outage or hint backlog.</summary>
-public sealed record TimelineEvent
-{
-    /// <summary>An ID that stays the same as more reports are merged into the event.</summary>
-    public required long Id { get; init; }
-
-    /// <summary>The event's category.</summary>
-    public required EventKind Kind { get; init; }
-
-    /// <summary>The affected node.</summary>
-    public required string NodeId { get; init; }
-
-    /// <summary>The node that holds the hints; null for other categories.</summary>
-    public string? HintHolderId { get; init; }
-
-    /// <summary>The time of the first report.</summary>
-    public required DateTimeOffset StartedAt { get; init; }
-
-    /// <summary>The time of the latest report.</summary>
-    public required DateTimeOffset UpdatedAt { get; init; }
-
-    /// <summary>The current severity.</summary>
-    public required Tone Tone { get; init; }
-
-    /// <summary>The text shown for this timeline event. It is updated as further reports arrive.</summary>
-    public required string Message { get; init; }
-
-    /// <summary>The individual reports in chronological order; empty if the event has no steps.</summary>
-    public IReadOnlyList<(DateTimeOffset At, string Sentence)> Steps { get; init; } = [];
-}
-
 /// <summary>Groups the nodes' raw events into one timeline event per ring change, outage or hint backlog.</summary>
 public sealed class EventTimeline
 {
@@ -63,8 +19,7 @@ public sealed class EventTimeline
     private readonly List<TimelineEvent> _events = [];
     private readonly Dictionary<string, (int Index, string? Verb)> _ringChangesByNode = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _lastChangeFinishedAt = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (int Index, HashSet<string> Reporters)> _outages = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _recoveringNodeIds = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, OpenOutage> _outages = new(StringComparer.Ordinal);
     private readonly Dictionary<(string HolderId, string OwnerId), (int Index, long Peak)> _hintBacklogEvents = [];
 
     private EventTimeline()
@@ -77,7 +32,7 @@ public sealed class EventTimeline
     {
         ArgumentNullException.ThrowIfNull(events);
         var timeline = new EventTimeline();
-        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At))
+        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At).WithoutFalseRecoveries())
         {
             timeline.Add(clusterEvent);
         }
@@ -91,6 +46,7 @@ public sealed class EventTimeline
         {
             case MemberEvent member:
                 AddMemberStateTransition(clusterEvent, member);
+                FinishOutageOfFormerMember(member);
                 break;
             case TransferEvent { PartitionsTotal: > 0 } transfer when _ringChangesByNode.TryGetValue(transfer.NodeId, out var change):
                 var step = _events[change.Index].Steps[^1].Sentence.TrimEnd('.');
@@ -175,6 +131,10 @@ public sealed class EventTimeline
         if (health.IsSuspect)
         {
             FinishStaleOutage(health);
+            foreach (var other in _outages.Values)
+            {
+                other.RecordReporterOutage(health.NodeId);
+            }
         }
 
         if (!_outages.TryGetValue(health.NodeId, out var outage))
@@ -185,56 +145,63 @@ public sealed class EventTimeline
                 return;
             }
 
-            outage = (_events.Count, new(StringComparer.Ordinal));
+            outage = new OpenOutage(_events.Count);
             _outages[health.NodeId] = outage;
             _events.Add(CreateEvent(clusterEvent, EventKind.Outage, health.NodeId));
         }
 
-        var (index, reporters) = outage;
-        if (health.IsSuspect)
-        {
-            reporters.Add(clusterEvent.NodeId);
-            _recoveringNodeIds.Remove(health.NodeId);
-        }
-        else
-        {
-            reporters.Remove(clusterEvent.NodeId);
-            _recoveringNodeIds.Add(health.NodeId);
-        }
-
-        var isFinished = reporters.Count == 0;
-        _events[index] = _events[index] with
+        outage.RecordReport(clusterEvent.NodeId, health.IsSuspect);
+        var existing = _events[outage.EventIndex];
+        _events[outage.EventIndex] = existing with
         {
             UpdatedAt = health.At,
-            Tone = isFinished ? Tone.Good : Tone.Bad,
-            Message = isFinished
-                ? DescribeRecovery(_events[index], health.At)
-                : $"{health.NodeId} is not responding to {string.Join(", ", reporters.Order(NodePalette.NaturalOrder))}.",
-            Steps = [.. _events[index].Steps, (health.At, EventMessage.Format(clusterEvent)!)],
+            Tone = outage.HasEnded ? Tone.Good : Tone.Bad,
+            Message = outage.HasEnded
+                ? DescribeRecovery(existing, health.At)
+                : $"{health.NodeId} is not responding to {string.Join(", ", outage.ReporterIds.Order(NodePalette.NaturalOrder))}.",
+            Steps = [.. existing.Steps, (health.At, EventMessage.Format(clusterEvent)!)],
         };
-        if (isFinished)
+        if (outage.HasEnded)
         {
             _outages.Remove(health.NodeId);
         }
     }
 
     /// <summary>
-    /// Finishes an outage whose last report was a recovery long before a new suspicion. A reporter that restarts never withdraws its
-    /// suspicion, so the outage would otherwise stay open and absorb all later ones.
+    /// Finishes an outage whose last report was a recovery long before a new suspicion. A reporter that restarts unnoticed never withdraws
+    /// its suspicion, so the outage would otherwise stay open and absorb all later ones.
     /// </summary>
     private void FinishStaleOutage(HealthEvent suspicion)
     {
-        if (!_recoveringNodeIds.Contains(suspicion.NodeId) || !_outages.TryGetValue(suspicion.NodeId, out var outage))
+        if (_outages.GetValueOrDefault(suspicion.NodeId) is not { IsLastReportRecovery: true } outage)
         {
             return;
         }
 
-        var existing = _events[outage.Index];
+        var existing = _events[outage.EventIndex];
         if (suspicion.At - existing.UpdatedAt > NewIncidentAfter)
         {
-            _events[outage.Index] = existing with { Tone = Tone.Good, Message = DescribeRecovery(existing, existing.UpdatedAt) };
+            _events[outage.EventIndex] = existing with { Tone = Tone.Good, Message = DescribeRecovery(existing, existing.UpdatedAt) };
             _outages.Remove(suspicion.NodeId);
         }
+    }
+
+    private void FinishOutageOfFormerMember(MemberEvent member)
+    {
+        if (member.State != MemberState.Left || _outages.GetValueOrDefault(member.NodeId) is not { } outage)
+        {
+            return;
+        }
+
+        var existing = _events[outage.EventIndex];
+        var duration = DisplayFormat.Duration((member.At - existing.StartedAt).TotalSeconds);
+        _events[outage.EventIndex] = existing with
+        {
+            UpdatedAt = member.At,
+            Tone = Tone.Good,
+            Message = $"{member.NodeId} did not respond for {duration}, and is no longer a member.",
+        };
+        _outages.Remove(member.NodeId);
     }
 
     private static string DescribeRecovery(TimelineEvent outage, DateTimeOffset at) =>

@@ -30,7 +30,7 @@ internal static class MetricsAnnotations
         // Every peer reports the same outage and the same recovery, so mark only the first report of each.
         var isSuspectByNode = new Dictionary<string, bool>(StringComparer.Ordinal);
         var changingNodeIds = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At))
+        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At).WithoutFalseRecoveries())
         {
             if (clusterEvent.Payload is HealthEvent health)
             {

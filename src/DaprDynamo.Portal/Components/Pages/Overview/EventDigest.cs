@@ -25,6 +25,7 @@ public static class EventDigest
     public static IReadOnlyList<EventLine> Of(IReadOnlyList<ClusterEvent> events, int count)
     {
         ArgumentNullException.ThrowIfNull(events);
+        events = [.. events.WithoutFalseRecoveries()];
         var lines = new List<EventLine>();
         var reported = new List<HealthEvent>();
         var hasHints = false;

@@ -1,6 +1,8 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Events;
+using DaprDynamo.Portal.Components.Pages.Metrics;
+using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using Xunit;
@@ -86,6 +88,35 @@ public sealed class EventTimelineTests
         Assert.Equal(
             ["node-3 is not responding to node-1.", "node-3 is reachable again after 9 s."],
             EventTimeline.Of(_events).Select(entry => entry.Message));
+    }
+
+    [Fact]
+    public void Outage_ends_although_a_reporter_has_restarted_and_forgotten_it()
+    {
+        AddEvent("node-1", new HealthEvent("node-3", true) { At = Start });
+        AddEvent("node-2", new HealthEvent("node-3", true) { At = Start });
+        AddEvent("node-1", new HealthEvent("node-2", true) { At = Start.AddSeconds(10) });
+        AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(20) });
+        AddEvent("node-1", new HealthEvent("node-2", false) { At = Start.AddSeconds(25) });
+        Assert.Equal(
+            ["node-2 is reachable again after 15 s.", "node-3 is reachable again after 20 s."],
+            EventTimeline.Of(_events).Select(entry => entry.Message));
+    }
+
+    [Fact]
+    public void Dead_node_that_is_removed_is_not_shown_as_reachable_again()
+    {
+        AddEvent("node-1", new HealthEvent("node-3", true) { At = Start });
+        AddEvent("node-1", new MemberEvent("node-3", MemberState.Left, ChangePhase.None, true) { At = Start.AddSeconds(30) });
+        AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(30) });
+
+        Assert.Equal(
+            ["node-3 did not respond for 30 s, and is no longer a member.", "node-3 was removed."],
+            EventTimeline.Of(_events).Select(entry => entry.Message));
+        Assert.Equal(
+            ["node-3 stopped responding.", "node-3 was removed."],
+            MetricsAnnotations.Of(_events, [], Start).Markers.Select(marker => marker.Text));
+        Assert.Equal(2, EventDigest.Of(_events, count: 5).Count);
     }
 
     [Fact]
