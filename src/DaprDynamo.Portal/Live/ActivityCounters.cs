@@ -45,10 +45,10 @@ public sealed record ActivityCounters
     public long FailedBatchOperations { get; init; }
 
     /// <summary>The total number of client requests.</summary>
-    public long Requests => Operations.Values.Sum(verb => verb.Count);
+    public long Requests => Operations.Values.Sum(operation => operation.Count);
 
     /// <summary>The number of client requests that failed (5xx).</summary>
-    public long Failures => Operations.Values.Sum(verb => verb.Failures);
+    public long Failures => Operations.Values.Sum(operation => operation.Failures);
 
     /// <summary>The number of client requests that were rejected (401, 403 or 429).</summary>
     public long Rejected => Operations.Values.Sum(operation => operation.Rejected);
@@ -58,7 +58,7 @@ public sealed record ActivityCounters
         OperationCounters.SumErrors(Operations.Values.SelectMany(operation => operation.ErrorsByStatus));
 
     /// <summary>The latency histogram of all client operations.</summary>
-    public LatencyDistribution Latencies => LatencyDistribution.Sum(Operations.Values.Select(verb => verb.Latencies));
+    public LatencyDistribution Latencies => LatencyDistribution.Sum(Operations.Values.Select(operation => operation.Latencies));
 
     /// <summary>Converts a node's statistics, which are cumulative since the node started.</summary>
     /// <param name="stats">The statistics. For a node before 0.3.0, its key operations by verb are used as its requests.</param>
@@ -112,8 +112,8 @@ public sealed record ActivityCounters
         return new ActivityCounters
         {
             Operations = Operations.ToImmutableSortedDictionary(
-                verb => verb.Key,
-                verb => verb.Value.Since(earlier.Operations.GetValueOrDefault(verb.Key, OperationCounters.None)),
+                operation => operation.Key,
+                operation => operation.Value.Since(earlier.Operations.GetValueOrDefault(operation.Key, OperationCounters.None)),
                 StringComparer.Ordinal),
             Repairs = Repairs.ToImmutableSortedDictionary(
                 cause => cause.Key,
@@ -136,8 +136,8 @@ public sealed record ActivityCounters
             .ToImmutableSortedDictionary(named => named.Key, named => OperationCounters.Sum([.. named]), StringComparer.Ordinal);
 
     /// <summary>Returns a copy with only one operation's requests. A null name keeps all operations.</summary>
-    internal ActivityCounters FilterByVerb(string? verb) =>
-        verb is null ? this : this with { Operations = Operations.RemoveRange(Operations.Keys.Where(name => name != verb)) };
+    internal ActivityCounters FilterByOperation(string? operation) =>
+        operation is null ? this : this with { Operations = Operations.RemoveRange(Operations.Keys.Where(name => name != operation)) };
 
     /// <summary>Whether any counter is above zero.</summary>
     internal bool HasActivity => Requests + Repairs.Values.Sum() + Hedges + Forwards + FallbackWrites + HintsDelivered > 0;

@@ -65,7 +65,7 @@ public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nod
 
     /// <summary>The latency histogram of all operations in the step.</summary>
     public LatencyDistribution Latencies =>
-        LatencyDistribution.Sum(Nodes.SelectMany(node => node.Counters.Operations.Values.Select(verb => verb.Latencies)));
+        LatencyDistribution.Sum(Nodes.SelectMany(node => node.Counters.Operations.Values.Select(operation => operation.Latencies)));
 
     /// <summary>Returns a counter's rate per second, summed over the nodes; null if the step has no data.</summary>
     public double? PerSecond(Func<ActivityCounters, long> count)

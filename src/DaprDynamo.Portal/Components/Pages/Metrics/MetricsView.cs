@@ -128,5 +128,5 @@ public sealed class MetricsView
 
     private static ActivityStep FilterByOperation(ActivityStep step, string? operation) => operation is null
         ? step
-        : step with { Nodes = [.. step.Nodes.Select(node => node with { Counters = node.Counters.FilterByVerb(operation) })] };
+        : step with { Nodes = [.. step.Nodes.Select(node => node with { Counters = node.Counters.FilterByOperation(operation) })] };
 }
