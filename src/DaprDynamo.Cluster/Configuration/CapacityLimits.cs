@@ -61,7 +61,7 @@ public sealed record CapacityLimits
     /// The number of records or Paxos registers to fetch in the first read from the store when building a page of a partition transfer. The
     /// number is small, because their size is not known yet, and one large record may fill the page.
     /// </summary>
-    public int RecordsInFirstTransferRead { get; init; } = 8;
+    public int InitialTransferBatchRecords { get; init; } = 8;
 
     /// <summary>How many records of a transferred page are merged concurrently. The others wait.</summary>
     public int ConcurrentTransferMerges { get; init; } = 64;

@@ -93,7 +93,8 @@ internal sealed class DiskWatermarks
     internal Task RaiseOwnWatermarkAsync(ulong above) => SaveAsync(own => Math.Max(own, above) + 1);
 
     /// <summary>
-    /// Persists the rollback-detection counters (watermarks) that the peers have reported, if any has increased since the last write.
+    /// Persists the peers' watermarks, if any has increased since the last write. A watermark is a counter that a peer increments on its
+    /// own disk. A lower value later reveals that the peer's disk was restored from a backup.
     /// </summary>
     /// <exception cref="StoreException">The write failed.</exception>
     internal Task FlushAsync() => Volatile.Read(ref _isDirty) ? SaveAsync(own => own) : Task.CompletedTask;

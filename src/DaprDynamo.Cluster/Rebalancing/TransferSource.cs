@@ -67,7 +67,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
     {
         var page = ImmutableArray.CreateBuilder<KeyValuePair<Key, DottedVersionVectorSet>>();
         var maxRecords = node.Options.Capacity.MaxRecordsPerPage;
-        var limit = Math.Min(node.Options.Capacity.RecordsInFirstTransferRead, maxRecords);
+        var limit = Math.Min(node.Options.Capacity.InitialTransferBatchRecords, maxRecords);
         var after = request.After;
         var sizeBytes = 0L;
 
@@ -149,7 +149,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
         {
             var batch =
                 await registers.ReadPageAsync(
-                    request.Partition, after, node.Options.Capacity.RecordsInFirstTransferRead, cancellationToken);
+                    request.Partition, after, node.Options.Capacity.InitialTransferBatchRecords, cancellationToken);
             foreach (var (key, register) in batch)
             {
                 after = key;
@@ -173,7 +173,7 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
                 }
             }
 
-            if (batch.Count < node.Options.Capacity.RecordsInFirstTransferRead)
+            if (batch.Count < node.Options.Capacity.InitialTransferBatchRecords)
             {
                 return (found, null, hasCorrupt);
             }

@@ -22,7 +22,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
     private readonly ExpirySet _items = new();
     private readonly List<ExpiryScan> _scans = [];
 
-    // For each partition, the earliest expiry time of any stored value that may not have been loaded into the queue.
+    // For each partition, a lower bound on the expiry times of the stored values that are not in the queue.
     private readonly long[] _earliestUnloadedExpiryMsByPartition = new long[space.Count];
 
     // Values that expire up to this time are not written to the change log: they were logged before a restart, or deliberately skipped.

@@ -4,7 +4,9 @@ using DaprDynamo.ServiceDefaults.Options;
 namespace DaprDynamo.ServiceDefaults.Logging;
 
 /// <summary>Sends the Seq library's requests with a timeout, and turns each failure into an exception that names its cause.</summary>
-/// <param name="completed">Called when a batch needs no retry, with null if Seq accepted it, or else with the cause of its loss.</param>
+/// <param name="completed">
+/// Called once a batch of log events has been delivered or dropped. The argument is the reason for dropping it; null if it was delivered.
+/// </param>
 /// <param name="shutdown">Cancels all requests.</param>
 internal sealed class SeqHandler(Action<string?> completed, CancellationToken shutdown) : DelegatingHandler(
     // Send no trace headers, because a batch of log events belongs to no single trace.

@@ -85,8 +85,8 @@ internal sealed class ExpiryRun(ExpiryOptions options)
         }
     }
 
-    /// <summary>Creates the expiring keys. Except for an initial timing sample, none expires before all have been created.</summary>
-    /// <returns>The time at which the keys outside that sample begin to expire.</returns>
+    /// <summary>Creates the expiring keys, with expiry times that lie after the estimated end of the creation.</summary>
+    /// <returns>When the keys begin to expire. The first 10,000 keys expire earlier, because they serve to make the estimate.</returns>
     private async Task<DateTime> CreateAsync(List<Uri> nodes)
     {
         // Time a first sample of keys to estimate how long creating all of them takes. The sample expires earlier than the rest.

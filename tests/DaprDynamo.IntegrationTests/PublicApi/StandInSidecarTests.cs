@@ -61,7 +61,7 @@ public sealed class StandInSidecarTests(SidecarApi api)
     [Theory]
     [InlineData("nodes", HttpStatusCode.OK, true)]
     [InlineData("v1/nothing", HttpStatusCode.NotFound, false)]
-    public async Task Sidecar_sends_a_success_chunked_and_an_error_with_a_Content_Length(string path, HttpStatusCode status, bool isChunked)
+    public async Task Success_response_is_chunked_but_error_response_has_a_Content_Length(string path, HttpStatusCode status, bool isChunked)
     {
         Needs.Consul();
         var address = new Uri(api.Cluster.Nodes[0].Sidecar!.HttpAddress, $"/v1.0/invoke/node-2/method/{path}");

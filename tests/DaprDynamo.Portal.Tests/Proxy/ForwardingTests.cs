@@ -71,7 +71,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Token_trace_and_correlation_id_are_forwarded()
+    public async Task Proxy_forwards_the_API_token_and_trace_context_and_correlation_ID()
     {
         var headers = await GetForwardedHeadersAsync(
             ("Authorization", "Bearer of-the-client"), ("traceparent", $"00-{Trace}-00f067aa0ba902b7-01"), ("X-Correlation-Id", "c1"));

@@ -42,8 +42,8 @@ internal sealed class KeyHistory
 
     private bool MayBeMissing(KnownWrite write, Func<Dot, bool> isPresent, HashSet<Dot> visited)
     {
-        // Return false for a write that this recursive search has already visited. That visit found no reason (a delete, an expiry or a
-        // superseding write) for its value to be missing, or the search would have ended.
+        // Check each write only once. The recursion ends as soon as one write may be missing, so a write that was checked before is known
+        // to be required.
         if (!visited.Add(write.Dot))
         {
             return false;

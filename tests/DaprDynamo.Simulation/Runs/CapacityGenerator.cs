@@ -29,7 +29,7 @@ internal static class CapacityGenerator
             MaxCorruptHintsDeletedPerRead = Pick(limits.MaxCorruptHintsDeletedPerRead, 1, 1),
             MaxTombstoneQueueSizeBytes = PickLong(limits.MaxTombstoneQueueSizeBytes, 20, 600),
             MaxTrackedUnusedRegisters = Pick(limits.MaxTrackedUnusedRegisters, 0, 2),
-            RecordsInFirstTransferRead = Pick(limits.RecordsInFirstTransferRead, 1, 3),
+            InitialTransferBatchRecords = Pick(limits.InitialTransferBatchRecords, 1, 3),
             ConcurrentTransferMerges = Pick(limits.ConcurrentTransferMerges, 1, 3),
             MaxTransferOverloadRetries = Pick(limits.MaxTransferOverloadRetries, 1, 3),
             MaxHandoffAttemptsPerRecord = Pick(limits.MaxHandoffAttemptsPerRecord, handoffRounds, handoffRounds + 2),

@@ -168,12 +168,20 @@ public sealed class OutcomeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Renewal_rejected_on_retry_after_a_lost_response_has_an_unknown_outcome(bool diesAfterRejecting)
+    public async Task TTL_renewal_has_an_unknown_outcome_if_its_first_response_was_lost(bool diesAfterRejecting)
     {
         var requests = 0;
-        HttpResponseMessage Respond() => ++requests == 1 ? ScriptedNodes.LoseResponse()
-            : requests > 2 && diesAfterRejecting ? throw new HttpRequestException(HttpRequestError.ConnectionError)
-            : ScriptedNodes.Rejection();
+        HttpResponseMessage Respond()
+        {
+            requests++;
+            return requests switch
+            {
+                1 => ScriptedNodes.LoseResponse(),
+                > 2 when diesAfterRejecting => throw new HttpRequestException(HttpRequestError.ConnectionError),
+                _ => ScriptedNodes.Rejection(),
+            };
+        }
+
         var nodes = new ScriptedNodes { Responses = { ["n1"] = Respond, ["n2"] = Respond }, SupportsDiscovery = false };
 
         var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => Client(nodes).RenewAsync<int>("cart", TimeSpan.FromHours(1)));

@@ -17,7 +17,7 @@ public class TombstoneQueueTests
         _queue = new(new PartitionSpace(16), _time, new ClusterTime(_time), graceMs: 10_000, new() { MaxQueuedTombstones = 100 });
 
     [Fact]
-    public void Tombstone_reaping_is_retried_only_once_for_a_key_deleted_several_times()
+    public void Key_deleted_twice_appears_in_the_reaping_queue_only_once()
     {
         Delete();
         AdvanceSeconds(0.5);

@@ -158,7 +158,7 @@ public class DaprFilesTests
     /// </summary>
     [Theory]
     [MemberData(nameof(RunFiles))]
-    public void Sidecars_use_HTTP2_for_nodes_only(string path)
+    public void Sidecars_call_nodes_over_HTTP2_and_the_portal_over_HTTP1(string path)
     {
         var apps = YamlFile.Read(path).Items("apps");
 

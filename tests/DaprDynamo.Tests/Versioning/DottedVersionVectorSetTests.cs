@@ -154,8 +154,8 @@ public class DottedVersionVectorSetTests
                 replicas[at] = replicas[at].Merge(replicas[random.Next(actors)]);
             }
 
-            // A causal context has gaps only where an actor's writes were concurrent siblings, so the sibling limit bounds its counter
-            // ranges per actor.
+            // Check that causal contexts stay small. Only a sibling can split an actor's counters into separate ranges, so the sibling
+            // limit bounds the number of ranges per actor.
             Assert.InRange(clocks[client].Ranges.Length, 0, actors * maxSiblings);
             Assert.InRange(replicas[at].Context.Ranges.Length, 0, actors * maxSiblings);
         }
