@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Benchmarks.Absent;
+using DaprDynamo.Benchmarks.Baseline;
 using DaprDynamo.Benchmarks.Codecs;
 using DaprDynamo.Benchmarks.Compare;
 using DaprDynamo.Benchmarks.Deletes;
@@ -138,6 +139,14 @@ Command pages = new("pages", "Measure the portal's CPU usage, memory and update 
 pages.SetAction((parsed, _) => new PagesRun(new PagesOptions(
     parsed.GetValue(nodes), parsed.GetValue(pageCount), parsed.GetValue(rate), parsed.GetValue(seconds))).RunAsync());
 
+Argument<string> baselineFolder = new("folder") { Description = "The other build, published to the subfolders 'node' and 'portal'" };
+Command cpuComparison = new("baseline", "Compare the nodes' CPU time per request with that of another build, while a portal polls each")
+{
+    baselineFolder, rate, seconds, rounds,
+};
+cpuComparison.SetAction((parsed, _) => new BaselineRun(new BaselineOptions(
+    parsed.GetValue(baselineFolder)!, parsed.GetValue(rate), parsed.GetValue(seconds), parsed.GetValue(rounds))).RunAsync());
+
 Command tail = new("tail", "Measure tail latency at 70 % of the peak load, and again with one node frozen")
 {
     nodes, seconds, connections, keyCount, valueSize,
@@ -247,6 +256,7 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
-    load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, peers, routing, watchers, codecs, bare,
+    load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
+    codecs, bare,
 };
 return await root.Parse(args).InvokeAsync();
