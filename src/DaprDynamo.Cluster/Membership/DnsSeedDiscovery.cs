@@ -26,8 +26,12 @@ public sealed class DnsSeedDiscovery(IDiscovery seeds, HostResolver resolveAsync
     {
         var configured = await seeds.DiscoverAsync(cancellationToken);
         var found = await Task.WhenAll(configured.Seeds.Select(seed => ResolveAsync(seed, cancellationToken)));
-        return configured with { Seeds =
-            [.. found.SelectMany(resolved => resolved)], MayResolveMoreSeeds = configured.Seeds.Any(IsDnsName) };
+        return configured with
+        {
+            Seeds =
+            [.. found.SelectMany(resolved => resolved)],
+            MayResolveMoreSeeds = configured.Seeds.Any(IsDnsName)
+        };
     }
 
     private static bool IsDnsName(Seed seed) =>

@@ -80,11 +80,11 @@ public abstract record PeerResponse
             : null)
         ?? VariantField(ref f, 21, m as ChangesRead, (ref f, m) =>
             new(f.Fixed64(1, m?.FeedId), f.Number(2, m?.LastScannedEntry), f.Bytes(3, m?.Changes))
-        {
-            WasLogTruncated = f.Flag(4, m?.WasLogTruncated),
-            HasMore = f.Flag(5, m?.HasMore),
-            UptimeMs = f.Number(6, m?.UptimeMs),
-        })
+            {
+                WasLogTruncated = f.Flag(4, m?.WasLogTruncated),
+                HasMore = f.Flag(5, m?.HasMore),
+                UptimeMs = f.Number(6, m?.UptimeMs),
+            })
         ?? VariantField(ref f, 22, m as ReceiptsPulled, (ref f, m) =>
             new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLastPage)))
         ?? throw new InvalidDataException("Unknown response from a peer.");

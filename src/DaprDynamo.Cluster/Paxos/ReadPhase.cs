@@ -97,7 +97,8 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     {
         var basis = ProposalBasis.Of(session.MergedRecord);
         var request = new PrepareRequest(
-            session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIdsToLookUp, ProposerRecordSummary = basis };
+            session.Key, Ballot.None)
+        { RequestIds = session.Receipts.RequestIdsToLookUp, ProposerRecordSummary = basis };
         var check = acceptors.Prepare(session.Context, request);
         var hasMajority = await WaitForMajorityAsync(session, check);
         if (!hasMajority)

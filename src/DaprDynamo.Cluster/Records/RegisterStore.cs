@@ -189,8 +189,12 @@ internal sealed class RegisterStore
             : TryDecode(stored) ?? throw CreateCorruptException(key);
 
     internal static StoreCorruptException CreateCorruptException(Key key) =>
-        new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.") { Key =
-            key, IsPaxosStateCorrupt = true };
+        new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.")
+        {
+            Key =
+            key,
+            IsPaxosStateCorrupt = true
+        };
 
     internal static StoredRegister Encode(Register register) => new(RegisterCodec.Encode(register)) { Decoded = register };
 

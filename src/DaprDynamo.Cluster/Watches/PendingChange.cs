@@ -57,9 +57,13 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
             return change with { RecordDigest = entry.RecordDigestOrExpiryMs };
         }
 
-        return change with { Reason = ChangeReason.Expiry, ExpiredAtMs = entry.RecordDigestOrExpiryMs == 0
+        return change with
+        {
+            Reason = ChangeReason.Expiry,
+            ExpiredAtMs = entry.RecordDigestOrExpiryMs == 0
             ? nowMs + MaxClockSkewMs
-            : (long)entry.RecordDigestOrExpiryMs };
+            : (long)entry.RecordDigestOrExpiryMs
+        };
     }
 
     /// <summary>

@@ -107,8 +107,13 @@ public static class RingPlans
         return removed.State switch
         {
             MemberState.New or MemberState.Pending =>
-                removed.WithNextRingChangeStep() with { State =
-                    MemberState.Left, RingChangePhase = ChangePhase.None, TokensAfterRingChange = [] },
+                removed.WithNextRingChangeStep() with
+                {
+                    State =
+                    MemberState.Left,
+                    RingChangePhase = ChangePhase.None,
+                    TokensAfterRingChange = []
+                },
             MemberState.Leaving => removed.WithNextRingChangeStep(),
             _ => Leave(space, replicas, [.. records.Where(record => record.NodeId != dead.NodeId), resolved], removed),
         };

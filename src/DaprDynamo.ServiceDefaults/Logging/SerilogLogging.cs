@@ -132,13 +132,13 @@ internal static class SerilogLogging
 
     private static (Uri Server, string ApiKey)? ReadSeqServerSettings(
         ConfigurationManager settings) => settings[HostSettings.SeqServerUrl] switch
-    {
-        null or "" => null,
-        var text when Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" =>
-            (address, Secrets.Trim(settings[HostSettings.SeqApiKey])),
-        var text => throw new StartupFailureException(
-            $"Invalid setting '{HostSettings.SeqServerUrl}': '{text}' is not an http or https URL.", StartupFailure.ExitCodeBadOptions),
-    };
+        {
+            null or "" => null,
+            var text when Uri.TryCreate(text, UriKind.Absolute, out var address) && address.Scheme is "http" or "https" =>
+                (address, Secrets.Trim(settings[HostSettings.SeqApiKey])),
+            var text => throw new StartupFailureException(
+                $"Invalid setting '{HostSettings.SeqServerUrl}': '{text}' is not an http or https URL.", StartupFailure.ExitCodeBadOptions),
+        };
 
     /// <summary>
     /// Returns whether a log event is Kestrel's error for a client that disconnected while sending a body. It is filtered out, because the

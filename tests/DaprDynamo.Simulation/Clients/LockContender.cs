@@ -66,6 +66,7 @@ internal sealed class LockContender(Random random)
     {
         var requestId = (ulong)random.NextInt64(1, long.MaxValue);
         return WriteKey.Linearizable(
-            LockKey, quorum: null, value, expected) with { IdempotencyIdentity = new(requestId, Fingerprint: 1, requestId) };
+            LockKey, quorum: null, value, expected) with
+        { IdempotencyIdentity = new(requestId, Fingerprint: 1, requestId) };
     }
 }

@@ -79,5 +79,6 @@ public class LegacyReceiptTests
 
     private static WriteKey Write(ulong id, Condition expected) =>
         WriteKey.Linearizable(
-            Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with { IdempotencyIdentity = new(100 + id, 1, id) };
+            Scenario.SomeKey, null, Encoding.UTF8.GetBytes($"{id}"), expected) with
+        { IdempotencyIdentity = new(100 + id, 1, id) };
 }

@@ -57,8 +57,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             {
                 var parsed = parts[i].Parsed!;
                 var write = (WriteKey)parsed.Operation;
-                var copy = write with { IdempotencyIdentity =
-                    IdempotencyKey.ComputeIdentityOfDuplicateWrite(write.IdempotencyIdentity, index, copies.Count) };
+                var copy = write with
+                {
+                    IdempotencyIdentity =
+                    IdempotencyKey.ComputeIdentityOfDuplicateWrite(write.IdempotencyIdentity, index, copies.Count)
+                };
                 parts[i] = new(parsed with { Operation = copy }, Problem: null);
             }
         }

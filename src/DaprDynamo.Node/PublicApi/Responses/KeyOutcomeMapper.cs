@@ -174,8 +174,11 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
             _ => (ProblemTypes.ConditionFailed,
                 "The condition was not met. This response contains the key's current values, ETag and clock."),
         };
-        return new(412, type, detail) { WriteExtraJsonProperties = writer =>
-            states.WriteMembers(writer, operation.Key, result.Versions, result.CausalContext) };
+        return new(412, type, detail)
+        {
+            WriteExtraJsonProperties = writer =>
+            states.WriteMembers(writer, operation.Key, result.Versions, result.CausalContext)
+        };
     }
 
     private Problem QuorumNotReached(KeyOperation operation, OperationResult result)

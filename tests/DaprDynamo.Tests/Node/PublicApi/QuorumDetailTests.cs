@@ -39,7 +39,8 @@ public class QuorumDetailTests
     public void Error_detail_of_a_failed_conditional_write_explains_how_to_recover(bool hasChangedNothing, ulong requestId, string expected)
     {
         var write = WriteKey.Linearizable(
-            SomeKey, null, value: null, Condition.AnyValue) with { IdempotencyIdentity = new(requestId, 1, requestId) };
+            SomeKey, null, value: null, Condition.AnyValue) with
+        { IdempotencyIdentity = new(requestId, 1, requestId) };
         var detail = QuorumFailureMessage.Of(write, ResultOf(0, hasChangedNothing), 0);
         Assert.StartsWith("A majority of the key's 3 replicas could not be reached.", detail, StringComparison.Ordinal);
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);
