@@ -47,14 +47,12 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
             return new(SafetyLevel.Unknown, NoContactHeadline, $"The portal cannot read the cluster's state. {error}");
         }
 
-        if (cluster is not { Ring: { } ring, Members.Members: { } members })
+        if (cluster is not { Ring: { } ring, Members: not null })
         {
             return Checking;
         }
 
-        var responsiveIds = members
-            .Where(member => member.IsPresent() && member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)))
-            .Select(member => member.NodeId).ToList();
+        var responsiveIds = StopVerdicts.ListResponsiveIds(cluster);
         if (responsiveIds.Count == 0)
         {
             return new(SafetyLevel.Unknown, NoContactHeadline, "No node is responding to the portal.");
@@ -70,10 +68,7 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
 
     private static DataSafety? FindLostQuorums(Evidence evidence)
     {
-        var lists = evidence.Ring.PreferenceLists;
-        var shortages = evidence.Availability.CountCopies(lists)
-            .Where((copies, partition) => copies < ReplicaAvailability.CountNeededCopies(evidence.Ring, lists[partition].Count))
-            .ToList();
+        var shortages = evidence.Availability.CountCopiesBelowQuorum(evidence.Ring);
         if (shortages.Count == 0)
         {
             return null;
@@ -109,10 +104,13 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
             return null;
         }
 
-        var nodeIds = verdicts.ConvertAll(node => node.NodeId);
+        // Readers take every node that the sentence omits as safe to stop, so it also names the nodes whose verdict is unknown.
+        var combined = StopVerdicts.Of(evidence.Cluster);
+        var nodeIds = evidence.ResponsiveIds.FindAll(nodeId => combined[nodeId] != SafetyVerdict.Safe);
         var subject = nodeIds.Count > 1 && nodeIds.Count == evidence.ResponsiveIds.Count ? "any node" : HealthWording.List(nodeIds, "or");
         var (worstId, worst) = verdicts.MaxBy(node => node.Safety.Stop.PartitionsAtRisk.Count);
-        var isUniform = verdicts.TrueForAll(node => node.Safety.Stop.PartitionsAtRisk.Count == worst.Stop.PartitionsAtRisk.Count);
+        var isUniform = verdicts.Count == nodeIds.Count
+            && verdicts.TrueForAll(node => node.Safety.Stop.PartitionsAtRisk.Count == worst.Stop.PartitionsAtRisk.Count);
         var consequence = worst.Stop.PartitionsAtRisk.Count == 0
             ? ""
             : $": {(isUniform ? "" : "up to ")}{DescribeConsequence(evidence, worstId, worst.Stop.PartitionsAtRisk)}";

@@ -64,6 +64,13 @@ public sealed class ReplicaAvailability
     public IReadOnlyList<int> CountCopies(IReadOnlyList<IReadOnlyList<string>> preferenceLists) =>
         [.. preferenceLists.Select((replicas, partition) => replicas.Count(nodeId => IsAvailable(nodeId, partition)))];
 
+    /// <summary>Returns the number of available copies of each partition that has too few for a quorum or a majority.</summary>
+    internal List<int> CountCopiesBelowQuorum(RingResponse ring) =>
+    [
+        .. CountCopies(ring.PreferenceLists)
+            .Where((copies, partition) => copies < CountNeededCopies(ring, ring.PreferenceLists[partition].Count)),
+    ];
+
     /// <summary>Returns whether both instances consider the same copies available.</summary>
     internal bool HasSameContentAs(ReplicaAvailability other) =>
         _unavailableNodeIds.SetEquals(other._unavailableNodeIds) && _incompleteCopies.SetEquals(other._incompleteCopies);

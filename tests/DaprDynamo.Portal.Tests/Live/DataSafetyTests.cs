@@ -50,6 +50,41 @@ public sealed class DataSafetyTests
         DataSafety.Of(Confirmed.WithVerdicts("node-2")));
 
     [Fact]
+    public void Node_that_misses_a_broken_link_between_its_peers_must_not_stop()
+    {
+        var cluster = TestSnapshots.Of(8).WithVerdicts();
+        cluster = Change(cluster, "node-2", _ => cluster.WithVerdicts("node-3").Safety["node-2"]);
+        cluster = Change(cluster, "node-3", _ => cluster.WithVerdicts("node-2").Safety["node-3"]);
+
+        Assert.Equal(
+            (SafetyLevel.Unsafe, "Do not stop node-1, node-2, node-3 or node-4: up to 4 partitions would have no quorum"),
+            Evaluate(cluster));
+        Assert.Equal(["node-5", "node-6", "node-7", "node-8"], ListStoppableIds(cluster));
+    }
+
+    [Fact]
+    public void Warning_also_names_the_nodes_that_have_no_verdict()
+    {
+        var cluster = Lose(TestSnapshots.Of(8), "node-2").WithVerdicts("node-2");
+
+        var (_, headline) = Evaluate(cluster with { Safety = cluster.Safety.RemoveRange(["node-3", "node-4", "node-6", "node-8"]) });
+
+        Assert.StartsWith("Do not stop node-1, node-3, node-4 or 2 other nodes", headline, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Node_with_a_full_disk_can_stop_although_its_peers_cannot()
+    {
+        var cluster = TestSnapshots.Of(3).With("node-2", member => member with { Disk = MemberDisk.Full });
+
+        Assert.Equal(["node-2"], ListStoppableIds(Change(cluster.WithVerdicts("node-2"), "node-2", _ => Confirm(cluster, "node-2"))));
+    }
+
+    [Fact]
+    public void No_node_can_stop_while_a_partition_lacks_a_quorum() =>
+        Assert.Empty(ListStoppableIds(Lose(TestSnapshots.Of(8), "node-2", "node-3").WithVerdicts("node-2", "node-3")));
+
+    [Fact]
     public void Partitions_that_already_lack_a_quorum_need_no_verdict() => Assert.Equal(
         (SafetyLevel.Critical, "Do not stop any node: 8 partitions have one copy available"),
         Evaluate(Lose(Confirmed, "node-2", "node-3")));
@@ -98,6 +133,11 @@ public sealed class DataSafetyTests
         "on one disk only",
         DataSafety.Of(Confirmed with { Ring = Confirmed.Ring! with { WriteQuorum = 1 } }).Detail,
         StringComparison.Ordinal);
+
+    private static NodeSafety Confirm(ClusterSnapshot cluster, string nodeId) => cluster.WithVerdicts().Safety[nodeId];
+
+    private static List<string> ListStoppableIds(ClusterSnapshot cluster) =>
+        [.. StopVerdicts.Of(cluster).Where(node => node.Value == SafetyVerdict.Safe).Select(node => node.Key)];
 
     private static ClusterSnapshot Lose(ClusterSnapshot cluster, params string[] nodeIds) =>
         nodeIds.Aggregate(cluster, (rest, nodeId) => rest.With(nodeId, node => node with { Feed = FeedState.Lost }));

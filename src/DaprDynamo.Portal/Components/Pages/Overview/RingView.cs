@@ -17,7 +17,7 @@ namespace DaprDynamo.Portal.Components.Pages.Overview;
 public sealed record RingNode(
     string NodeId, Tone Tone, string State, bool IsUnresponsive, int Primaries, int Replicas, long? KeyCopies, long? SizeBytes, long Hints)
 {
-    /// <summary>Whether the node can stop; unknown if the node does not respond or its verdict is outdated.</summary>
+    /// <summary>Whether the node can stop, according to <see cref="StopVerdicts"/>; unknown if the node does not respond.</summary>
     public SafetyVerdict StopVerdict { get; init; } = SafetyVerdict.Unknown;
 }
 
@@ -72,7 +72,7 @@ public sealed record RingView
             .SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
             .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
             .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
-        var safety = snapshot.GetCurrentSafety();
+        var verdicts = StopVerdicts.Of(snapshot);
         var present = members.Members.Where(member => member.IsPresent())
             .Select(member => Of(
                 member,
@@ -80,9 +80,7 @@ public sealed record RingView
                 snapshot.Nodes.GetValueOrDefault(member.NodeId),
                 hints.GetValueOrDefault(member.NodeId),
                 animation))
-            .Select(node => node.IsUnresponsive || safety.GetValueOrDefault(node.NodeId) is not { } result
-                ? node
-                : node with { StopVerdict = result.Stop.Verdict })
+            .Select(node => node with { StopVerdict = verdicts.GetValueOrDefault(node.NodeId, SafetyVerdict.Unknown) })
             .ToList();
         var availability = ReplicaAvailability.Of(snapshot);
 

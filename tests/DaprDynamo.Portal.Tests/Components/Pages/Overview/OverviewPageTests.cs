@@ -104,6 +104,16 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
+    public void Node_is_not_shown_as_safe_to_stop_if_another_node_reports_its_partitions_at_risk()
+    {
+        Cluster.Update(cluster => cluster.WithVerdicts("node-3") with
+        {
+            Safety = cluster.WithVerdicts("node-3").Safety.SetItem("node-1", cluster.WithVerdicts().Safety["node-1"]),
+        });
+        Assert.Equal(["no", "no", "no"], Open("").FindAll(".verdict").Select(cell => cell.TextContent));
+    }
+
+    [Fact]
     public void Outdated_verdicts_are_shown_as_unknown()
     {
         Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
