@@ -119,7 +119,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             yield return new($"{member.NodeId}: {problem}", href);
         }
 
-        if (member.IsResponsive(node) && node?.Stats?.ConditionalWrites is { IncompletePartitions.Count: > 0 and var count })
+        if (member.IsResponsive(node) && member.CountIncompletePartitions(node) is > 0 and var count)
         {
             yield return new($"{member.NodeId} lacks data of {HealthWording.Count(count, "partition")}", href);
         }

@@ -15,6 +15,13 @@ internal static class MemberPresence
         member.Health != MemberHealth.Suspect && node?.Feed != FeedState.Lost;
 
     /// <summary>
+    /// Returns the number of partitions in which a member lacks data. The statistics of releases before 0.3.0 do not list them, so the
+    /// member list supplies the number for those nodes.
+    /// </summary>
+    internal static int CountIncompletePartitions(this MemberResponse member, NodeSnapshot? node) =>
+        node?.Stats?.ConditionalWrites?.IncompletePartitions.Count ?? member.IncompleteCopies?.Partitions ?? 0;
+
+    /// <summary>
     /// Returns a short label, such as "disk full" or "not ready", for a member that responds but cannot serve requests normally. Returns
     /// null if the member is healthy, or is not ready only because it is joining, leaving or otherwise changing the ring.
     /// </summary>

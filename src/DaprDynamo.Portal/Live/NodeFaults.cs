@@ -36,7 +36,7 @@ internal static class NodeFaults
         _ when !member.IsResponsive(node) => Fault.Unresponsive,
         { Disk: MemberDisk.Full } => Fault.DiskFull,
         { Disk: MemberDisk.Stalled or MemberDisk.Failing } => Fault.DiskFaulty,
-        _ when node?.Stats?.ConditionalWrites is { IncompletePartitions.Count: > 0 } => Fault.Incomplete,
+        _ when member.CountIncompletePartitions(node) > 0 => Fault.Incomplete,
         _ => availability.IsUnavailable(member.NodeId) ? Fault.NotReady : Fault.None,
     };
 

@@ -45,6 +45,11 @@ public sealed class ClusterHealthTests
             member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, IsRemoved = true })));
 
     [Fact]
+    public void Incomplete_copies_of_a_node_of_an_older_release_degrade_the_cluster() => Assert.Equal(
+        (HealthLevel.Degraded, "node-2 lacks data of 7 partitions"),
+        Evaluate(TestSnapshots.Of(5).With("node-2", member => member with { IncompleteCopies = new(7, ["node-9"]) })));
+
+    [Fact]
     public void Cluster_with_fewer_members_than_replicas_is_degraded() =>
         Assert.Equal(
             (HealthLevel.Degraded, "Every key has 2 replicas instead of the configured 3"), Evaluate(TestSnapshots.Of(2, replicas: 3)));

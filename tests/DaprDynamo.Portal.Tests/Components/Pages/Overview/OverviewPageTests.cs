@@ -114,6 +114,13 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
+    public void Ring_mentions_incomplete_copies_whose_partitions_are_not_reported()
+    {
+        Cluster.Update(cluster => cluster.With("node-2", member => member with { IncompleteCopies = new(7, ["node-9"]) }));
+        Assert.Equal("Some copies are incomplete", Open("").Find(".readout .summary").TextContent.Trim());
+    }
+
+    [Fact]
     public void Outdated_verdicts_are_shown_as_unknown()
     {
         Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
