@@ -71,6 +71,33 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         tab.AssertNoErrors();
     }
 
+    [Theory]
+    [InlineData("/", ".safety")]
+    [InlineData("/cluster/actions/restart", ".restart")]
+    public async Task Page_without_a_connection_does_not_say_that_a_node_can_stop(string path, string verdicts)
+    {
+        Needs.Chromium();
+        await using var tab = await portal.Browser.OpenAsync(portal.Portal.Address);
+        var connection = new TaskCompletionSource<IWebSocketRoute>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await tab.Page.RouteWebSocketAsync("**/_blazor*", route =>
+        {
+            route.ConnectToServer();
+            connection.TrySetResult(route);
+        });
+        await tab.GoToAsync(path);
+        var notice = tab.Page.GetByText("this page has lost its connection");
+        await Assertions.Expect(tab.Page.Locator(verdicts)).ToBeVisibleAsync();
+        await Assertions.Expect(notice).ToBeHiddenAsync();
+
+        await tab.Page.RouteAsync("**/_blazor/negotiate*", route => route.AbortAsync());
+        await (await connection.Task).CloseAsync(new() { Code = 3001, Reason = "The cable was pulled." });
+
+        await Assertions.Expect(notice).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.Locator(verdicts)).ToBeHiddenAsync();
+        await tab.Page.UnrouteAsync("**/_blazor/negotiate*");
+        await Assertions.Expect(tab.Page.Locator(verdicts)).ToBeVisibleAsync();
+    }
+
     [Fact]
     public async Task Overview_shows_a_node_failure_and_recovery_without_a_reload()
     {
