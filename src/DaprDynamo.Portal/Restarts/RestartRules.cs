@@ -84,20 +84,14 @@ internal static class RestartRules
     /// <param name="cluster">The portal's view, which supplies the quorums and says which nodes respond to the portal.</param>
     internal static SafetyResponse JudgeByMemberList(MembersResponse ownView, ClusterSnapshot cluster)
     {
-        var members = ownView.Members.Where(member => member.IsPresent()).ToList();
-        List<string> reasons =
-        [
-            .. members.Where(member => !IsServing(member) || !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId)))
-                .Select(member => $"{member.NodeId} is not ready."),
-        ];
+        var reasons = ListFaults(ownView, cluster, exceptNodeId: null);
         if (reasons.Count > 0 || ownView.Trouble is not null || cluster.Ring is not { } ring)
         {
             return CreateVerdict(SafetyVerdict.Unsafe, reasons.Count > 0 ? reasons : [ownView.Trouble ?? "The ring is not known yet."]);
         }
 
-        var replicas = Math.Min(ring.Replicas, members.Count);
-        var needed = Math.Max((replicas / 2) + 1, Math.Max(ring.ReadQuorum, ring.WriteQuorum));
-        return replicas > needed
+        var replicas = Math.Min(ring.Replicas, ownView.Members.Count(member => member.IsPresent()));
+        return replicas > ReplicaAvailability.CountNeededCopies(ring, replicas)
             ? CreateVerdict(SafetyVerdict.Safe, ["This node's release has no stop check, but all members are up and ready."])
             : CreateVerdict(SafetyVerdict.Unsafe, ["Too few replicas would remain for a quorum."]) with { NeedsMoreNodes = true };
     }
@@ -115,8 +109,32 @@ internal static class RestartRules
         };
     }
 
+    /// <summary>
+    /// Describes each member that cannot be relied on. Both member lists count: the node's own is newer, but the portal's may come from a
+    /// later release, which also reports readiness and disks.
+    /// </summary>
+    private static List<string> ListFaults(MembersResponse ownView, ClusterSnapshot cluster, string? exceptNodeId) =>
+    [
+        .. ownView.Members.Concat(cluster.Members?.Members ?? []).Where(member => member.NodeId != exceptNodeId)
+            .Select(member => DescribeFault(member, cluster.Nodes.GetValueOrDefault(member.NodeId)))
+            .OfType<string>().Distinct(StringComparer.Ordinal),
+    ];
+
+    private static string? DescribeFault(MemberResponse member, NodeSnapshot? node) => member switch
+    {
+        // This includes a removed member, whose partitions lack a copy until the change completes.
+        { Phase: not ChangePhase.None } => $"{HealthWording.DescribeChange(member)}.",
+        _ when !member.IsPresent() => null,
+        _ when !member.IsResponsive(node) => $"{member.NodeId} is not responding.",
+        _ when member.GetHealthProblemLabel() is { } problem => $"{member.NodeId}: {problem}.",
+        _ when member.CountIncompletePartitions(node) > 0 => $"{member.NodeId} has incomplete copies of some partitions.",
+        _ => IsServing(member) ? null : $"{member.NodeId} is not ready.",
+    };
+
+    // A release before 0.3.0 does not report readiness. Only its copy progress shows that a node has lost its disk and lacks data.
     private static bool IsServing(MemberResponse member) =>
-        member is { State: MemberState.Ready, Phase: ChangePhase.None, IsReady: not false };
+        member is { State: MemberState.Ready, Phase: ChangePhase.None }
+        && (member.IsReady ?? (member.Transfer is not { } transfer || transfer.PartitionsDone >= transfer.PartitionsTotal));
 
     private static SafetyResponse CreateVerdict(SafetyVerdict verdict, IReadOnlyList<string> reasons) =>
         new() { Verdict = verdict, PartitionsAtRisk = [], Reasons = reasons };

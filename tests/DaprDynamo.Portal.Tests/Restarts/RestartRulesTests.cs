@@ -96,6 +96,38 @@ public sealed class RestartRulesTests
         Assert.Equal((SafetyVerdict.Unsafe, true), Judge(TestSnapshots.Of(2)));
     }
 
+    [Fact]
+    public void Node_without_a_stop_check_must_not_stop_while_another_node_lacks_data()
+    {
+        var cluster = TestSnapshots.Of(5);
+        string ReasonWith(Func<MemberResponse, MemberResponse> change)
+        {
+            var safety = RestartRules.JudgeByMemberList(cluster.With("node-3", change).Members!, cluster);
+            Assert.Equal((SafetyVerdict.Unsafe, false), (safety.Verdict, safety.NeedsMoreNodes));
+            return Assert.Single(safety.Reasons);
+        }
+
+        Assert.Equal(
+            "node-3 is being removed.",
+            ReasonWith(member => member with { IsRemoved = true, State = MemberState.Leaving, Phase = ChangePhase.Copying }));
+        Assert.Equal("node-3 is not ready.", ReasonWith(member => member with { Transfer = new(1, 9, 0, null, 0, null) }));
+        Assert.Equal(
+            "node-3 has incomplete copies of some partitions.", ReasonWith(member => member with { IncompleteCopies = new(1, []) }));
+    }
+
+    [Fact]
+    public void Node_without_a_stop_check_must_not_stop_while_only_a_later_release_sees_a_fault() => Assert.Equal(
+        ["node-3: disk full."],
+        RestartRules.JudgeByMemberList(Healthy.Members!, Healthy.With("node-3", member => member with { Disk = MemberDisk.Full })).Reasons);
+
+    [Fact]
+    public void Node_of_an_older_release_has_not_caught_up_while_it_copies_partitions()
+    {
+        var copying = Healthy.With("node-2", member => member with { Transfer = new(1, 9, 0, null, 0, null) });
+
+        Assert.Equal("node-2 is not ready yet.", RestartRules.FindCatchUpReason("node-2", copying.Members!, Healthy));
+    }
+
     private static NodeObservation.NotRestarted Running(SafetyVerdict verdict, bool isTooSmall = false) =>
         new("old", new() { Verdict = verdict, PartitionsAtRisk = [], Reasons = [], NeedsMoreNodes = isTooSmall });
 
