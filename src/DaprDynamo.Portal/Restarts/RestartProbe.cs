@@ -53,16 +53,23 @@ internal sealed class RestartProbe(DaprDynamoAdminClient admin, LiveCluster clus
 
     private async Task<SafetyResponse> CheckStopAsync(NodeAddress address, CancellationToken cancellationToken)
     {
+        var safety = await ReadOwnVerdictAsync(address, cancellationToken);
+        if (RestartRules.IsOverridable(safety))
+        {
+            var ownView = await admin.ReadMembersAsync(address, cancellationToken);
+            return RestartRules.RequireHealthyPeers(address.Name, safety, ownView, cluster.Current);
+        }
+
+        return safety;
+    }
+
+    private async Task<SafetyResponse> ReadOwnVerdictAsync(NodeAddress address, CancellationToken cancellationToken)
+    {
         try
         {
-            if (local is not { LosesDataOnStop: true })
-            {
-                return await admin.CheckStopOnlyAsync(address, cancellationToken);
-            }
-
-            // Stopping a node that keeps its data in memory is like erasing its disk, so both verdicts must be "safe".
-            var verdicts = await admin.CheckOkToStopAsync(address, cancellationToken);
-            return verdicts.LoseDisk.Verdict == SafetyVerdict.Safe ? verdicts.Stop : verdicts.LoseDisk;
+            return local is { LosesDataOnStop: true }
+                ? RestartRules.JudgeInMemoryNode(await admin.CheckOkToStopAsync(address, cancellationToken))
+                : await admin.CheckStopOnlyAsync(address, cancellationToken);
         }
         catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
         {

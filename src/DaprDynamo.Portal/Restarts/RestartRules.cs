@@ -96,10 +96,28 @@ internal static class RestartRules
             : CreateVerdict(SafetyVerdict.Unsafe, ["Too few replicas would remain for a quorum."]) with { NeedsMoreNodes = true };
     }
 
+    /// <summary>Returns whether waiting may never turn a verdict into "safe", so that an operator may accept the risk instead.</summary>
+    internal static bool IsOverridable(SafetyResponse safety) => safety.Verdict == SafetyVerdict.Unknown || safety.NeedsMoreNodes;
+
+    /// <summary>
+    /// Replaces an overridable verdict with an ordinary "unsafe" while another member has a fault. A cluster that is too small gets the
+    /// same verdict whether or not its other nodes run, and the operator has not accepted the risk of stopping the last one.
+    /// </summary>
+    internal static SafetyResponse RequireHealthyPeers(
+        string nodeId, SafetyResponse safety, MembersResponse ownView, ClusterSnapshot cluster) =>
+        ListFaults(ownView, cluster, exceptNodeId: nodeId) is [_, ..] faults ? CreateVerdict(SafetyVerdict.Unsafe, faults) : safety;
+
+    /// <summary>
+    /// Judges a node that keeps its data in memory. Stopping it is like erasing its disk, so that must be safe too. An operator cannot
+    /// override this, because the risk is lost data and not just failed requests.
+    /// </summary>
+    internal static SafetyResponse JudgeInMemoryNode(OkToStopResponse verdicts) => verdicts.LoseDisk.Verdict == SafetyVerdict.Safe
+        ? verdicts.Stop
+        : CreateVerdict(SafetyVerdict.Unsafe, [$"{verdicts.NodeId} loses its data when it stops.", .. verdicts.LoseDisk.Reasons]);
+
     private static NodeRestart ApplyStopCheck(NodeRestart node, SafetyResponse safety)
     {
-        // An ordinary "unsafe" cannot be overridden, because it passes once the other nodes have recovered.
-        var canAcceptRisk = safety.Verdict == SafetyVerdict.Unknown || safety.NeedsMoreNodes;
+        var canAcceptRisk = IsOverridable(safety);
         var mayStop = safety.Verdict == SafetyVerdict.Safe || (canAcceptRisk && node.IsRiskAccepted);
         return node with
         {

@@ -83,6 +83,21 @@ public sealed class RestartPageTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Accepted_risk_does_not_cover_the_failure_of_another_node()
+    {
+        _stop = Safe with { Verdict = SafetyVerdict.Unsafe, Reasons = ["Too few nodes would remain."], NeedsMoreNodes = true };
+        await Guide.StartAsync(Ann, ["node-1"]);
+        await Guide.AcceptRiskAsync(Ann, "node-1");
+        var page = Render<RestartPage>();
+        await StepAndExpectAsync(page, "You can restart node-1 now");
+
+        Cluster.Update(cluster => cluster.With("node-2", member => member with { Health = MemberHealth.Suspect }));
+
+        await StepAndExpectAsync(page, "Do not stop node-1 yet", "node-2 is not responding.");
+        Assert.DoesNotContain("Accept the risk", page.Markup, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Node_of_an_older_release_is_offered_when_all_members_are_ready()
     {
         _stop = null;
@@ -174,12 +189,16 @@ public sealed class RestartPageTests : PortalTestContext
         Assert.Null(Guide.Current!.CurrentNode!.SwitchError);
     }
 
-    [Fact]
-    public async Task In_memory_node_is_not_stopped_while_it_has_the_only_copy_of_a_write()
+    [Theory]
+    [InlineData(SafetyVerdict.Unsafe, false)]
+    [InlineData(SafetyVerdict.Unsafe, true)]
+    [InlineData(SafetyVerdict.Unknown, false)]
+    public async Task In_memory_node_is_not_stopped_while_it_has_the_only_copy_of_a_write(SafetyVerdict verdict, bool isTooSmall)
     {
         var local = new FakeSwitch { LosesDataOnStop = true };
-        _loseDisk = Safe with { Verdict = SafetyVerdict.Unsafe };
+        _loseDisk = Safe with { Verdict = verdict, NeedsMoreNodes = isTooSmall };
         await Guide.StartAsync(Ann, ["node-1"]);
+        await Guide.AcceptRiskAsync(Ann, "node-1");
 
         await StepAsync(local);
 
