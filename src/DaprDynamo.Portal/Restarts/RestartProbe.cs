@@ -60,7 +60,41 @@ internal sealed class RestartProbe(DaprDynamoAdminClient admin, LiveCluster clus
             return RestartRules.RequireHealthyPeers(address.Name, safety, ownView, cluster.Current);
         }
 
-        return safety;
+        return safety.Verdict == SafetyVerdict.Safe ? await FindObjectionAsync(address.Name, cancellationToken) ?? safety : safety;
+    }
+
+    /// <summary>
+    /// Finds another node whose stop check says that a partition needs this node; see <see cref="StopVerdicts"/>. The polled verdicts may
+    /// date from the previous node's restart, so the nodes that objected are asked again.
+    /// </summary>
+    /// <returns>The objection, as an "unsafe" verdict; null if there is none.</returns>
+    private async Task<SafetyResponse?> FindObjectionAsync(string nodeId, CancellationToken cancellationToken)
+    {
+        var snapshot = cluster.Current;
+        bool Objects(SafetyResponse result) => StopVerdicts.FindNeededNodeIds(snapshot, [result]).Contains(nodeId);
+
+        var peerIds = StopVerdicts.ListResponsiveIds(snapshot);
+        var checks = snapshot.ReachableNodes
+            .Where(peer => peer.Name != nodeId && peerIds.Contains(peer.Name))
+            .Where(peer => snapshot.Safety.TryGetValue(peer.Name, out var polled) && Objects(polled.Stop))
+            .Select(async peer => (peer.Name, Result: await RepeatCheckAsync(peer, snapshot.Safety[peer.Name].Stop, cancellationToken)));
+        var results = await Task.WhenAll(checks);
+        return results.Where(peer => Objects(peer.Result))
+            .Select(peer => peer.Result with { Reasons = [$"{peer.Name} reports:", .. peer.Result.Reasons], NeedsMoreNodes = false })
+            .FirstOrDefault();
+    }
+
+    /// <summary>Repeats a peer's stop check. If the peer does not respond, its earlier result stands.</summary>
+    private async Task<SafetyResponse> RepeatCheckAsync(NodeAddress peer, SafetyResponse earlier, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await admin.CheckStopOnlyAsync(peer, cancellationToken);
+        }
+        catch (DaprDynamoException)
+        {
+            return earlier;
+        }
     }
 
     private async Task<SafetyResponse> ReadOwnVerdictAsync(NodeAddress address, CancellationToken cancellationToken)

@@ -29,6 +29,9 @@ public sealed class RestartPageTests : PortalTestContext
     private SafetyResponse? _stop = Safe;
     private SafetyResponse _loseDisk = Safe;
 
+    // The verdict of node-2; null if it equals that of the other nodes.
+    private SafetyResponse? _stopOfNode2;
+
     public RestartPageTests()
         : base(static services => services.AddSingleton<RestartGuide>()) =>
         Nodes.Respond = request => Task.FromResult(Respond(request.RequestUri!));
@@ -80,6 +83,23 @@ public sealed class RestartPageTests : PortalTestContext
 
         await StepAndExpectAsync(page, "You can restart node-1 now", "An operator has accepted this risk: Too few nodes would remain.");
         Assert.Contains("operator: accept the risk of stopping node-1: done", await ReadAuditAsync());
+    }
+
+    [Fact]
+    public async Task Node_is_not_offered_while_two_of_its_peers_cannot_reach_each_other()
+    {
+        Cluster.Update(cluster => cluster with
+        {
+            Safety = cluster.WithVerdicts().Safety.SetItem("node-2", cluster.WithVerdicts("node-3").Safety["node-2"]),
+        });
+        _stopOfNode2 = Cluster.Current.Safety["node-2"].Stop;
+        await Guide.StartAsync(Ann, ["node-1"]);
+        var page = Render<RestartPage>();
+        await StepAndExpectAsync(page, "Do not stop node-1 yet", "node-2 reports: node-3 is not responding.");
+
+        _stopOfNode2 = null;
+
+        await StepAndExpectAsync(page, "You can restart node-1 now");
     }
 
     [Fact]
@@ -242,7 +262,12 @@ public sealed class RestartPageTests : PortalTestContext
         "/admin/members" => FakeNodes.Json(Cluster.Current.With(url.Host, member => member with { IsSelf = true }).Members!),
         _ when _stop is null => FakeNodes.Json(
             new { type = ProblemTypes.NoSuchPath, status = 404, detail = "Unknown path." }, HttpStatusCode.NotFound),
-        _ => FakeNodes.Json(new OkToStopResponse { NodeId = url.Host, Stop = _stop, LoseDisk = _loseDisk }),
+        _ => FakeNodes.Json(new OkToStopResponse
+        {
+            NodeId = url.Host,
+            Stop = url.Host == "node-2" ? _stopOfNode2 ?? _stop : _stop,
+            LoseDisk = _loseDisk,
+        }),
     };
 
     private sealed class FakeSwitch : INodeSwitch
