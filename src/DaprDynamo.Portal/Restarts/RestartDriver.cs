@@ -23,8 +23,7 @@ internal sealed class RestartDriver(
             return null;
         }
 
-        var observation = await probe.ObserveAsync(before, cancellationToken);
-        var node = await guide.UpdateNodeAsync(restart, current => RestartRules.Advance(current, observation, time.GetUtcNow()));
+        var node = await ObserveAndAdvanceAsync(restart, before, cancellationToken);
         if (local is null || node is null)
         {
             return node;
@@ -65,6 +64,23 @@ internal sealed class RestartDriver(
                 await Task.Delay(RetryInterval, time, stoppingToken);
             }
 #pragma warning restore CA1031
+        }
+    }
+
+    private async Task<NodeRestart?> ObserveAndAdvanceAsync(RollingRestart restart, NodeRestart node, CancellationToken cancellationToken)
+    {
+        Task<NodeRestart?> AdvanceAsync(NodeObservation observation) =>
+            guide.UpdateNodeAsync(restart, current => RestartRules.Advance(current, observation, time.GetUtcNow()));
+
+        try
+        {
+            return await AdvanceAsync(await probe.ObserveAsync(node, cancellationToken));
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // Withdraw an earlier permission to stop the node, which would otherwise stand for as long as the check keeps failing.
+            await AdvanceAsync(new NodeObservation.Unreachable($"The portal failed to check {node.NodeId}. See the portal's log."));
+            throw;
         }
     }
 

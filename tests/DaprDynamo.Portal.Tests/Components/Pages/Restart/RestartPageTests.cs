@@ -103,6 +103,19 @@ public sealed class RestartPageTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Permission_to_stop_is_withdrawn_if_the_check_fails_unexpectedly()
+    {
+        await Guide.StartAsync(Ann, ["node-1"]);
+        await StepAsync();
+        Assert.Equal(RestartStage.MayStop, Guide.Current!.CurrentNode!.Stage);
+        Nodes.Respond = _ => throw new InvalidOperationException("The character set is invalid.");
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => StepAsync());
+
+        Assert.Equal(RestartStage.Down, Guide.Current!.CurrentNode!.Stage);
+    }
+
+    [Fact]
     public async Task Accepted_risk_does_not_cover_the_failure_of_another_node()
     {
         _stop = Safe with { Verdict = SafetyVerdict.Unsafe, Reasons = ["Too few nodes would remain."], NeedsMoreNodes = true };
