@@ -1,6 +1,9 @@
+using System.Net;
+using System.Text.Json;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -72,6 +75,40 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         Assert.Equal("2", pane.Find(".json").TextContent.Trim());
         Press(pane, "Show current values");
         WaitForText(pane, ".siblings", "Keep value 3");
+    }
+
+    [Fact]
+    public async Task Typing_that_overlaps_a_newer_write_does_not_hide_the_warning()
+    {
+        var pane = RenderPane();
+        Press(pane, "Edit");
+        pane.WaitForElement("textarea", TestTimeout.Current);
+        var view = pane.FindComponent<KeyValue>().Instance;
+        var renderedDraft = view.Draft!;
+        await WriteAsAnotherClientAsync("7");
+        WaitForText(pane, "[role=alert]", "wrote a newer value");
+
+        // The editor raises this event if text arrives after the pane has read the write, but before it has rendered.
+        await pane.InvokeAsync(() => view.OnDraft.InvokeAsync(renderedDraft with { Text = "[3]" }));
+
+        Assert.True(Button(pane, "Review and save").HasAttribute("disabled"));
+    }
+
+    [Fact]
+    public async Task Save_that_overlaps_a_newer_write_uses_the_ETag_of_the_values_that_were_shown()
+    {
+        Values = "1,2";
+        var pane = RenderPane();
+        var view = pane.FindComponent<KeyValue>().Instance;
+        var save = new SaveRequest(JsonElement.Parse("1"), view.State);
+        Tag = "\"t2\"";
+        await WriteAsAnotherClientAsync("1,2,3");
+        WaitForText(pane, ".lead", "out of date");
+        WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
+
+        await pane.InvokeAsync(() => view.OnSave.InvokeAsync(save));
+
+        Assert.Equal("""PUT "t1" {"value":1}""", LastWrite);
     }
 
     [Fact]
