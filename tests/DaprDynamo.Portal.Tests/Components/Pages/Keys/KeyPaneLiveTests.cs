@@ -6,6 +6,7 @@ using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.Extensions.DependencyInjection;
+using MudBlazor;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
@@ -109,6 +110,20 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         await pane.InvokeAsync(() => view.OnSave.InvokeAsync(save));
 
         Assert.Equal("""PUT "t1" {"value":1}""", LastWrite);
+    }
+
+    [Fact]
+    public async Task Save_that_loses_to_a_write_of_the_same_value_says_that_it_failed()
+    {
+        var snackbars = Render<MudSnackbarProvider>();
+        var pane = RenderPane();
+        Save(pane, "[2]");
+        await Poll.UntilAsync(() => LastWrite.Length > 0, () => "Nothing was written.");
+        Tag = "\"t2\"";
+
+        WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
+
+        snackbars.WaitForAssertion(() => Assert.Contains("Not saved", snackbars.Markup, StringComparison.Ordinal), TestTimeout.Current);
     }
 
     [Fact]
