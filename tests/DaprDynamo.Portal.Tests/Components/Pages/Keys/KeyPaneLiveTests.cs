@@ -127,6 +127,23 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     [Fact]
+    public async Task Review_says_that_the_expiry_is_lost_if_the_value_expires_during_the_edit()
+    {
+        ExpiresAt = DateTimeOffset.UtcNow.AddHours(1);
+        var pane = RenderPane();
+        Press(pane, "Edit");
+        Change(pane, "textarea", "[3]");
+        Press(pane, "Review and save");
+        WaitForText(pane, ".expiry-review", "unchanged");
+
+        ExpiresAt = null;
+        await WriteAsAnotherClientAsync("");
+
+        WaitForText(pane, "[role=alert]", "with no expiry");
+        WaitForText(pane, ".expiry-review", "will never expire");
+    }
+
+    [Fact]
     public void History_lists_the_keys_row_of_a_batch_and_says_that_it_is_sampled()
     {
         var rows = new[] { TestRequests.Put(1) with { Key = "other" }, TestRequests.Put(2) with { Key = "cart" } };

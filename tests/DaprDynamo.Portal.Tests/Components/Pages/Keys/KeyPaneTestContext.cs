@@ -31,6 +31,11 @@ public abstract class KeyPaneTestContext : PortalTestContext
                 throw new HttpRequestException("The node is unreachable.");
             }
 
+            if (Values.Length == 0)
+            {
+                return FakeNodes.Json(new { type = ProblemTypes.NotFound, detail = "The key has no value." }, HttpStatusCode.NotFound);
+            }
+
             return IsReadable
                 ? ValueResponse(HttpStatusCode.OK)
                 : FakeNodes.Json(
