@@ -43,15 +43,21 @@ document.addEventListener("input", ({ target }) => {
     storeTimer = setTimeout(storeDraft, 200);
 });
 
+let saveTimer;
 const clickSave = (editor, retries) => {
     const button = editor.querySelector("[data-saves]");
     if (button && !button.disabled) button.click();
-    else if (retries > 0 && editor.isConnected) setTimeout(clickSave, 100, editor, retries - 1);
+    else if (retries > 0 && editor.isConnected) saveTimer = setTimeout(clickSave, 100, editor, retries - 1);
 };
+// Ctrl-S applies to what the editor held at that moment. Otherwise, it would save half-typed text as soon as that became valid JSON.
+for (const type of ["input", "click"]) document.addEventListener(type, () => clearTimeout(saveTimer), true);
 document.addEventListener("keydown", event => {
     const editor = openEditor();
     if (editor && (event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "s") {
         event.preventDefault();
+        // Holding the keys must not confirm the review, and an open dialog blocks the editor.
+        if (event.repeat || document.querySelector(".portal-dialog")) return;
+        clearTimeout(saveTimer);
         // Report the latest text first. clickSave() then retries until the server has validated it and enabled the button.
         editor.querySelector("textarea")?.dispatchEvent(new Event("change", { bubbles: true }));
         clickSave(editor, 100);

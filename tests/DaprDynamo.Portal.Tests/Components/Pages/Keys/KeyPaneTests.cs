@@ -161,6 +161,14 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     }
 
     [Fact]
+    public void Editor_cannot_be_reopened_while_a_save_is_in_progress()
+    {
+        var pane = RenderPane();
+        Save(pane, "[2]");
+        pane.WaitForAssertion(() => Assert.True(Button(pane, "Back to the editor").HasAttribute("disabled")), TestTimeout.Current);
+    }
+
+    [Fact]
     public void Cancel_asks_before_it_discards_an_edit()
     {
         var dialogs = Render<MudDialogProvider>();
