@@ -25,6 +25,27 @@ public sealed class KeyActionsTests : PortalTestContext
     };
 
     [Fact]
+    public void Failed_restore_can_be_retried()
+    {
+        Render<MudPopoverProvider>();
+        var dialogs = Render<MudDialogProvider>();
+        var snackbars = Render<MudSnackbarProvider>();
+        var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "clock", null) { ETag = "\"tag\"" };
+        var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "a").Add(it => it.Current, read));
+        actions.Find("[aria-label=Delete]").Click();
+        dialogs.WaitForElement("[data-dismisses] ~ button", TestTimeout.Current).Click();
+        var restore = snackbars.WaitForElement(".mud-snackbar-action-button", TestTimeout.Current);
+
+        User.MayChange = false;
+        restore.Click();
+        var retry = snackbars.WaitForElement(".mud-alert-filled-error .mud-snackbar-action-button", TestTimeout.Current);
+        User.MayChange = true;
+        retry.Click();
+
+        snackbars.WaitForAssertion(() => Assert.Equal(["""/v1/a {"value":1}"""], _written), TestTimeout.Current);
+    }
+
+    [Fact]
     public async Task Each_of_two_deleted_keys_can_be_restored()
     {
         Render<MudPopoverProvider>();
