@@ -69,7 +69,7 @@ public sealed class SiblingChoice
 
     private Part Compare(string path, IReadOnlyList<JsonElement?> values)
     {
-        if (values.All(value => value is { } present && values[0] is { } first && JsonElement.DeepEquals(present, first)))
+        if (values.All(value => value is { } present && values[0] is { } first && JsonEquality.AreEqual(present, first)))
         {
             return new Same(TextOf(values[0]!.Value));
         }

@@ -31,7 +31,7 @@ public static class SiblingMerge
     private static JsonNode? Merge(string path, IReadOnlyList<JsonNode?> values, List<string> conflicts)
     {
         var first = values[0];
-        if (values.All(value => JsonNode.DeepEquals(value, first)))
+        if (values.All(value => JsonEquality.AreEqual(value, first)))
         {
             return first?.DeepClone();
         }
@@ -56,7 +56,7 @@ public static class SiblingMerge
             var merged = new JsonArray();
             foreach (var element in values.SelectMany(value => value!.AsArray()))
             {
-                if (!merged.Any(known => JsonNode.DeepEquals(known, element)))
+                if (!merged.Any(known => JsonEquality.AreEqual(known, element)))
                 {
                     merged.Add(element?.DeepClone());
                 }

@@ -21,7 +21,7 @@ public static class SiblingOrigins
         // stored equal values, and each needs its own dot.
         string? Take(JsonElement sibling)
         {
-            var index = left.FindIndex(write => JsonElement.DeepEquals(write.Second, sibling));
+            var index = left.FindIndex(write => JsonEquality.AreEqual(write.Second, sibling));
             if (index < 0)
             {
                 return null;

@@ -12,6 +12,7 @@ public sealed class SiblingChoiceTests
         """{"items":["milk"],"note":"x"}|{"items":["eggs"],"note":"y"}""", "items note", """{"items":["milk","eggs"],"note":"x"}""")]
     [InlineData("""{"a":{"x":1}}|{"a":{"x":2}}""", "a.x", """{"a":{"x":1}}""")]
     [InlineData("""1|{"a":1}""", "", "1")]
+    [InlineData("[1e99999999999]|[1e99999999999,2]", "", "[1e99999999999,2]")]
     public void Default_merge_combines_arrays_and_takes_the_first_of_conflicting_values(string siblings, string paths, string result)
     {
         var choice = Of(siblings);

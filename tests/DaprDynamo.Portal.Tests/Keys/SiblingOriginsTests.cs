@@ -15,6 +15,10 @@ public sealed class SiblingOriginsTests
     public void Equal_siblings_from_different_writers_are_each_matched_to_their_own_write() =>
         Assert.Equal(["a/1:2", "b/1:1"], Of(["1", "1"], Record(("1", "a/1:2"), ("1", "b/1:1"))));
 
+    [Fact]
+    public void Number_with_a_huge_exponent_is_matched_by_its_text() =>
+        Assert.Equal(["b/1:1"], Of(["1e99999999999"], Record(("1", "a/1:2"), ("1e99999999999", "b/1:1"))));
+
     private static IReadOnlyList<string?> Of(string[] siblings, params ReplicaRecordResponse[] records) =>
         SiblingOrigins.FindDots([.. siblings.Select(text => JsonElement.Parse(text))], records);
 
