@@ -76,6 +76,13 @@ internal sealed class AuditedKeyWriter(
                 return;
             }
 
+            // Do not add siblings to a value that another client has written since. An earlier attempt may have restored some values.
+            var current = await keys.GetAsync(key, quorum: null, CancellationToken.None);
+            if (!current.Siblings.All(value => deleted.Siblings.Any(old => JsonEquality.AreEqual(old, value))))
+            {
+                throw AlreadyExists(key, current);
+            }
+
             // Write every deleted sibling with the same vector clock, read before the delete. The writes are then concurrent, so all values
             // become siblings again.
             foreach (var value in deleted.Siblings)
@@ -100,7 +107,15 @@ internal sealed class AuditedKeyWriter(
             }
 
             await WriteWithExpiryOfAsync(read, expiry => CreateOrThrowAsync(newKey, read.Value, expiry));
-            await keys.DeleteAsync(key, read.Clock, quorum: null);
+            try
+            {
+                await keys.DeleteAsync(key, read.Clock, quorum: null);
+            }
+            catch (DaprDynamoException failure)
+            {
+                throw new DaprDynamoException(
+                    $"The value was copied to the new key, but the old key may still exist. {failure.Message}", cause: failure);
+            }
         });
 
     /// <summary>Deletes a list of keys unconditionally.</summary>
@@ -149,9 +164,12 @@ internal sealed class AuditedKeyWriter(
         var result = await keys.TryCreateAsync(key, value, expiry);
         if (!result.Created)
         {
-            throw new KeyChangedException($"The key {AuditLog.TruncateKey(key)} already has a value.", result.Current);
+            throw AlreadyExists(key, result.Current);
         }
     }
+
+    private static KeyChangedException AlreadyExists(string key, Versioned<JsonElement> current) =>
+        new($"The key {AuditLog.TruncateKey(key)} already has a value.", current);
 
     private async Task RunAuditedAsync(string action, Func<Task> change, Func<string, string>? describeOutcome = null)
     {

@@ -48,6 +48,28 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Rename_that_cannot_delete_the_old_key_says_that_the_copy_exists()
+    {
+        Nodes.Respond = request => Task.FromResult(request.Method == HttpMethod.Delete
+            ? FakeNodes.Json(new { type = ProblemTypes.QuorumNotReached, detail = "Too few." }, HttpStatusCode.GatewayTimeout)
+            : FakeNodes.Json(
+                new { message = "ok", value = new[] { 1 }, clock = "c" },
+                request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK));
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(
+            () => Services.GetRequiredService<AuditedKeyWriter>().RenameAsync("old", "new"));
+        Assert.StartsWith("The value was copied to the new key", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Siblings_are_not_restored_next_to_a_value_that_was_written_since()
+    {
+        Nodes.Respond = _ => Task.FromResult(FakeNodes.Json(new { value = new[] { 3 }, clock = "new" }));
+        var deleted = new Versioned<JsonElement>([JsonElement.Parse("1"), JsonElement.Parse("2")], "c", null);
+        await Assert.ThrowsAsync<KeyChangedException>(() => Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("cart", deleted));
+        Assert.Equal(["GET /v1/cart"], Nodes.Requests);
+    }
+
+    [Fact]
     public async Task Value_whose_expiry_has_passed_is_not_restored()
     {
         var deleted = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null) { ExpiresAt = DateTimeOffset.UnixEpoch };
