@@ -28,7 +28,7 @@ public sealed class ReplicaReader(DaprDynamoAdminClient nodes, LiveCluster clust
     {
         var responses = await Task.WhenAll(
             cluster.Current.Nodes.Values.Select(
-                async node => (node.Address.Name, Replica: await ReadReplicaOrNullAsync(node.Address, key, cancellationToken))));
+                async node => (node.Address.Name, Replica: await ReadReplicaOrNullAsync(node, key, cancellationToken))));
         return ReplicaComparison.CompareCopies(
             PreferenceListOf(key), responses.ToDictionary(node => node.Name, node => node.Replica, StringComparer.Ordinal));
     }
@@ -55,8 +55,8 @@ public sealed class ReplicaReader(DaprDynamoAdminClient nodes, LiveCluster clust
 
     private async Task<bool> DoReplicasDifferAsync(string key, CancellationToken cancellationToken)
     {
-        var reachable = cluster.Current.Nodes;
-        var owners = PreferenceListOf(key).Where(reachable.ContainsKey).Select(nodeId => reachable[nodeId].Address);
+        var known = cluster.Current.Nodes;
+        var owners = PreferenceListOf(key).Where(known.ContainsKey).Select(nodeId => known[nodeId]);
         var responses = await Task.WhenAll(owners.Select(node => ReadReplicaOrNullAsync(node, key, cancellationToken)));
         return responses.OfType<ReplicaResponse>().Select(replica => replica.Record?.Digest).Distinct(StringComparer.Ordinal).Count() > 1;
     }
@@ -64,11 +64,17 @@ public sealed class ReplicaReader(DaprDynamoAdminClient nodes, LiveCluster clust
     private IReadOnlyList<string> PreferenceListOf(string key) =>
         PartitionOf(key) is { } partition ? cluster.Current.Ring!.PreferenceLists[partition] : [];
 
-    private async Task<ReplicaResponse?> ReadReplicaOrNullAsync(NodeAddress node, string key, CancellationToken cancellationToken)
+    private async Task<ReplicaResponse?> ReadReplicaOrNullAsync(NodeSnapshot node, string key, CancellationToken cancellationToken)
     {
+        // A frozen node would delay every update of the open key by the request timeout.
+        if (node.Feed == FeedState.Lost)
+        {
+            return null;
+        }
+
         try
         {
-            return await nodes.ReadReplicaAsync(node, key, cancellationToken);
+            return await nodes.ReadReplicaAsync(node.Address, key, cancellationToken);
         }
         catch (DaprDynamoException)
         {

@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -141,6 +143,30 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
 
         WaitForText(pane, "[role=alert]", "with no expiry");
         WaitForText(pane, ".expiry-review", "will never expire");
+    }
+
+    [Fact]
+    public void Pane_does_not_wait_for_the_copy_of_an_unreachable_node()
+    {
+        Cluster.Update(cluster => cluster with
+        {
+            Nodes = cluster.Nodes.SetItem("node-3", cluster.Nodes["node-3"] with { Feed = FeedState.Lost }),
+        });
+        var respond = Nodes.Respond;
+        var askedNodes = new ConcurrentBag<string>();
+        Nodes.Respond = request =>
+        {
+            if (request.RequestUri!.AbsolutePath == "/admin/replica")
+            {
+                askedNodes.Add(request.RequestUri.Host);
+            }
+
+            return respond(request);
+        };
+
+        RenderPane();
+
+        Assert.Equal(["node-1", "node-2"], askedNodes.Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
