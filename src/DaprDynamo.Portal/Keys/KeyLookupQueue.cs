@@ -84,6 +84,8 @@ internal sealed class KeyLookupQueue(
             ReportRemovedKeys();
             try
             {
+                // A lookup can hang until its timeout, so also measure the delay while the round is in progress.
+                using var delayCheck = time.CreateTimer(_ => UpdateIsBehind(), state: null, RoundInterval, RoundInterval);
                 await LookUpAsync(cancellationToken);
             }
             catch (DaprDynamoException)
@@ -195,21 +197,33 @@ internal sealed class KeyLookupQueue(
 
     private void FinishRound()
     {
-        long? oldest;
+        bool hasPendingKeys;
         lock (_lock)
         {
-            oldest = _pending.Values.Min(pending => (long?)pending.QueuedAt);
+            hasPendingKeys = _pending.Count > 0;
         }
 
-        if (oldest is not null)
+        if (hasPendingKeys)
         {
             _signal.Set();
         }
 
-        var isBehind = oldest is { } queuedAt && time.GetElapsedTime(queuedAt) > MaxLiveDelay;
-        if (isBehind != _isBehind)
+        UpdateIsBehind();
+    }
+
+    private void UpdateIsBehind()
+    {
+        bool hasChanged;
+        lock (_lock)
         {
+            var oldest = _pending.Values.Min(pending => (long?)pending.QueuedAt);
+            var isBehind = oldest is { } queuedAt && time.GetElapsedTime(queuedAt) > MaxLiveDelay;
+            hasChanged = isBehind != _isBehind;
             _isBehind = isBehind;
+        }
+
+        if (hasChanged)
+        {
             onBehindChanged();
         }
     }

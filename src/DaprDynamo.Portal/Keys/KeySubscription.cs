@@ -58,7 +58,14 @@ internal sealed class KeySubscription(KeyInterest interest, Action onChanged, Sh
     }
 
     /// <summary>Requests a key's current details although no event has reported a change. Renewing a TTL causes no event.</summary>
-    internal void Recheck(string key) => watch.Lookups.Recheck(key);
+    internal void Recheck(string key)
+    {
+        // An overflowed subscription would never receive the result.
+        if (!_hasOverflowed)
+        {
+            watch.Lookups.Recheck(key);
+        }
+    }
 
     internal bool Follows(string key) => !_hasOverflowed && interest.Follows(key);
 

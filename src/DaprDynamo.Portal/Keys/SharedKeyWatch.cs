@@ -110,6 +110,8 @@ internal sealed class SharedKeyWatch : IDisposable
 
     private void ReportOpened()
     {
+        // Drop the previous stream's changes. The pages read their keys again, and an old delete must not remove a key that they find.
+        Lookups.Clear();
         _status = new(WatchState.Live);
         _subscribers.ForEach(subscriber => subscriber.ReportGap());
     }

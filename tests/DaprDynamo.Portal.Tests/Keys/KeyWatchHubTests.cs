@@ -4,6 +4,7 @@ using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Components;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Keys;
@@ -77,6 +78,45 @@ public sealed class KeyWatchHubTests : PortalTestContext
 
         var changes = await CollectAsync(page, changes => changes.ContainsKey("marker") && changes.GetValueOrDefault("lock") is null);
         Assert.Null(changes["lock"]);
+    }
+
+    [Fact]
+    public async Task Delete_from_before_a_gap_is_not_reported_after_it()
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _lookupGate = gate.Task;
+        using var page = Subscribe("");
+        using var pane = Subscribe("", needsDetails: false);
+        await _watches.SendAsync(WatchEventNames.Created, "slow");
+        await Poll.UntilAsync(() => LookupCount == 1, () => "The key was not looked up.");
+        await _watches.SendAsync(WatchEventNames.Deleted, "lock");
+        await CollectAsync(pane, changes => changes.ContainsKey("lock"));
+        Assert.True(page.Take().HasGap);
+
+        await _watches.SendAsync(WatchEventNames.Gap, "");
+        await Poll.UntilAsync(() => page.Take().HasGap, () => page.Status.ToString());
+        gate.SetResult();
+        await _watches.SendAsync(WatchEventNames.Deleted, "marker");
+
+        Assert.Equal(["marker"], (await CollectAsync(page, changes => changes.ContainsKey("marker"))).Keys);
+    }
+
+    [Fact]
+    public async Task Lookups_are_behind_while_a_request_hangs()
+    {
+        _lookupGate = new TaskCompletionSource().Task;
+        var time = new FakeTimeProvider();
+        var lookups = new KeyLookupQueue("", Services.GetRequiredService<KeyPageReader>(), time, (_, _) => { }, () => { });
+        using var stop = new CancellationTokenSource();
+        var run = lookups.RunAsync(stop.Token);
+        Assert.True(lookups.TryAdd("cart", hasValue: true));
+        await Poll.UntilAsync(() => LookupCount > 0, () => "The key was not looked up.");
+
+        time.Advance(TimeSpan.FromSeconds(4));
+
+        Assert.True(lookups.IsBehind);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }
 
     [Fact]
