@@ -44,6 +44,18 @@ public sealed class KeyDialogTests : PortalTestContext
     }
 
     [Fact]
+    public async Task User_can_stay_in_a_busy_dialog_after_starting_to_leave_the_page()
+    {
+        await ShowAsync(new DialogParameters<PortalDialog> { { it => it.HasInput, true }, { it => it.IsBusy, true } });
+        await _dialogs.InvokeAsync(() => Services.GetRequiredService<NavigationManager>().NavigateTo("traces"));
+
+        _dialogs.WaitForElement(".dialog-question ~ [data-dismisses]", TestTimeout.Current).Click();
+
+        _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".dialog-question")), TestTimeout.Current);
+        Assert.Single(_dialogs.FindAll(".portal-dialog"));
+    }
+
+    [Fact]
     public async Task Delete_by_prefix_says_that_it_ignores_the_Conflicts_filter()
     {
         var keys = new FakeKeySet("cart/1", "cart/2");
