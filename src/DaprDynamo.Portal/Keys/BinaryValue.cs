@@ -78,14 +78,14 @@ public sealed record BinaryValue(string Path, string DeclaredType, ReadOnlyMemor
     private static IEnumerable<BinaryValue> FindIn(JsonElement value, string path) => value.ValueKind switch
     {
         JsonValueKind.Object => value.EnumerateObject().SelectMany(member => FindIn(member.Value, PathOf(member, path))),
-        JsonValueKind.Array => value.EnumerateArray().SelectMany((item, index) => FindIn(item, $"{path}[{index}]")),
+        JsonValueKind.Array => value.EnumerateArray().SelectMany((item, index) => FindIn(item, ValuePath.OfItem(path, index))),
         JsonValueKind.String when Decode(value, path) is { } binary => [binary],
         _ => [],
     };
 
     // Uses the name's stored text, because unescaping fails for a lone surrogate.
     private static string PathOf(JsonProperty member, string parent) =>
-        (parent.Length == 0 ? "" : $"{parent}.") + Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8PropertyName(member));
+        ValuePath.OfProperty(parent, Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8PropertyName(member)));
 
     private static BinaryValue? Decode(JsonElement text, string path)
     {

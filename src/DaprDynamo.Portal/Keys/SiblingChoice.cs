@@ -84,7 +84,7 @@ public sealed class SiblingChoice
             {
                 var versions = members.Select(known => known.TryGetValue(member.Name, out var found) ? found.Value : (JsonElement?)null);
                 var rawName = Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8PropertyName(member));
-                parts.Add((rawName, Compare(path.Length == 0 ? member.Name : $"{path}.{member.Name}", [.. versions])));
+                parts.Add((rawName, Compare(ValuePath.OfProperty(path, member.Name), [.. versions])));
             }
 
             return new Members(parts);

@@ -38,6 +38,13 @@ public sealed class BinaryValueTests
         BinaryValue.FindIn(JsonElement.Parse("""{"a":{"files":["data:;base64,?","data:;base64,AAE="]},"\ud800":"data:\ud800;base64,"}"""))
             .Select(binary => (binary.Path, binary.ToPreview().Lines[0])));
 
+    [Fact]
+    public void Path_below_a_huge_property_name_is_shortened()
+    {
+        var value = JsonElement.Parse($$"""{"{{new string('n', 100_000)}}":[0,"data:;base64,AAE="]}""");
+        Assert.Equal($"…{new string('n', ValuePath.MaxLength - 4)}[1]", Assert.Single(BinaryValue.FindIn(value)).Path);
+    }
+
     [Theory]
     [InlineData(JsonDraft.MaxSizeBytes, true)]
     [InlineData(JsonDraft.MaxSizeBytes + 1, false)]
