@@ -11,7 +11,22 @@ namespace DaprDynamo.Portal.Keys;
 /// <param name="Merged">
 /// The union of the siblings' arrays as JSON; null unless two or more siblings have a value there and all are arrays.
 /// </param>
-public sealed record SiblingField(string Path, IReadOnlyList<string?> Values, string? Merged);
+public sealed record SiblingField(string Path, IReadOnlyList<string?> Values, string? Merged)
+{
+    private const int MaxExcerptLength = 300;
+    private const int ExcerptContextLength = 40;
+
+    /// <summary>Shortens one of the field's values around its first difference from the most similar sibling.</summary>
+    public string ExcerptOf(string value)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        var others = Values.OfType<string>().Where(other => other != value);
+        var firstDifference = others.Select(other => value.AsSpan().CommonPrefixLength(other)).DefaultIfEmpty().Max();
+        var start = firstDifference < MaxExcerptLength - ExcerptContextLength ? 0 : firstDifference - ExcerptContextLength;
+        var end = Math.Min(value.Length, start + MaxExcerptLength);
+        return $"{(start > 0 ? "…" : "")}{value[start..end]}{(end < value.Length ? "…" : "")}";
+    }
+}
 
 /// <summary>
 /// Lets a user resolve siblings field by field. Parts that are equal in all siblings keep their stored text. For each other part, the user

@@ -38,5 +38,13 @@ public sealed class SiblingChoiceTests
     public void Choosing_to_combine_conflicting_values_throws_unless_they_are_arrays() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => Of("1|2").Pick(0, SiblingChoice.ArrayUnionIndex));
 
+    [Fact]
+    public void Long_values_are_shown_from_where_they_differ()
+    {
+        var same = new string('x', 1000);
+        var field = Assert.Single(Of($"\"{same}a\"|\"{same}b\"").Fields);
+        Assert.Equal([$"…{same[..40]}a\"", $"…{same[..40]}b\""], field.Values.Select(value => field.ExcerptOf(value!)));
+    }
+
     private static SiblingChoice Of(string siblings) => new([.. siblings.Split('|').Select(text => JsonElement.Parse(text))]);
 }
