@@ -30,6 +30,9 @@ internal sealed class KeyLookupQueue(
     private volatile bool _isBehind;
     private long _lastSequence;
 
+    // The key at which the last range of a backlog ended; empty at the start of a sweep.
+    private string _sweptUpTo = "";
+
     /// <summary>Whether a key has been waiting for several seconds, because too many keys change or lookups fail.</summary>
     internal bool IsBehind => _isBehind;
 
@@ -112,42 +115,43 @@ internal sealed class KeyLookupQueue(
 
     private async Task LookUpAsync(CancellationToken cancellationToken)
     {
-        var requestsLeft = RequestsPerRound;
-        while (requestsLeft > 0)
+        for (var requestsLeft = RequestsPerRound; requestsLeft > 0; requestsLeft--)
         {
-            var (next, waiting) = TakeTurn();
+            // The first request is always for a single key, so that a range that cannot be read does not block all keys.
+            var isBacklog = requestsLeft < RequestsPerRound && CountPendingKeys() > requestsLeft;
+            if (isBacklog)
+            {
+                await LookUpNextRangeAsync(cancellationToken);
+                continue;
+            }
+
+            var next = TakeTurn();
             if (next is null)
             {
                 return;
             }
 
             await LookUpKeyAsync(next, cancellationToken);
-            requestsLeft--;
-            if (requestsLeft > 0 && waiting - 1 > requestsLeft)
-            {
-                await LookUpRangeAsync(next, cancellationToken);
-                requestsLeft--;
-            }
         }
     }
 
     /// <summary>
-    /// Returns the key whose turn it is, or null if none waits, and the number of waiting keys. The key moves to the end of the queue, so
-    /// that a key that cannot be read does not block the others.
+    /// Returns the key whose turn it is; null if none waits. The key moves to the end of the queue, so that a key that cannot be read does
+    /// not block the others.
     /// </summary>
-    private (string? Key, int Waiting) TakeTurn()
+    private string? TakeTurn()
     {
         lock (_lock)
         {
             if (_pending.Count == 0)
             {
-                return (null, 0);
+                return null;
             }
 
             var (key, pending) = _pending.MinBy(entry => entry.Value.Turn);
             _lastSequence++;
             _pending[key] = pending with { Turn = _lastSequence };
-            return (key, _pending.Count);
+            return key;
         }
     }
 
@@ -159,12 +163,33 @@ internal sealed class KeyLookupQueue(
         Report(page, covers: pending => pending == key, sequence);
     }
 
-    private async Task LookUpRangeAsync(string after, CancellationToken cancellationToken)
+    /// <summary>Reads the next range of a sweep through the queued keys. The ranges of one sweep do not overlap.</summary>
+    private async Task LookUpNextRangeAsync(CancellationToken cancellationToken)
     {
+        var after = FindNextRangeStart();
         var sequence = ReadSequence();
         var page = await pages.ReadAsync(prefix, after, KeyPageReader.PageSize, cancellationToken);
         var order = KeyOrder.Instance;
         Report(page, covers: key => order.Compare(key, after) > 0 && (page.Next is null || order.Compare(key, page.Next) <= 0), sequence);
+        _sweptUpTo = page.Next ?? "";
+    }
+
+    /// <summary>Returns a position shortly before the next queued key of the sweep. After the last key, the sweep starts again.</summary>
+    private string FindNextRangeStart()
+    {
+        var order = KeyOrder.Instance;
+        lock (_lock)
+        {
+            var start = _pending.Keys.Any(key => order.Compare(key, _sweptUpTo) > 0) ? _sweptUpTo : "";
+            if (_pending.Keys.Where(key => order.Compare(key, start) > 0).Min(order) is not { } next)
+            {
+                return start;
+            }
+
+            // A range starts after a position, so use the key without its last character, which sorts before the key.
+            var beforeNext = next[..^(char.IsLowSurrogate(next[^1]) ? 2 : 1)];
+            return beforeNext.Length >= prefix.Length && order.Compare(beforeNext, start) > 0 ? beforeNext : start;
+        }
     }
 
     /// <summary>Reports the queued keys that a page covers.</summary>
@@ -197,13 +222,7 @@ internal sealed class KeyLookupQueue(
 
     private void FinishRound()
     {
-        bool hasPendingKeys;
-        lock (_lock)
-        {
-            hasPendingKeys = _pending.Count > 0;
-        }
-
-        if (hasPendingKeys)
+        if (CountPendingKeys() > 0)
         {
             _signal.Set();
         }
@@ -225,6 +244,14 @@ internal sealed class KeyLookupQueue(
         if (hasChanged)
         {
             onBehindChanged();
+        }
+    }
+
+    private int CountPendingKeys()
+    {
+        lock (_lock)
+        {
+            return _pending.Count;
         }
     }
 

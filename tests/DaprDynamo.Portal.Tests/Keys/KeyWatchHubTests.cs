@@ -52,6 +52,26 @@ public sealed class KeyWatchHubTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Backlog_of_scattered_keys_is_read_in_one_sweep()
+    {
+        var names = Enumerable.Range(0, 3000).Select(number => $"cart/{number * 1237 % 3000:D4}").ToList();
+        _keys.All.AddRange(names.Select(name => FakeKeySet.Of(name)));
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _lookupGate = gate.Task;
+        using var page = Subscribe("");
+        using var pane = Subscribe("", needsDetails: false);
+        await _watches.SendAsync(WatchEventNames.Created, names);
+        await CollectAsync(pane, changes => changes.Count == names.Count);
+
+        gate.SetResult();
+
+        await CollectAsync(page, changes => changes.Count == names.Count);
+
+        // Six ranges, and one single key in each round. The last event may be queued only after its range was read.
+        Assert.InRange(LookupCount, 6, 10);
+    }
+
+    [Fact]
     public async Task Pages_beyond_the_limit_of_prefix_watches_share_a_watch_of_all_keys()
     {
         var pages = Enumerable.Range(0, KeyWatchHub.MaxPrefixWatches + 3).Select(page => Subscribe($"{page}/")).ToList();
