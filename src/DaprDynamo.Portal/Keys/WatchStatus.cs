@@ -6,7 +6,7 @@ public enum WatchState
     /// <summary>The first attempt to open the watch is in progress.</summary>
     Connecting,
 
-    /// <summary>Changes arrive as they happen.</summary>
+    /// <summary>Changes arrive within seconds.</summary>
     Live,
 
     /// <summary>Changes arrive, but some are several seconds late.</summary>
