@@ -27,7 +27,6 @@ using DaprDynamo.ServiceDefaults.Docs;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Options;
-using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.AspNetCore.Components.Server.Circuits;
 using Microsoft.Extensions.Options;
@@ -149,7 +148,6 @@ public static class PortalHost
         services.AddScoped<KeyScript>();
         services.AddSingleton<LiveCluster>();
         services.AddSingleton(new TraceLog());
-        services.AddSingleton<IKeyRequestObserver, PortalErrorRecorder>();
         services.AddSingleton<EventLog>();
         services.AddSingleton<AuditLog>();
         services.AddSingleton<AuditSummarizer>();

@@ -7,7 +7,7 @@ namespace DaprDynamo.Portal.Live;
 /// <summary>The trace of one client request, assembled from the reports of the nodes that handled it.</summary>
 public sealed record RequestTrace
 {
-    /// <summary>The <see cref="NodeId"/> of a request that the portal answered itself. It is not a valid node ID.</summary>
+    /// <summary>The <see cref="NodeId"/> of an error that only the portal has traced. It is not a valid node ID.</summary>
     public const string PortalId = "(portal)";
 
     /// <summary>

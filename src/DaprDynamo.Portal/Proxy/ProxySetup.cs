@@ -25,6 +25,9 @@ internal static class ProxySetup
             provider.GetRequiredService<ActivityLog>().PortalErrors,
             provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         services.AddSingleton<IKeyRequestObserver, ProxyErrorCounter>();
+        services.AddSingleton<IKeyRequestObserver, ProxyErrorRecorder>();
+        services.AddSingleton<RelayedErrorTracker>();
+        services.AddHostedService(provider => provider.GetRequiredService<RelayedErrorTracker>());
         services.AddSingleton(provider => new ClientRateLimiter(provider.GetRequiredService<PortalOptions>()));
         services.AddSingleton(new RequestBodyReader());
         services.AddSingleton<ProxyAccess>();

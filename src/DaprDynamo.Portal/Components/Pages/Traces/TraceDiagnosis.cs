@@ -45,6 +45,8 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
         return request.HttpStatus switch
         {
             StatusCodes.Status499ClientClosedRequest => (tone, "the client closed the connection"),
+            { } relayedStatus when trace.NodeId == RequestTrace.PortalId && request.Coordinator != RequestTrace.PortalId =>
+                (tone, $"{request.Coordinator} responded with {TraceLabels.OfHttpStatus(relayedStatus)}, but did not report a trace"),
             >= StatusCodes.Status400BadRequest and var status when !TraceLabels.IsExplainedByKeyOperation(trace) || trace.IsError =>
                 (tone, $"{host} responded with {TraceLabels.OfHttpStatus(status)}"),
 

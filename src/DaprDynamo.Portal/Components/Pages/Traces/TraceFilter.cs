@@ -136,6 +136,7 @@ public sealed record TraceFilter
 
     private bool InvolvesNode(RequestTrace trace) =>
         trace.NodeReports.Any(part => part.NodeId == NodeId)
+        || trace.Request.Coordinator == NodeId
         || trace.KeyOperations.Any(operation => operation.Coordinator == NodeId)
         || trace.AllCalls.Any(call => call.NodeId == NodeId || call.ServesId == NodeId);
 }

@@ -136,7 +136,8 @@ public sealed class TracePageTests()
     [Fact]
     public void Error_of_the_portal_shows_its_explanation_caller_and_trace_ID()
     {
-        Traces.Add(RequestTrace.PortalId, [WholeRequests.Of("get", 503, "cart") with { Error = "No node is reachable." }]);
+        var error = WholeRequests.Of("get", 503, "cart") with { Coordinator = RequestTrace.PortalId, Error = "No node is reachable." };
+        Traces.Add(RequestTrace.PortalId, [error]);
 
         var page = RenderPage(TestRequests.TraceId);
 

@@ -1,0 +1,48 @@
+using DaprDynamo.Portal.Live;
+using DaprDynamo.ServiceDefaults.Requests;
+
+namespace DaprDynamo.Portal.Proxy;
+
+/// <summary>
+/// Traces the errors that clients of the portal's key API get. No node reports those that the portal creates itself, such as 401 or a 503
+/// because no node is reachable. An error that the portal only relays is traced here only if its node does not report it.
+/// </summary>
+internal sealed class ProxyErrorRecorder(TraceLog traces, RelayedErrorTracker relayedErrors, TimeProvider time) : IKeyRequestObserver
+{
+    private readonly ErrorTraceLimit _ownErrorLimit = new(time);
+    private readonly ErrorTraceLimit _relayedErrorLimit = new(time);
+    private long _lastSequence;
+
+    public void OnCompleted(in CompletedKeyRequest request)
+    {
+        if (!request.IsError)
+        {
+            return;
+        }
+
+        var now = time.GetUtcNow();
+        var nodeId = request.Context.Features.Get<RelayedResponse>()?.NodeIdFor(request.Status);
+        var isWithinLimit = (nodeId is null ? _ownErrorLimit : _relayedErrorLimit).TryAcquire(request.Status);
+        if (!isWithinLimit)
+        {
+            // A relayed error does not count as untraced, because its node either traces it or counts it.
+            if (nodeId is null)
+            {
+                traces.AddUntracedErrors(1, now);
+            }
+
+            return;
+        }
+
+        var sequence = Interlocked.Increment(ref _lastSequence);
+        var error = HttpRequestEvents.Of(request, nodeId ?? RequestTrace.PortalId, now) with { Sequence = sequence };
+        if (nodeId is null)
+        {
+            traces.Add(RequestTrace.PortalId, [error]);
+        }
+        else
+        {
+            relayedErrors.AwaitReport(error);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Components.Pages.Traces;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.TestKit.InProcess;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Proxy;
+
+/// <summary>Looks up errors that no node reports by the trace ID in the response that the portal's client got.</summary>
+public sealed class ErrorTraceTests
+{
+    [Fact]
+    public async Task Errors_are_found_by_their_ID_although_no_node_reports_them()
+    {
+        var node = await ScriptedNode.StartAsync(FailAsync);
+        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={node.Address}"]);
+        string relayedId;
+        await using (node)
+        {
+            relayedId = await SendFailingRequestAsync(portal);
+        }
+
+        var ownId = await SendFailingRequestAsync(portal);
+
+        var traces = portal.Host.Services.GetRequiredService<TraceLog>();
+        await Poll.UntilAsync(() => traces.Current.Count == 2, () => portal.Output(30));
+        var relayed = Assert.Single(traces.Find(relayedId));
+        var own = Assert.Single(traces.Find(ownId));
+        Assert.EndsWith("507 Insufficient Storage, but did not report a trace", TraceDiagnosis.Of(relayed).Text, StringComparison.Ordinal);
+        Assert.True(new TraceFilter { NodeId = relayed.Request.Coordinator }.Accepts(relayed));
+        Assert.Contains("the portal responded with 50", TraceDiagnosis.Of(own).Text, StringComparison.Ordinal);
+        Assert.NotNull(own.Request.Error);
+    }
+
+    private static async Task<string> SendFailingRequestAsync(TestPortal portal)
+    {
+        using var http = new HttpClient();
+        using var response = await http.DeleteAsync(new Uri(portal.Address, "/v1/cart"));
+        return (string)(await response.Content.ReadFromJsonAsync<JsonNode>())!["traceId"]!;
+    }
+
+    private static Task FailAsync(HttpContext context)
+    {
+        context.Response.StatusCode = StatusCodes.Status507InsufficientStorage;
+        var traceId = context.Request.Headers.TraceParent.ToString().Split('-')[1];
+        var problem = new { type = ProblemTypes.StoreFull, title = "Error", status = 507, detail = "The disk is full.", traceId };
+        return context.Response.WriteAsJsonAsync(problem, options: null, "application/problem+json");
+    }
+}
