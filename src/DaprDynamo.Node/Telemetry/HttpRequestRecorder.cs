@@ -34,8 +34,9 @@ internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder r
 
         var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow());
         var recorded = operations?.Complete(http) ?? new RecordedRequest(http, [], OmittedCount: 0);
-        var isQueued = recorder.TryPublish(recorded, isNotable: request.IsError || isSlow);
-        if (request.IsError && !isQueued)
+        var hasError = request.IsError || recorded.Operations.Any(static operation => operation.Event.IsFailure);
+        var isQueued = recorder.TryPublish(recorded, isNotable: hasError || isSlow);
+        if (hasError && !isQueued)
         {
             _errorLimit.CountUntraced();
         }

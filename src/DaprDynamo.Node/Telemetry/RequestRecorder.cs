@@ -26,7 +26,8 @@ internal sealed class RequestRecorder(
     private const int TracedRequestsPerSecond = 1000;
 
     // The maximum number of completed operations that wait to be published as events. It equals the event buffer's capacity, because the
-    // buffer could not hold more at once. Half of this number is reserved for failed and slow requests.
+    // buffer could not hold more at once. Half of this number is reserved for failed and slow requests. HTTP requests have the same
+    // limits, but are counted separately, so that the operations of a large failed batch cannot displace the batch's own event.
     private const int MaxPendingOperations = 4096;
     private const int MaxPendingFastSuccesses = MaxPendingOperations / 2;
 
@@ -46,6 +47,7 @@ internal sealed class RequestRecorder(
     private readonly Action<TelemetryEvent> _addToRequestsView = events.Requests.Add;
     private long _unrecordedCount;
     private volatile int _unpublishedOperationCount;
+    private volatile int _unpublishedRequestCount;
     private int _isPublishLoopAwake;
 
     /// <summary>
@@ -60,7 +62,7 @@ internal sealed class RequestRecorder(
         var traceId = CurrentTraceId;
         var isNotable = trace.Duration >= SlowThreshold || RequestOutcome.Of(trace).IsFailure;
         var isSampled = isNotable || _sampler.TrySample(traceId);
-        var isPublished = isSampled && HasCapacity(isNotable);
+        var isPublished = isSampled && HasCapacity(_unpublishedOperationCount, isNotable);
         if (!isPublished)
         {
             CountUnrecordedOperation();
@@ -81,7 +83,7 @@ internal sealed class RequestRecorder(
     /// <returns>False if too many events are waiting.</returns>
     internal bool TryPublish(RecordedRequest request, bool isNotable)
     {
-        if (!HasCapacity(isNotable))
+        if (!HasCapacity(_unpublishedRequestCount, isNotable))
         {
             return false;
         }
@@ -102,12 +104,14 @@ internal sealed class RequestRecorder(
     /// <summary>The current trace ID, or a random one that serves only for sampling if the request has none.</summary>
     private static ActivityTraceId CurrentTraceId => Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom();
 
+    private bool HasUnpublishedEvents => _unpublishedOperationCount + _unpublishedRequestCount > 0;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (true)
         {
             await _publishLoopSignal.WaitAsync(stoppingToken);
-            while (_unpublishedOperationCount > 0)
+            while (HasUnpublishedEvents)
             {
                 await Task.Delay(PollInterval, time, stoppingToken);
                 PublishCompletedOperations();
@@ -116,7 +120,7 @@ internal sealed class RequestRecorder(
             // Mark the loop as asleep before checking for pending operations once more. Interlocked.Exchange is a full memory barrier, so
             // no wake-up is lost: the check below sees any operation that was queued earlier, and one that is queued later wakes the loop.
             Interlocked.Exchange(ref _isPublishLoopAwake, 0);
-            if (_unpublishedOperationCount > 0)
+            if (HasUnpublishedEvents)
             {
                 WakePublishLoop();
             }
@@ -154,7 +158,7 @@ internal sealed class RequestRecorder(
             var operation = _operationsAwaitingReplicaCalls[i];
             if (IsReadyToPublish(operation))
             {
-                Interlocked.Decrement(ref _unpublishedOperationCount);
+                AddToUnpublishedCount(operation.Event, -1);
                 Publish(operation);
             }
             else
@@ -190,7 +194,20 @@ internal sealed class RequestRecorder(
         return since >= MaxWaitForReplicaCalls || (since >= PollInterval && !completed.Event.HasCallsInFlight);
     }
 
-    private bool HasCapacity(bool isNotable) => _unpublishedOperationCount < (isNotable ? MaxPendingOperations : MaxPendingFastSuccesses);
+    private static bool HasCapacity(int unpublishedCount, bool isNotable) =>
+        unpublishedCount < (isNotable ? MaxPendingOperations : MaxPendingFastSuccesses);
+
+    private void AddToUnpublishedCount(IPendingEvent pending, int change)
+    {
+        if (pending is RecordedRequest)
+        {
+            Interlocked.Add(ref _unpublishedRequestCount, change);
+        }
+        else
+        {
+            Interlocked.Add(ref _unpublishedOperationCount, change);
+        }
+    }
 
     // Converts the operation's trace to a small event. Keeping the trace itself would keep the values of thousands of requests in memory.
     private RecordedOperation Record(OperationTrace trace) =>
@@ -199,7 +216,9 @@ internal sealed class RequestRecorder(
     private void AddUnsampledToRequest(OperationTrace trace)
     {
         var request = trace.IsForwarded ? null : RequestOperations.Current;
-        if (request is { WantsEveryOperation: true })
+
+        // Always add a failure, because the event of its batch would otherwise say that no operation failed.
+        if (request is not null && (request.WantsEveryOperation || RequestOutcome.Of(trace).IsFailure))
         {
             request.Add(Record(trace));
         }
@@ -211,7 +230,7 @@ internal sealed class RequestRecorder(
 
     private void Enqueue(IPendingEvent pending, Action<TelemetryEvent> addToViews)
     {
-        Interlocked.Increment(ref _unpublishedOperationCount);
+        AddToUnpublishedCount(pending, 1);
         _completedOperations.Enqueue(new CompletedOperation(pending, addToViews, time.GetTimestamp()));
         WakePublishLoop();
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
@@ -8,7 +9,9 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.Tests.Cluster;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -108,6 +111,27 @@ public sealed class RequestRecorderTests : IDisposable
         Assert.Equal(4096, RecordedRequests().Count);
         Assert.InRange(RecordedRequests().Count(request => request.IsFailure), 2048, 4096);
         Assert.Equal(25_000, RecordedRequests().Count + _recorder.UnrecordedOperationCount);
+    }
+
+    [Fact]
+    public void Failed_batch_is_recorded_even_if_failed_operations_fill_the_queue()
+    {
+        for (var operation = 0; operation < 5000; operation++)
+        {
+            Run(OperationStatus.QuorumNotReached);
+        }
+
+        using var activity = new Activity("request").Start();
+        RequestOperations.Attach(isSampled: false);
+        Run(OperationStatus.QuorumNotReached);
+        new HttpRequestRecorder(new NodeOptions { NodeId = "node-1" }, _recorder, _time)
+            .OnCompleted(new CompletedKeyRequest(new DefaultHttpContext(), KeyOperationNames.Batch, 200, TimeSpan.Zero));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        _recorder.PublishCompletedOperations();
+
+        var requests = _events.Requests.Read(0, 4096).Events.OfType<RequestEvent>();
+        var batch = Assert.Single(requests, request => request.TraceId == activity.TraceId.ToHexString());
+        Assert.True(Assert.Single(batch.Rows!).IsFailure);
     }
 
     [Fact]
