@@ -11,7 +11,10 @@ namespace DaprDynamo.Node.Telemetry;
 internal sealed class RequestOperations(bool isSampled)
 {
     /// <summary>The maximum number of operations that a request's event contains.</summary>
-    internal const int MaxRows = 25;
+    internal const int MaxRows = 100;
+
+    /// <summary>The number of operations that a request's event can contain regardless of the node's load.</summary>
+    internal const int MaxRowsUnderLoad = 25;
 
     private readonly Lock _lock = new();
     private readonly List<RecordedOperation> _recorded = [];
@@ -24,7 +27,7 @@ internal sealed class RequestOperations(bool isSampled)
     internal bool IsWorthTracing => isSampled || _recorded.Count > 0;
 
     /// <summary>Whether to add an operation even if it was not sampled.</summary>
-    internal bool WantsEveryOperation => isSampled && _recorded.Count < MaxRows;
+    internal bool WantsEveryOperation => isSampled && _recorded.Count < MaxRowsUnderLoad;
 
     /// <summary>The number of operations of a batch that were invalid, and therefore not executed.</summary>
     internal int InvalidCount { get; set; }
@@ -51,12 +54,15 @@ internal sealed class RequestOperations(bool isSampled)
     internal void CountOmitted() => Interlocked.Increment(ref _executedCount);
 
     /// <summary>Adds an operation. If the collection is full, a failure replaces a success, and any other operation is omitted.</summary>
-    internal void Add(RecordedOperation operation)
+    /// <param name="operation">The operation.</param>
+    /// <param name="extraRowLimit">Limits the node's rows beyond <see cref="MaxRowsUnderLoad"/>; null to allow none.</param>
+    internal void Add(RecordedOperation operation, PerSecondRateLimiter? extraRowLimit = null)
     {
         Interlocked.Increment(ref _executedCount);
         lock (_lock)
         {
-            if (_recorded.Count < MaxRows)
+            var hasSpace = _recorded.Count < MaxRowsUnderLoad || (_recorded.Count < MaxRows && extraRowLimit?.TryAcquire() == true);
+            if (hasSpace)
             {
                 _recorded.Add(operation);
             }

@@ -24,6 +24,7 @@ internal sealed class RequestRecorder(
     // limited number of events from all nodes, so at a higher rate it would discard them within seconds.
     private const int SampledEventsPerSecond = 100;
     private const int TracedRequestsPerSecond = 1000;
+    private const int ExtraRowsPerSecond = 200;
 
     // The maximum number of completed operations that wait to be published as events. It equals the event buffer's capacity, because the
     // buffer could not hold more at once. Half of this number is reserved for failed and slow requests. HTTP requests have the same
@@ -39,6 +40,7 @@ internal sealed class RequestRecorder(
 
     private readonly AdaptiveTraceSampler _sampler = new(time, SampledEventsPerSecond);
     private readonly PerSecondRateLimiter _callTracingLimit = new(time, TracedRequestsPerSecond);
+    private readonly PerSecondRateLimiter _extraRowLimit = new(time, ExtraRowsPerSecond);
     private readonly ConcurrentQueue<CompletedOperation> _completedOperations = [];
     private readonly SemaphoreSlim _publishLoopSignal = new(0);
     private readonly List<CompletedOperation> _operationsAwaitingReplicaCalls = [];
@@ -73,7 +75,7 @@ internal sealed class RequestRecorder(
         // The report of a forwarded operation belongs to no HTTP request of this node, so it is an event of its own in both views.
         var operation = Record(trace);
         var request = trace.IsForwarded ? null : RequestOperations.GetOrAttach();
-        request?.Add(operation);
+        request?.Add(operation, _extraRowLimit);
         Enqueue(operation, request is null ? _addToBothViews : _addToOperationsView);
     }
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
 using DaprDynamo.Contracts.Telemetry;
-using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;
 
@@ -48,11 +47,11 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     }
 
     [Fact]
-    public async Task Large_batch_reports_how_many_rows_it_omits()
+    public async Task Large_batch_on_an_idle_node_has_a_row_per_key()
     {
         var batch = Assert.Single(await WaitForEventsAsync(Node, await SendAsync("POST", "/v1", BatchOfReads(30))));
 
-        Assert.Equal((RequestOperations.MaxRows, 30 - RequestOperations.MaxRows), (batch.Rows!.Count, batch.OmittedRows));
+        Assert.Equal((30, 0), (batch.Rows!.Count, batch.OmittedRows));
     }
 
     [Fact]

@@ -37,6 +37,23 @@ public sealed class TraceLimitTests
         Assert.Equal((25, 15, 1), (batch.Rows!.Count, batch.OmittedRows, batch.Rows.Count(row => row.IsFailure)));
     }
 
+    [Theory]
+    [InlineData(10, 35)]
+    [InlineData(200, 100)]
+    public void Batch_gets_extra_rows_within_the_limit_of_the_node(int extraRowsPerSecond, int rows)
+    {
+        var limit = new PerSecondRateLimiter(new ManualTime(), extraRowsPerSecond);
+        var operations = new RequestOperations(isSampled: true);
+        for (var i = 0; i < 150; i++)
+        {
+            operations.Add(new RecordedOperation(Event("get"), Calls: null), limit);
+        }
+
+        var batch = operations.Complete(Event("batch")).ToEvent();
+
+        Assert.Equal((rows, 150 - rows), (batch.Rows!.Count, batch.OmittedRows));
+    }
+
     [Fact]
     public void Rows_count_towards_the_capacity_of_the_event_buffer()
     {
