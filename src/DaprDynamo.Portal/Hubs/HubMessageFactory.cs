@@ -25,13 +25,26 @@ internal sealed class HubMessageFactory(LiveCluster cluster, TimeProvider time)
     /// Converts traces to the form that released clients expect: one message per key operation, with one of the four verbs. A batch
     /// becomes a message per row, and a request without key operations becomes none.
     /// </summary>
-    internal static List<TraceMessage> CreateTraceMessages(IEnumerable<RequestTrace> traces) =>
-        [.. traces.SelectMany(static trace => trace.SplitByKeyOperation().Take(MessageIdsPerTrace).Select(CreateTraceMessage))];
+    /// <param name="traces">Traces from the <see cref="TraceLog"/>.</param>
+    /// <param name="lastSentId">The log's ID at the previous message. A row is sent again only if it has gained a report since.</param>
+    internal static List<TraceMessage> CreateTraceMessages(IEnumerable<RequestTrace> traces, long lastSentId) =>
+        [.. traces.SelectMany(trace => CreateMessagesOfTrace(trace, lastSentId))];
 
-    private static TraceMessage CreateTraceMessage(RequestTrace operation, int rowIndex) => new(
-        (operation.FirstAssignedId * MessageIdsPerTrace) + rowIndex,
-        operation.NodeId,
-        operation.Request,
-        operation.NodeReports.ElementAtOrDefault(1)?.NodeId,
-        operation.NodeReports.ElementAtOrDefault(1)?.Request);
+    private static IEnumerable<TraceMessage> CreateMessagesOfTrace(RequestTrace trace, long lastSentId)
+    {
+        var requestId = trace.ReportIds[0];
+        foreach (var (rowIndex, operation) in trace.SplitByKeyOperation().Take(MessageIdsPerTrace).Index())
+        {
+            var coordination = operation.NodeReports.ElementAtOrDefault(1);
+            var coordinationId = coordination is null ? requestId : trace.ReportIds[trace.NodeReports.IndexOf(coordination)];
+            if (Math.Max(requestId, coordinationId) <= lastSentId)
+            {
+                continue;
+            }
+
+            // A coordinator's report that arrived first may have been sent alone. Reuse its message ID, so that clients replace it.
+            var messageId = coordinationId < requestId ? coordinationId * MessageIdsPerTrace : (requestId * MessageIdsPerTrace) + rowIndex;
+            yield return new(messageId, operation.NodeId, operation.Request, coordination?.NodeId, coordination?.Request);
+        }
+    }
 }

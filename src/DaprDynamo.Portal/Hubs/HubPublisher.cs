@@ -86,9 +86,9 @@ internal sealed class HubPublisher(
         foreach (var subscriber in subscriptions.GetSubscribers(ClusterHubGroups.Traces).Where(subscriber => subscriber.ShouldSend(latest)))
         {
             var (added, lastId, missed) = traces.ReadSince(subscriber.SentVersion, MaxTraces);
-            var operations = HubMessageFactory.CreateTraceMessages(added);
+            var operations = HubMessageFactory.CreateTraceMessages(added, subscriber.SentVersion);
             List<TraceMessage> sent = [.. operations.TakeLast(MaxTraces)];
-            var omitted = missed + (operations.Count - sent.Count) + added.Sum(static trace => trace.Request.OmittedRows);
+            var omitted = missed + (operations.Count - sent.Count);
             var hasNews = sent.Count > 0 || omitted > 0;
             subscriber.StartSend(
                 lastId, () => hasNews ? hub.Clients.Client(subscriber.ConnectionId).TracesAdded(sent, omitted) : Task.CompletedTask);

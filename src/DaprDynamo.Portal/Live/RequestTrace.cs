@@ -71,6 +71,9 @@ public sealed record RequestTrace
     public IReadOnlyList<RequestEvent> KeyOperations =>
         Request.Rows ?? (Request is { HttpStatus: not null, Status: RequestStatus.Unknown } ? [] : [Request]);
 
+    /// <summary>The ID that the log assigned to each of <see cref="NodeReports"/> on arrival; empty for a stored trace.</summary>
+    internal ImmutableArray<long> ReportIds { get; init; } = [];
+
     /// <summary>The calls in all reports and rows.</summary>
     internal IEnumerable<RequestCall> AllCalls =>
         NodeReports.Select(static report => report.Request).Concat(Request.Rows ?? []).SelectMany(static request => request.Calls);

@@ -125,11 +125,20 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
     }
 
+    /// <summary>Returns a request's trace with a coordinator's report added.</summary>
+    private static RequestTrace Merge(RequestTrace request, RequestTrace coordination) => new()
+    {
+        Id = Math.Max(request.Id, coordination.Id),
+        FirstAssignedId = Math.Min(request.FirstAssignedId, coordination.Id),
+        NodeReports = request.NodeReports.Add(coordination.NodeReports[0]),
+        ReportIds = request.ReportIds.Add(coordination.Id),
+    };
+
     private void Add(TracePart part)
     {
         _lastId++;
         _current = null;
-        var trace = new RequestTrace { Id = _lastId, NodeReports = [part] };
+        var trace = new RequestTrace { Id = _lastId, NodeReports = [part], ReportIds = [_lastId] };
         var related = trace.TraceId is { } traceId ? _byTraceId.GetValueOrDefault(traceId) : null;
         if (related is not null)
         {
@@ -157,8 +166,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
 
         Remove(request);
-        var reports = request.NodeReports.Add(report);
-        return request with { Id = coordination.Id, FirstAssignedId = request.FirstAssignedId, NodeReports = reports };
+        return Merge(request, coordination);
     }
 
     /// <summary>Moves the coordinators' reports that arrived before the receiving node's report into its trace.</summary>
@@ -170,8 +178,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
             if (request.IsMissingReport(report))
             {
                 Remove(coordination);
-                var firstId = Math.Min(request.FirstAssignedId, coordination.FirstAssignedId);
-                request = request with { FirstAssignedId = firstId, NodeReports = request.NodeReports.Add(report) };
+                request = Merge(request, coordination);
             }
         }
 

@@ -95,7 +95,32 @@ public sealed class HubPublisherTests : IDisposable
         var (messages, missed) = Assert.IsType<TraceBatch>(Assert.Single(_clients.ReceivedBy("a")));
         Assert.Equal(
             ["put a ", "put b node-2", "put c "], messages.Select(one => $"{one.Request.Verb} {one.Request.Key} {one.CoordinatorId}"));
-        Assert.Equal((3, 4), (messages.DistinctBy(message => message.Id).Count(), missed));
+
+        // Rows that the node has omitted are sampled out, and the hub has never counted such operations as missed.
+        Assert.Equal((3, 0), (messages.DistinctBy(message => message.Id).Count(), missed));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Subscriber_ends_with_one_entry_per_row_in_any_order_of_reports(int reportsBeforeBatch)
+    {
+        _subscriptions.Subscribe("a", ClusterHubGroups.Traces);
+        List<TracePart> reports = [new("node-2", WholeRequests.Coordination("b")), new("node-2", WholeRequests.Coordination("c"))];
+        reports.Insert(reportsBeforeBatch, new("node-1", WholeRequests.Batch()));
+        foreach (var (nodeId, request) in reports)
+        {
+            _traces.Add(nodeId, [request]);
+            _publisher.PublishAll();
+        }
+
+        var messages = _clients.ReceivedBy("a").Cast<TraceBatch>().SelectMany(batch => batch.Messages).ToList();
+        var entries = messages.GroupBy(message => message.Id, (_, versions) => versions.Last());
+        Assert.Equal(
+            ["a node-1 ", "b node-1 node-2", "c node-1 node-2"],
+            entries.Select(entry => $"{entry.Request.Key} {entry.NodeId} {entry.CoordinatorId}").Order(StringComparer.Ordinal));
+        Assert.Equal(5, messages.Count);
     }
 
     private sealed record TraceBatch(IReadOnlyList<TraceMessage> Messages, int Missed);
