@@ -117,9 +117,14 @@ internal sealed class EntryTable : IDisposable
     internal StoredEntry? FindByIdentity(long identity) =>
         Query("SELECT id, at, body FROM entries WHERE id = (SELECT entry_id FROM identities WHERE hash = ?1)", identity).FirstOrDefault();
 
-    /// <summary>Returns the newest entries with a trace ID, from all clusters, because trace IDs are globally unique.</summary>
+    /// <summary>
+    /// Returns the entries with a trace ID, from all clusters, because trace IDs are globally unique. A client may reuse an ID for more
+    /// requests than the limit, so errors come first, and then the newest entries.
+    /// </summary>
     internal List<StoredEntry> FindByTraceId(string traceId, int limit) =>
-        Query("SELECT id, at, body FROM entries WHERE trace_id = ?1 ORDER BY id DESC LIMIT ?2", traceId, limit);
+        Query(
+            "SELECT id, at, body FROM entries WHERE trace_id = ?1 ORDER BY kind = ?2, id DESC LIMIT ?3",
+            traceId, EntryKind.OrdinaryTrace, limit);
 
     /// <summary>Returns entries in a time range, newest first.</summary>
     /// <param name="kind">The kind of the entries.</param>

@@ -96,6 +96,21 @@ public sealed class TraceHistoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Failure_is_found_even_if_many_later_requests_reuse_its_trace_ID()
+    {
+        var traceId = _rig.AddRequest(504);
+        for (var interval = 0; interval < 51; interval++)
+        {
+            _rig.Clock.Advance(HistoryRetention.SamplingInterval);
+            _rig.Stores.Traces.Add("node-1", Enumerable.Range(0, 20).Select(_ => _rig.NewRequest() with { TraceId = traceId }).ToList());
+        }
+
+        await _rig.RestartAsync();
+
+        Assert.Single(await _rig.FindAsync(traceId), trace => trace.IsError);
+    }
+
+    [Fact]
     public void Full_queue_counts_its_drops_and_still_accepts_a_rare_failure()
     {
         var selector = new TraceSelector();

@@ -87,6 +87,19 @@ public sealed class TracePageTests()
     }
 
     [Fact]
+    public void Failure_is_shown_even_if_many_later_requests_reuse_its_trace_ID()
+    {
+        Traces.Add("node-1", [WholeRequests.Of("list", 504)]);
+        Traces.Add(
+            "node-1", Enumerable.Range(1, 50).Select(at => WholeRequests.Of("list") with { At = TestRequests.Start.AddSeconds(at) }));
+
+        var verdicts = RenderPage(TestRequests.TraceId).FindAll(".verdict");
+
+        Assert.Equal(50, verdicts.Count);
+        Assert.Contains("504", verdicts[0].TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Calls_that_end_long_after_the_response_are_cut_off_until_the_user_zooms_out()
     {
         Traces.Add(
