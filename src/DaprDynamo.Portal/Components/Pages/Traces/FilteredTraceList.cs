@@ -84,7 +84,9 @@ public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLo
         var replaced = arrived.Where(static trace => trace.NodeReports.Length > 1).SelectMany(static trace => trace.NodeReports)
             .ToHashSet(ReferenceEqualityComparer.Instance);
         var kept = replaced.Count == 0 ? _live : _live.FindAll(trace => !replaced.Contains(trace.NodeReports[0]));
-        _live = Merge(kept, [.. arrived.Where(filter.Accepts).OrderBy(static trace => trace.At).Reverse()]);
+        List<RequestTrace> matches = [.. arrived.Where(filter.Accepts).OrderBy(static trace => trace.At).Reverse()];
+        _live = Merge(kept, matches);
+        RemoveStoredCopiesOf(matches);
         if (_live.Count > capacity)
         {
             _live.RemoveRange(capacity, _live.Count - capacity);
@@ -112,5 +114,15 @@ public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLo
         _fromHistory = Merge(_fromHistory, added);
         MayLackTraces = !isComplete;
         return added;
+    }
+
+    // History can deliver a trace before the log does, for example while a restarted portal reads the nodes' buffers again.
+    private void RemoveStoredCopiesOf(List<RequestTrace> liveTraces)
+    {
+        if (_fromHistory.Count > 0)
+        {
+            var identities = liveTraces.Select(static trace => trace.Identity).ToHashSet();
+            _fromHistory.RemoveAll(stored => identities.Contains(stored.Identity));
+        }
     }
 }

@@ -62,6 +62,18 @@ public sealed class FilteredTraceListTests
         Assert.Equal([live, older], list.Read());
     }
 
+    [Fact]
+    public void Live_trace_replaces_its_copy_from_history()
+    {
+        var live = TestRequests.Trace(("node-1", TestRequests.Put(1)));
+        var list = new FilteredTraceList(new TraceFilter());
+        list.AddFromHistory([live with { Id = -1 }], isComplete: true);
+
+        list.Update([live]);
+
+        Assert.Equal([live], list.Read());
+    }
+
     /// <summary>
     /// Adds a request with a random start time, so that requests arrive out of order. About a third also get the coordinator's part of a
     /// forwarded request, which must be merged into the same trace.
