@@ -14,8 +14,12 @@ internal sealed class TraceSelector
     /// <summary>The queue length above which a trace is dropped, unless it is among the first of its minute or interval.</summary>
     internal const int MaxQueuedTraces = 10_000;
 
+    /// <summary>Like <see cref="MaxQueuedTraces"/>, but for the sum of the traces' <see cref="RequestTrace.Weight"/>.</summary>
+    internal const int MaxQueuedWeight = 100_000;
+
     private const int MaxRankOfReserve = 2 * HistoryRetention.TracesPerInterval;
     private const int ReserveForLowRanks = 2000;
+    private const int ReserveWeightForLowRanks = 20_000;
     private const int MaxCandidates = 200;
 
     private readonly MinuteRanker<(int Status, string? Operation)> _errorRanker = new();
@@ -26,6 +30,7 @@ internal sealed class TraceSelector
     private Dictionary<long, int> _ranksOfThisInterval = [];
     private Dictionary<long, int> _ranksOfLastInterval = [];
     private long _interval;
+    private int _queuedWeight;
     private int _droppedTraces;
 
     /// <summary>Considers a new trace, or a trace that has received another report.</summary>
@@ -63,6 +68,7 @@ internal sealed class TraceSelector
 
         var taken = (_queue.Values, _droppedTraces);
         _queue = [];
+        _queuedWeight = 0;
         _droppedTraces = 0;
         return taken;
     }
@@ -114,13 +120,17 @@ internal sealed class TraceSelector
 
     private void Enqueue(RequestTrace trace, int rank)
     {
-        var capacity = MaxQueuedTraces + (rank < MaxRankOfReserve ? ReserveForLowRanks : 0);
-        if (_queue.Count >= capacity && !_queue.ContainsKey(trace.FirstAssignedId))
+        var isFull = rank < MaxRankOfReserve
+            ? _queue.Count >= MaxQueuedTraces + ReserveForLowRanks || _queuedWeight >= MaxQueuedWeight + ReserveWeightForLowRanks
+            : _queue.Count >= MaxQueuedTraces || _queuedWeight >= MaxQueuedWeight;
+        var replaced = _queue.GetValueOrDefault(trace.FirstAssignedId);
+        if (isFull && replaced is null)
         {
             _droppedTraces++;
             return;
         }
 
+        _queuedWeight += trace.Weight - (replaced?.Trace.Weight ?? 0);
         _queue[trace.FirstAssignedId] = new SelectedTrace(trace, rank);
         _ranksOfThisInterval[trace.FirstAssignedId] = rank;
     }

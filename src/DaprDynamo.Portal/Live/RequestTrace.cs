@@ -71,6 +71,9 @@ public sealed record RequestTrace
     public IReadOnlyList<RequestEvent> KeyOperations =>
         Request.Rows ?? (Request is { HttpStatus: not null, Status: RequestStatus.Unknown } ? [] : [Request]);
 
+    /// <summary>The trace's share of a bounded list: 1, plus 1 for each row, because a row takes as much memory as a trace.</summary>
+    internal int Weight => 1 + (Request.Rows?.Count ?? 0);
+
     /// <summary>The ID that the log assigned to each of <see cref="NodeReports"/> on arrival; empty for a stored trace.</summary>
     internal ImmutableArray<long> ReportIds { get; init; } = [];
 

@@ -23,7 +23,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
     private volatile TraceSummary _summary = TraceSummary.Empty;
     private RequestTrace[]? _current;
-    private int _rowCount;
+    private int _totalWeight;
     private long _lastId;
     private long _lastEvictedId;
 
@@ -148,7 +148,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
 
         Append(trace);
         _summary = _summary.Including(trace);
-        while (_traces.Count + _rowCount > capacity && _traces.Count > 1)
+        while (_totalWeight > capacity && _traces.Count > 1)
         {
             _lastEvictedId = _traces[0].Id;
             Remove(0);
@@ -188,7 +188,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     private void Append(RequestTrace trace)
     {
         _traces.Add(trace);
-        _rowCount += trace.Request.Rows?.Count ?? 0;
+        _totalWeight += trace.Weight;
         if (trace.TraceId is { } traceId)
         {
             if (!_byTraceId.TryGetValue(traceId, out var related))
@@ -208,7 +208,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     {
         var trace = _traces[index];
         _traces.RemoveAt(index);
-        _rowCount -= trace.Request.Rows?.Count ?? 0;
+        _totalWeight -= trace.Weight;
         if (trace.TraceId is not { } traceId || !_byTraceId.TryGetValue(traceId, out var related))
         {
             return;

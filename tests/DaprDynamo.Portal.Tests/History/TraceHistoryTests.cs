@@ -111,6 +111,20 @@ public sealed class TraceHistoryTests : IDisposable
     }
 
     [Fact]
+    public void Rows_count_towards_the_capacity_of_the_queue()
+    {
+        var selector = new TraceSelector();
+        var rows = Enumerable.Repeat(_rig.NewRequest(504), 99).ToList();
+        var batch = TestRequests.Trace(("node-1", WholeRequests.Of("batch") with { Rows = rows }));
+        for (var id = 1; id <= (TraceSelector.MaxQueuedWeight / 100) + 5; id++)
+        {
+            selector.Offer(batch with { Id = id }, _rig.Clock.Now);
+        }
+
+        Assert.Equal(5, selector.Take(_rig.Clock.Now, isFinal: false).Dropped);
+    }
+
+    [Fact]
     public void Full_queue_counts_its_drops_and_still_accepts_a_rare_failure()
     {
         var selector = new TraceSelector();

@@ -8,7 +8,7 @@ namespace DaprDynamo.Portal.Components.Pages.Traces;
 /// it, so that heavy traffic does not push rare matches, such as failures, off the page.
 /// </summary>
 /// <param name="filter">The filter.</param>
-/// <param name="capacity">The maximum number of live traces, and also of traces from history.</param>
+/// <param name="capacity">The maximum number of live traces, and also of traces from history. Each row counts as one more.</param>
 public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLog.CapacityDefault)
 {
     private List<RequestTrace> _live = [];
@@ -24,7 +24,7 @@ public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLo
     public bool MayLackTraces { get; private set; } = true;
 
     /// <summary>Whether the list cannot take more traces from history.</summary>
-    public bool IsFull => _fromHistory.Count >= capacity;
+    public bool IsFull => _fromHistory.Sum(static trace => trace.Weight) >= capacity;
 
     /// <summary>Returns the traces with a higher ID than <paramref name="lastId"/> from a list in ascending order of IDs.</summary>
     public static List<RequestTrace> AddedSince(IReadOnlyList<RequestTrace> log, long lastId)
@@ -87,9 +87,11 @@ public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLo
         List<RequestTrace> matches = [.. arrived.Where(filter.Accepts).OrderBy(static trace => trace.At).Reverse()];
         _live = Merge(kept, matches);
         RemoveStoredCopiesOf(matches);
-        if (_live.Count > capacity)
+        var weight = _live.Sum(static trace => trace.Weight);
+        while (weight > capacity)
         {
-            _live.RemoveRange(capacity, _live.Count - capacity);
+            weight -= _live[^1].Weight;
+            _live.RemoveAt(_live.Count - 1);
             MayLackTraces = true;
         }
     }

@@ -74,6 +74,18 @@ public sealed class FilteredTraceListTests
         Assert.Equal([live], list.Read());
     }
 
+    [Fact]
+    public void Rows_count_towards_the_capacity_of_the_list()
+    {
+        var log = new TraceLog();
+        log.Add("node-1", Enumerable.Repeat(WholeRequests.Batch(), 5));
+        var list = new FilteredTraceList(new TraceFilter(), capacity: 10);
+
+        list.Update(log.Current);
+
+        Assert.Equal(2, list.Read().Count);
+    }
+
     /// <summary>
     /// Adds a request with a random start time, so that requests arrive out of order. About a third also get the coordinator's part of a
     /// forwarded request, which must be merged into the same trace.
