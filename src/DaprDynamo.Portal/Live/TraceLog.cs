@@ -15,6 +15,10 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     // How many of the latest traces with one trace ID are searched for a request's other reports. A client may reuse an ID without limit.
     private const int MaxMergeCandidates = 1024;
 
+    // The weight of new traces after which subscribers are notified, even within one call. History reads the traces in its notification,
+    // so the backlogs of several nodes cannot evict a failure before history has seen it.
+    private const int MaxWeightBetweenNotifications = 250;
+
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
 
@@ -62,11 +66,18 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     public void Add(string nodeId, IEnumerable<RequestEvent> requests)
     {
         ArgumentNullException.ThrowIfNull(requests);
-        lock (_lock)
+        var addedWeight = 0;
+        foreach (var request in requests)
         {
-            foreach (var request in requests)
+            lock (_lock)
             {
-                Add(new TracePart(nodeId, request));
+                addedWeight += Add(new TracePart(nodeId, request)).Weight;
+            }
+
+            if (addedWeight >= MaxWeightBetweenNotifications)
+            {
+                addedWeight = 0;
+                _subscribers.Notify();
             }
         }
 
@@ -134,7 +145,8 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         ReportIds = request.ReportIds.Add(coordination.Id),
     };
 
-    private void Add(TracePart part)
+    /// <summary>Adds a report, and returns the trace that contains it.</summary>
+    private RequestTrace Add(TracePart part)
     {
         _lastId++;
         _current = null;
@@ -153,6 +165,8 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
             _lastEvictedId = _traces[0].Id;
             Remove(0);
         }
+
+        return trace;
     }
 
     /// <summary>Replaces the trace that lacks a coordinator's report with one that has it.</summary>

@@ -125,6 +125,18 @@ public sealed class TraceHistoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Failure_at_the_start_of_a_backlog_of_batches_is_stored()
+    {
+        var failure = _rig.NewRequest(504);
+        var batch = WholeRequests.Of("batch") with { Rows = [.. Enumerable.Repeat(_rig.NewRequest(), 25)] };
+        _rig.Stores.Traces.Add("node-1", [failure, .. Enumerable.Repeat(batch, 250)]);
+
+        await _rig.RestartAsync();
+
+        Assert.Single(await _rig.FindAsync(failure.TraceId!));
+    }
+
+    [Fact]
     public void Full_queue_counts_its_drops_and_still_accepts_a_rare_failure()
     {
         var selector = new TraceSelector();
