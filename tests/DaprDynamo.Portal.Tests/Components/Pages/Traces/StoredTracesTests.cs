@@ -5,6 +5,7 @@ using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.AspNetCore.Components;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -62,6 +63,18 @@ public sealed class StoredTracesTests : PortalTestContext
         var points = await Stored.ReadPlotAsync(new TraceFilter { FailuresOnly = true }, DateTimeOffset.UtcNow, CancellationToken.None);
 
         Assert.Equal([Failure(7200).At, Failure(1).At], points.Select(trace => trace.At));
+    }
+
+    [Fact]
+    public async Task Open_page_warns_when_history_can_no_longer_be_saved()
+    {
+        var notice = Render<SamplingNotice>();
+
+        await Stored.Database.WriteAsync(_ => throw new SqliteException("The disk is full.", SQLitePCL.raw.SQLITE_FULL));
+        Traces.Add("node-1", [Failure(1)]);
+
+        var warning = notice.WaitForElement(".history-problem", TestTimeout.Current);
+        Assert.Contains("disk is full", warning.TextContent, StringComparison.Ordinal);
     }
 
     private RequestEvent Failure(int second) => WholeRequests.Of("list", 504, $"key-{second}") with
