@@ -9,6 +9,8 @@ namespace DaprDynamo.Portal.Components.Shared;
 /// </summary>
 public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
 {
+    private static readonly object UnknownState = new();
+
     private readonly CancellationTokenSource _disposal = new();
     private readonly ChangeSignal _signal = new();
     private readonly List<IDisposable> _subscriptions = [];
@@ -41,7 +43,12 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
     {
         if (_refreshLoop is not null)
         {
-            return base.SetParametersAsync(parameters);
+            var update = base.SetParametersAsync(parameters);
+
+            // If the new parameters select another state, no later state counts as rendered. The next snapshot could otherwise select the
+            // earlier state again, and would not be displayed.
+            _renderedState = Equals(SelectState(Snapshot), _renderedState) ? _renderedState : UnknownState;
+            return update;
         }
 
         // Subscribe before reading the snapshot, so that no change between the two steps is missed.

@@ -1,6 +1,7 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Rendering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -62,7 +63,30 @@ public sealed class SnapshotComponentTests : PortalTestContext
         Assert.Equal(2, page.RenderCount);
     }
 
+    [Fact]
+    public void Change_is_rendered_even_if_earlier_parameters_selected_the_same_state()
+    {
+        SetError("first");
+        var page = Render<ErrorComparison>(parameters => parameters.Add(comparison => comparison.Error, "first"));
+        page.Render(parameters => parameters.Add(comparison => comparison.Error, "second"));
+        Assert.Equal("differs", page.Markup);
+
+        SetError("second");
+
+        page.WaitForState(() => page.Markup == "matches", TestTimeout.Current);
+    }
+
     private void SetError(string error) => Cluster.Update(cluster => cluster with { Error = error });
+
+    private sealed class ErrorComparison : SnapshotComponent
+    {
+        [Parameter]
+        public string? Error { get; set; }
+
+        protected override object SelectState(PortalSnapshot snapshot) => snapshot.Cluster.Error == Error ? "matches" : "differs";
+
+        protected override void BuildRenderTree(RenderTreeBuilder builder) => builder.AddContent(0, SelectState(Snapshot));
+    }
 
     private sealed class ErrorText : SnapshotComponent
     {
