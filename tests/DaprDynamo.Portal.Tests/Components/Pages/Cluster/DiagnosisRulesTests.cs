@@ -69,6 +69,10 @@ public sealed class DiagnosisRulesTests
         AssertCauses(causes, Healthy(3).WithLinks("node-2", roundTripMs).WithFailure("node-2", failure));
 
     [Fact]
+    public void Sidecar_outage_is_not_mistaken_for_a_slow_link() => AssertCauses(
+        "node-2 SidecarOutage", Healthy(2).WithLinks("node-2", null).With("node-2", node => node with { Sidecar = new("Down.") }));
+
+    [Fact]
     public void Faults_and_nearly_exhausted_resources_are_named() => AssertCauses(
         "node-1 SidecarOutage, node-1 DiskFault, node-1 MemoryLimit, node-1 FileDescriptorLimit, node-1 DiskSpaceLimit",
         Healthy(3).With("node-1", node => node with { Sidecar = new("Down."), Disk = new(new(95, 100), null, "Stalled.") })

@@ -149,6 +149,23 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal(Cause.MemoryLimit, Assert.Single(Poller.Current.FindingsOf("node-1")).Cause);
     }
 
+    [Theory]
+    [InlineData("rpc error: code = Unavailable desc = connection error", "Sidecar unavailable", "unavailable")]
+    [InlineData("code = Internal desc = error invoking app channel: connection refused", "Only the sidecar responds", "available")]
+    [InlineData("rpc error: code = Internal desc = app is not in a healthy state", "Only the sidecar responds", "available")]
+    [InlineData("no healthy services found with AppID 'node-1'", "Not found by Dapr", "unknown")]
+    [InlineData("rpc error: code = ResourceExhausted desc = stream too large", "Unreachable", "unknown")]
+    public async Task Error_from_Dapr_shows_whether_the_node_or_its_sidecar_is_down(string error, string cause, string sidecar)
+    {
+        var body = new { errorCode = "ERR_DIRECT_INVOKE", message = $"failed to invoke, id: node-1, err: {error}" };
+        Nodes.Respond = _ => Task.FromResult(FakeNodes.Json(body, HttpStatusCode.InternalServerError));
+
+        await Poller.PollAsync(CancellationToken.None);
+
+        var cells = Render<ClusterDiagnosticsPanel>().FindAll(".causes tbody tr:first-child td");
+        Assert.Equal([cause, sidecar], cells.Take(2).Select(cell => cell.TextContent.Trim()));
+    }
+
     private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
 
     /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>

@@ -36,7 +36,9 @@ public static class DiagnosisRules
     {
         ArgumentNullException.ThrowIfNull(reports);
         var running = reports.Where(report => report.Diagnostics is { } node && FindStall(node.Process) is null).ToList();
-        var links = new LinkRules(running);
+
+        // A node without its sidecar loses all its links, which says nothing about the network.
+        var links = new LinkRules(running.FindAll(report => report.Diagnostics!.Sidecar?.OutageReason is null));
         return reports.ToDictionary(
             report => report.NodeId,
             IReadOnlyList<Finding> (report) => [.. FindingsOf(report).OfType<Finding>()],
@@ -66,8 +68,17 @@ public static class DiagnosisRules
         var peerEvidence = links.Count == 0
             ? ""
             : $" Other nodes that get no response from it: {suspectingCount} of {links.Count}.";
-        var cause = report.Failure == ReportFailure.TimedOut && suspectingCount > 0 ? Cause.Unresponsive : Cause.Unreachable;
-        return new Finding(cause, report.Error + peerEvidence);
+        var cause = report.Failure switch
+        {
+            ReportFailure.TimedOut when suspectingCount > 0 => Cause.Unresponsive,
+            ReportFailure.OnlySidecarResponds => Cause.DownBehindSidecar,
+            ReportFailure.SidecarUnreachable => Cause.SidecarOutage,
+            ReportFailure.NotFoundByDapr => Cause.NotFoundByDapr,
+            _ => Cause.Unreachable,
+        };
+
+        // Dapr's messages do not end with a period.
+        return new Finding(cause, $"{report.Error?.TrimEnd('.')}.{peerEvidence}");
     }
 
     /// <summary>Finds a reason why the whole process runs too little.</summary>

@@ -76,8 +76,7 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
         }
         catch (DaprDynamoException failure)
         {
-            var kind = failure.InnerException is OperationCanceledException ? ReportFailure.TimedOut : ReportFailure.Failed;
-            return new NodeReport(nodeId, Diagnostics: null, kind, failure.Message);
+            return new NodeReport(nodeId, Diagnostics: null, ReportFailures.Classify(failure), failure.Message);
         }
     }
 }

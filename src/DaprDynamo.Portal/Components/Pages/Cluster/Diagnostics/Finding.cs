@@ -23,7 +23,11 @@ public sealed record Finding(Cause Cause, string Evidence)
         Cause.DiskFault => ("Faulty disk", "Check the machine's kernel log, and replace the volume if it does not recover."),
         Cause.SlowDisk => ("Slow disk", "Check the volume's I/O limits, and whether other programs use the same disk."),
         Cause.SlowLink => ("Slow link", "Check the network between these nodes, including any proxy or Dapr sidecar on the path."),
-        Cause.SidecarOutage => ("Sidecar unavailable", "Restart the node's Dapr sidecar. Other nodes cannot reach the node without it."),
+        Cause.SidecarOutage => ("Sidecar unavailable",
+            "Check that the node's machine and its Dapr sidecar are running. Other nodes cannot reach the node without the sidecar."),
+        Cause.DownBehindSidecar => ("Only the sidecar responds", "Check that the node is running, and listens on the sidecar's app port."),
+        Cause.NotFoundByDapr => ("Not found by Dapr",
+            "Check that the node, its sidecar and any Consul agent are running. If the agent lost its data, restart the sidecar."),
         Cause.MemoryLimit => ("Memory nearly exhausted", "Raise the node's memory limit."),
         Cause.FileDescriptorLimit => ("File descriptors nearly exhausted", "Raise the limit of open files, or reduce client connections."),
         _ => ("Disk nearly full", "Free space, enlarge the volume, or add nodes."),
@@ -59,6 +63,12 @@ public enum Cause
 
     /// <summary>The node's Dapr sidecar is unavailable.</summary>
     SidecarOutage,
+
+    /// <summary>The node's Dapr sidecar responds, but the node does not.</summary>
+    DownBehindSidecar,
+
+    /// <summary>Dapr's name resolution finds no healthy instance of the node.</summary>
+    NotFoundByDapr,
 
     /// <summary>The process is near its memory limit.</summary>
     MemoryLimit,

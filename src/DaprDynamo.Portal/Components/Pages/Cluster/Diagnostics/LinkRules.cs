@@ -20,7 +20,7 @@ internal sealed class LinkRules
     private readonly double _baselineMs;
     private readonly ILookup<string, Link> _slowLinksByNode;
 
-    /// <param name="running">The reports of the nodes whose processes run without stalls. Only the links among them are judged.</param>
+    /// <param name="running">The reports of the nodes that have no stall or sidecar outage. Only the links among them are judged.</param>
     internal LinkRules(IReadOnlyList<NodeReport> running)
     {
         var links = (

@@ -22,6 +22,15 @@ public enum ReportFailure
     /// <summary>The request got no response in time.</summary>
     TimedOut,
 
-    /// <summary>The connection failed, or the response was an error.</summary>
+    /// <summary>The node's Dapr sidecar responded, but could not pass the request to the node.</summary>
+    OnlySidecarResponds,
+
+    /// <summary>The portal's Dapr sidecar could not connect to the node's sidecar.</summary>
+    SidecarUnreachable,
+
+    /// <summary>Dapr's name resolution found no healthy instance of the node.</summary>
+    NotFoundByDapr,
+
+    /// <summary>The connection failed, or the response was another error.</summary>
     Failed,
 }
