@@ -166,6 +166,17 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal([cause, sidecar], cells.Take(2).Select(cell => cell.TextContent.Trim()));
     }
 
+    [Fact]
+    public async Task Cause_follows_a_small_change_across_its_threshold()
+    {
+        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 19, 19)));
+        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 21, 21)));
+        Assert.Equal(Cause.SlowDisk, Assert.Single(Poller.Current.FindingsOf("node-1")).Cause);
+
+        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 19, 19)));
+        Assert.Empty(Poller.Current.FindingsOf("node-1"));
+    }
+
     private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
 
     /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>

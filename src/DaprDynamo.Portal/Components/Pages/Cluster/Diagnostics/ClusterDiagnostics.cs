@@ -28,9 +28,16 @@ public sealed class ClusterDiagnostics
     /// <summary>Returns the snapshot after a poll of all nodes; this instance if nothing has changed materially.</summary>
     internal ClusterDiagnostics With(IEnumerable<NodeReport> latest)
     {
-        var reports = latest.Select(Smooth).OrderBy(report => report.NodeId, NodePalette.NaturalOrder).ToList();
-        return reports.SequenceEqual(Reports) ? this : new ClusterDiagnostics(reports);
+        var exact = new ClusterDiagnostics([.. latest.OrderBy(report => report.NodeId, NodePalette.NaturalOrder)]);
+        var reports = exact.Reports.Select(Smooth).ToList();
+        var smoothed = reports.SequenceEqual(Reports) ? this : new ClusterDiagnostics(reports);
+
+        // A figure can cross a rule's threshold with a change that is too small to display. The causes must follow the exact figures.
+        return smoothed.ListCauses().SequenceEqual(exact.ListCauses()) ? smoothed : exact;
     }
+
+    private IEnumerable<(string NodeId, Cause Cause)> ListCauses() =>
+        Reports.SelectMany(report => FindingsOf(report.NodeId).Select(finding => (report.NodeId, finding.Cause)));
 
     private NodeReport Smooth(NodeReport report) => report.Diagnostics is { } latest
         ? report with { Diagnostics = ReportSmoothing.Apply(ReportOf(report.NodeId)?.Diagnostics, latest) }
