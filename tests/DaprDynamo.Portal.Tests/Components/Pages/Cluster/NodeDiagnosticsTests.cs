@@ -177,6 +177,18 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Empty(Poller.Current.FindingsOf("node-1"));
     }
 
+    [Fact]
+    public async Task Node_that_is_cut_off_from_old_nodes_is_not_shown_as_healthy()
+    {
+        await PollAsync(Healthy(3).WithLinks("node-1", null, "node-2").WithLinks("node-1", 400, "node-3")
+            .WithFailure("node-2", ReportFailure.Unsupported).WithFailure("node-3", ReportFailure.Unsupported));
+
+        var page = RenderNode("node-1");
+
+        Assert.Contains("node-2 (no response), node-3 (400 ms)", page.Find(".diagnosis").TextContent, StringComparison.Ordinal);
+        Assert.Equal(nameof(Tone.Unknown), page.Find(".diagnosis .state-mark").GetAttribute("data-tone"));
+    }
+
     private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
 
     /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>
