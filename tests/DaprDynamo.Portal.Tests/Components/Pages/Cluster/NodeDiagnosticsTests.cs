@@ -189,6 +189,17 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal(nameof(Tone.Unknown), page.Find(".diagnosis .state-mark").GetAttribute("data-tone"));
     }
 
+    [Fact]
+    public async Task Unexpected_failure_of_a_poll_discards_the_previous_verdict()
+    {
+        await PollAsync(Healthy(3));
+        Nodes.Respond = _ => throw new InvalidOperationException();
+
+        await Poller.PollAsync(CancellationToken.None);
+
+        Assert.Equal("Not measured yet", RenderNode("node-1").Find(".diagnosis h3").TextContent);
+    }
+
     private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
 
     /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>

@@ -27,8 +27,7 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     /// <summary>Polls all nodes once. Calls must not overlap.</summary>
     internal async Task PollAsync(CancellationToken cancellationToken)
     {
-        var reports = await Task.WhenAll(cluster.Current.Nodes.Values.Select(node => ReadAsync(node, cancellationToken)));
-        var next = _current.With(reports);
+        var next = await ReadAllAsync(cancellationToken);
         if (!ReferenceEquals(next, _current))
         {
             _current = next;
@@ -41,19 +40,26 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     {
         while (true)
         {
-            try
-            {
-                await PollAsync(stoppingToken);
-            }
-#pragma warning disable CA1031 // Logged and retried, so that an unexpected response cannot stop the portal.
-            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
-            {
-                logger.LogError(failure, "Failed to process the nodes' diagnostics; retrying");
-            }
-#pragma warning restore CA1031
-
-            await Task.Delay(_current.Reports.Count == 0 ? IntervalWithoutNodes : PollInterval, time, stoppingToken);
+            var hasNodes = !cluster.Current.Nodes.IsEmpty;
+            await PollAsync(stoppingToken);
+            await Task.Delay(hasNodes ? PollInterval : IntervalWithoutNodes, time, stoppingToken);
         }
+    }
+
+    /// <summary>Returns the next snapshot. It is empty after an unexpected failure, so that pages do not show old figures as new.</summary>
+    private async Task<ClusterDiagnostics> ReadAllAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return _current.With(await Task.WhenAll(cluster.Current.Nodes.Values.Select(node => ReadAsync(node, cancellationToken))));
+        }
+#pragma warning disable CA1031 // Logged and retried, so that an unexpected response cannot stop the portal.
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            logger.LogError(failure, "Failed to process the nodes' diagnostics; retrying");
+            return ClusterDiagnostics.Empty;
+        }
+#pragma warning restore CA1031
     }
 
     private async Task<NodeReport> ReadAsync(NodeSnapshot node, CancellationToken cancellationToken)
