@@ -100,7 +100,9 @@ public sealed record LatencySummary(int SampleCount, double P50Ms, double P90Ms)
 /// <param name="OutageReason">The reason why the sidecar is unavailable; null if it is available.</param>
 public sealed record SidecarDiagnostics(string? OutageReason);
 
-/// <summary>A warning or error in a node's log. Messages that differ only in their numbers count as repetitions.</summary>
+/// <summary>
+/// A warning or error in a node's log. Messages that differ only in their numbers count as repetitions, and so do all failed requests.
+/// </summary>
 /// <param name="At">When the message was last logged.</param>
 /// <param name="IsError">Whether its level is above that of a warning.</param>
 /// <param name="Message">The latest text, without secrets and truncated to 500 characters.</param>

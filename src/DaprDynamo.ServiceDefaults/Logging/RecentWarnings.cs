@@ -7,12 +7,16 @@ namespace DaprDynamo.ServiceDefaults.Logging;
 
 /// <summary>
 /// Retains a host's latest distinct warnings and errors, so that an operator can read them without access to the log. Events that differ
-/// only in their numbers are counted as repetitions, which keeps a flood of one warning from displacing the others. Thread-safe.
+/// only in their numbers, or that report the same problem for different keys, are counted as repetitions. This keeps a flood of one warning
+/// from displacing the others. Thread-safe.
 /// </summary>
 public sealed class RecentWarnings : ILogEventSink
 {
     /// <summary>The maximum number of distinct warnings that are retained.</summary>
     public const int Capacity = 20;
+
+    // The property that identifies a key in log events. During an outage, a node logs such an event for every failed request.
+    private const string KeyHashProperty = "KeyHash";
 
     private static readonly MessageTemplateTextFormatter Formatter = new("{Message:lj}", formatProvider: null);
 
@@ -28,7 +32,7 @@ public sealed class RecentWarnings : ILogEventSink
             return;
         }
 
-        var identity = IdentityOf(logEvent);
+        var identity = logEvent.Properties.ContainsKey(KeyHashProperty) ? logEvent.MessageTemplate.Text : IdentityOf(logEvent);
         lock (_lock)
         {
             var earlierCount = _entries.Find(entry => entry.Identity == identity)?.Count ?? 0;

@@ -70,6 +70,23 @@ public sealed class DiagnosticsTests
     }
 
     [Fact]
+    public async Task Failed_requests_for_many_keys_do_not_displace_the_warning_that_explains_them()
+    {
+        await using var node = await TestNode.StartAsync();
+        var logger = node.Host.Services.GetRequiredService<ILogger<DiagnosticsTests>>();
+
+        logger.LogWarning("Slow disk");
+        for (var number = 0; number < 50; number++)
+        {
+            logger.LogWarning("Key {KeyHash} failed at {Coordinator}", $"hash-{number}", $"node-{number}");
+        }
+
+        var warnings = (await node.Http.GetFromJsonAsync<DiagnosticsResponse>("/admin/diagnostics"))!.Warnings;
+        Assert.Contains(warnings, warning => warning.Message == "Slow disk");
+        Assert.Contains(warnings, warning => warning is { Message: "Key hash-49 failed at node-49", Count: 50 });
+    }
+
+    [Fact]
     public void Text_settings_are_hidden_unless_they_are_known_to_be_harmless()
     {
         var options = new NodeOptions();
