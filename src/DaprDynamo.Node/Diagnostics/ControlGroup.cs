@@ -36,8 +36,9 @@ internal sealed class ControlGroup(string rootFolder = "/")
     }
 
     /// <summary>
-    /// Lists the folders of the process's group for a controller, and of all its ancestors. Some may not exist, because a container can
-    /// have its own group mounted as the root.
+    /// Lists the folders of the process's group for a controller, and then those of its ancestors. The innermost comes first, because of
+    /// two groups with the same quota, it is the one that counts the throttling. Some folders may not exist, because a container can have
+    /// its own group mounted as the root.
     /// </summary>
     private IEnumerable<string> FoldersOf(string controller)
     {
@@ -52,7 +53,7 @@ internal sealed class ControlGroup(string rootFolder = "/")
 
         var mount = Path.Combine(rootFolder, "sys/fs/cgroup", version1 is null ? "" : controller);
         var segments = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        return Enumerable.Range(0, segments.Length + 1).Select(depth => Path.Combine([mount, .. segments[..depth]]));
+        return Enumerable.Range(0, segments.Length + 1).Reverse().Select(depth => Path.Combine([mount, .. segments[..depth]]));
     }
 
     private static double? ReadNumber(string folder, string file, int wordIndex = 0) =>

@@ -154,6 +154,16 @@ public sealed class DiagnosticsTests
         ("sys/fs/cgroup/pod/app/memory.max", "1000"));
 
     [Fact]
+    public void Throttling_is_read_from_the_container_if_its_pod_has_the_same_quota() => AssertLimits(
+        new CpuQuota(0.5, 100, 40),
+        memoryBytes: null,
+        ("proc/self/cgroup", "0::/pod/app"),
+        ("sys/fs/cgroup/pod/cpu.max", "50000 100000"),
+        ("sys/fs/cgroup/pod/cpu.stat", "nr_periods 100\nnr_throttled 0"),
+        ("sys/fs/cgroup/pod/app/cpu.max", "50000 100000"),
+        ("sys/fs/cgroup/pod/app/cpu.stat", "nr_periods 100\nnr_throttled 40"));
+
+    [Fact]
     public void Version_1_control_group_that_is_mounted_as_the_root_is_found() => AssertLimits(
         new CpuQuota(2, null, null),
         4096,
