@@ -13,6 +13,9 @@ internal sealed class ProcessMonitor : BackgroundService
 {
     private const string DescriptorFolder = "/proc/self/fd";
 
+    // The Linux error number EMFILE, which .NET reports as the HResult of an IOException.
+    private const int TooManyOpenFiles = 24;
+
     private static readonly TimeSpan CpuSampleInterval = TimeSpan.FromSeconds(10);
     private static readonly int MaxCpuSamples = (int)(RecentDurations.Window / CpuSampleInterval);
 
@@ -62,6 +65,11 @@ internal sealed class ProcessMonitor : BackgroundService
         try
         {
             return Directory.Exists(DescriptorFolder) ? Directory.EnumerateFileSystemEntries(DescriptorFolder).Count() : null;
+        }
+        catch (IOException error) when (error.HResult == TooManyOpenFiles)
+        {
+            // Listing the folder needs a descriptor too, and the process has none left.
+            return ProcessLimits.MaxOpenFiles;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
