@@ -18,6 +18,7 @@ internal sealed class HistoryDatabase : IDisposable
 
     private static readonly TimeSpan TrimInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecoveryDelay = TimeSpan.FromSeconds(30);
 
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly TimeSpan _duration;
@@ -29,6 +30,7 @@ internal sealed class HistoryDatabase : IDisposable
     private bool _isDisposed;
     private volatile string? _openProblem;
     private volatile bool _isFailing;
+    private long _lastFailureTimestamp;
     private long _oldestSnapshotTicks;
     private long _droppedRecords;
 
@@ -149,8 +151,9 @@ internal sealed class HistoryDatabase : IDisposable
             isCommitted = true;
             onCommitted?.Invoke();
 
-            // Only an insert shows that the disk has space again.
-            _isFailing &= _table.InsertedEntries == insertedBefore;
+            // Only an insert shows that the disk has space again. A full disk still accepts some small ones, so wait for failures to stop.
+            var hasRecovered = _table.InsertedEntries > insertedBefore && _time.GetElapsedTime(_lastFailureTimestamp) >= RecoveryDelay;
+            _isFailing &= !hasRecovered;
             Interlocked.Exchange(ref _oldestSnapshotTicks, _table.FindOldestTime(EntryKind.Snapshot)?.UtcTicks ?? 0);
         }
         catch (SqliteException failure)
@@ -181,6 +184,7 @@ internal sealed class HistoryDatabase : IDisposable
 
     private void HandleFailure(SqliteException failure)
     {
+        _lastFailureTimestamp = _time.GetTimestamp();
         if (IsCorruption(failure) && _file is not null)
         {
             var clusterId = _table.ClusterId;

@@ -137,6 +137,12 @@ public sealed class HistoryFileTests : IDisposable
         Assert.Contains("disk is full", rig.History.Retention.Problem, StringComparison.Ordinal);
         Assert.NotNull(await rig.History.ReadSnapshotAsync(rig.Clock.Now, CancellationToken.None));
 
+        // A small entry still fits, which does not mean that the problem is solved.
+        rig.AddRequest(503);
+        await rig.SaveAfterAsync(TimeSpan.FromSeconds(2));
+        Assert.Equal(250, rig.History.Retention.DroppedRecords);
+        Assert.NotNull(rig.History.Retention.Problem);
+
         await database.WriteAsync(table => table.DeleteByIdentity(1));
         await rig.SaveAfterAsync(TimeSpan.FromMinutes(1));
         Assert.Null(rig.History.Retention.Problem);
