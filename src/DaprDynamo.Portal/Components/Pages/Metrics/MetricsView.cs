@@ -65,6 +65,12 @@ public sealed class MetricsView
     /// <summary>The sum of all sources' counters over the whole range.</summary>
     public ActivityCounters Counters { get; }
 
+    /// <summary>
+    /// The average request rate over the time with data; null without data. The sum of the nodes' own averages would be too high if a node
+    /// ran for only a part of the range.
+    /// </summary>
+    public double? AverageRequestsPerSecond => Total.HasData ? Counters.Requests / Total.Nodes.Max(source => source.CoveredSeconds) : null;
+
     /// <summary>The latency histogram of the whole range.</summary>
     public LatencyDistribution Latencies { get; }
 

@@ -56,6 +56,15 @@ public sealed class MetricsViewTests : PortalTestContext
     }
 
     [Fact]
+    public void Average_rate_is_unchanged_when_one_node_takes_over_from_another()
+    {
+        var portal = Served(NodeStep.PortalId, "get", 0);
+        var view = ViewOf(WindowOf([Served("node-1", "get", 500), portal], [Served("node-2", "get", 500), portal]));
+        var tiles = Render<MetricsTiles>(parameters => parameters.Add(it => it.View, view));
+        Assert.Equal("100/s on average", tiles.Find("dd small").TextContent);
+    }
+
+    [Fact]
     public void Step_in_which_only_the_portal_counted_has_no_key_copies_and_not_zero()
     {
         var view = ViewOf(WindowOf([Served("node-1", "get", 5)], [Failed(NodeStep.PortalId, 503, 1)]));
