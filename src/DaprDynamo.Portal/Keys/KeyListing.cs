@@ -248,7 +248,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
                 continue;
             }
 
-            changed ??= [.. keys];
+            changed ??= CopyWithSpareCapacity(keys, changes.Count);
             if (after is null)
             {
                 changed.RemoveAt(index);
@@ -264,6 +264,14 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         }
 
         return changed is null ? listed : listed with { Keys = changed };
+    }
+
+    // A copy without spare capacity would double in size at the first insertion.
+    private static List<ListedKeyResponse> CopyWithSpareCapacity(IReadOnlyList<ListedKeyResponse> keys, int spareCount)
+    {
+        var copy = new List<ListedKeyResponse>(keys.Count + spareCount);
+        copy.AddRange(keys);
+        return copy;
     }
 
     private static int CountUpTo(IReadOnlyList<ListedKeyResponse> keys, string last)

@@ -208,6 +208,19 @@ public sealed class KeyListingTests : IDisposable
         Assert.Equal((ListingState.Complete, "sku/1"), (_listing.Current.State, Names.Last()));
     }
 
+    [Fact]
+    public async Task List_stays_bounded_while_new_keys_keep_arriving_before_its_end()
+    {
+        await _listing.StartAsync(KeyQuery.All);
+        foreach (var numbers in Enumerable.Range(100_000, 3 * KeyListing.KeysLoadedBeforeAutoPause).Reverse().Chunk(1000))
+        {
+            Apply(numbers.Select(number => Write($"a/{number}", 1)));
+            Assert.InRange(_listing.Current.Keys.Count, 1000, 11_000);
+        }
+
+        Assert.Equal("a/100000", Names.First());
+    }
+
     private IEnumerable<string> Names => _listing.Current.Keys.Select(key => key.Key);
 
     /// <summary>Builds a node's response for its replica of a key. A null digest means that the node has no record of the key.</summary>
