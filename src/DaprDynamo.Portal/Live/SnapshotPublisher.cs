@@ -13,12 +13,19 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     private static readonly TimeSpan MinStatisticsInterval = TimeSpan.FromSeconds(1);
 
     private readonly ChangeNotifier _subscribers = new();
+    private readonly ChangeNotifier _subscribersExceptTraces = new();
     private readonly Lock _lock = new();
     private volatile PortalSnapshot _current = PortalSnapshot.Empty;
     private bool _isFailing;
 
     /// <summary>The latest snapshot.</summary>
     public PortalSnapshot Current => _current;
+
+    /// <summary>
+    /// Reports every new snapshot, except those in which only <see cref="PortalSnapshot.Traces"/> has changed. Under load, those are three
+    /// of every four.
+    /// </summary>
+    public IChangeSource ChangesExceptTraces => _subscribersExceptTraces;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -91,6 +98,7 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     private void Publish(bool includeStatistics)
     {
+        bool differsOnlyInTraces;
         lock (_lock)
         {
             var next = Build(_current, includeStatistics);
@@ -99,10 +107,15 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
                 return;
             }
 
+            differsOnlyInTraces = next == _current with { Traces = next.Traces };
             _current = next;
         }
 
         _subscribers.Notify();
+        if (!differsOnlyInTraces)
+        {
+            _subscribersExceptTraces.Notify();
+        }
     }
 
     private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)

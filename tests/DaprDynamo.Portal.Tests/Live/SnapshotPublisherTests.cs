@@ -67,6 +67,26 @@ public sealed class SnapshotPublisherTests : IDisposable
     }
 
     [Fact]
+    public void New_trace_notifies_only_the_subscribers_that_follow_traces()
+    {
+        _stores.Traces.Add("node-1", [TestRequests.Put(1)]);
+        _publisher.Publish();
+        var all = 0;
+        var exceptTraces = 0;
+        using var toAll = _publisher.Subscribe(() => all++);
+        using var toOthers = _publisher.ChangesExceptTraces.Subscribe(() => exceptTraces++);
+
+        _stores.Traces.Add("node-1", [TestRequests.Put(2)]);
+        _publisher.Publish();
+        Assert.Equal((1, 0), (all, exceptTraces));
+
+        _stores.Traces.Add("node-1", [TestRequests.Put(3)]);
+        _stores.Cluster.Update(cluster => cluster with { Error = "No node responds." });
+        _publisher.Publish();
+        Assert.Equal((2, 1), (all, exceptTraces));
+    }
+
+    [Fact]
     public void Failure_leaves_the_health_after_a_minute_without_requests()
     {
         for (var second = 2; second <= 80; second += 2)

@@ -32,6 +32,12 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
     /// <summary>The minimum time between two live updates.</summary>
     protected virtual TimeSpan RefreshInterval => TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// Whether <see cref="SelectState"/> reads <see cref="PortalSnapshot.Traces"/>. Only then do new traces wake the component, because
+    /// waking every component of every open page several times per second is expensive. It is read once, before the parameters are set.
+    /// </summary>
+    protected virtual bool ShowsTraces => false;
+
     [Inject]
     private SnapshotPublisher Publisher { get; set; } = default!;
 
@@ -52,7 +58,7 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
         }
 
         // Subscribe before reading the snapshot, so that no change between the two steps is missed.
-        SubscribeTo(Publisher);
+        SubscribeTo(ShowsTraces ? Publisher : Publisher.ChangesExceptTraces);
         SubscribeTo(Visibility);
         Snapshot = Publisher.Current;
         _refreshLoop = Task.CompletedTask;
