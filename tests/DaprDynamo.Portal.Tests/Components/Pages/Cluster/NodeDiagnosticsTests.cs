@@ -200,6 +200,14 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal("Not measured yet", RenderNode("node-1").Find(".diagnosis h3").TextContent);
     }
 
+    [Fact]
+    public void Unreachable_node_is_not_said_to_have_had_no_requests()
+    {
+        Cluster.Update(cluster => cluster.With("node-1", node => node with { Feed = FeedState.Lost, Stats = TestStats.Of(100) }));
+
+        Assert.Equal("until the node stopped responding", RenderNode("node-1").Find("#requests-title + span").TextContent);
+    }
+
     private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
 
     /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>
