@@ -42,7 +42,10 @@ public sealed class AppHostTests : IDisposable
 
         await ShouldReadAndWriteAsync(shop.Snapshot.EnvironmentVariables);
         await ShouldAppearInDashboardAsync(app.ResourceNotifications, store.Resource, timeout.Token);
-        Assert.Equal(["store-1", "store-2", "store-3"], Directory.GetDirectories(_folder.Path).Select(Path.GetFileName).Order());
+
+        // The portal creates its own folder for the history, at a time that this test does not control.
+        var nodeFolders = Directory.GetDirectories(_folder.Path).Select(Path.GetFileName).Where(name => name != "portal");
+        Assert.Equal(["store-1", "store-2", "store-3"], nodeFolders.Order());
     }
 
     /// <inheritdoc/>
