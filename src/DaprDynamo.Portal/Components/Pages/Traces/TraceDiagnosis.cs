@@ -132,12 +132,41 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             return (Tone.Warn, "slow; details were not recorded because the node was under heavy load");
         }
 
-        var slowest = TraceWaterfall.Of(trace).Rows
-            .Where(row => row is { IsOnCriticalPath: true, Call: { Kind: not RequestCallKind.Coordinate } })
-            .MaxBy(row => row.EndMs - row.StartMs);
-        return slowest is { EndMs: { } end } && end - slowest.StartMs >= tookMs * SlowCallMinShareOfDuration
-            ? (Tone.Warn, $"{slowest.NodeId} was slow, and its response was needed for the quorum")
-            : (Tone.Warn, $"most of the time was spent inside {trace.NodeReports[^1].NodeId}, not waiting for replicas");
+        return (Tone.Warn, DescribeForwardingDelay(trace) ?? DescribeCoordinatorDelay(trace));
+    }
+
+    /// <summary>Explains a slow request by its forwarding; returns null if the coordinator's report covers most of the duration.</summary>
+    private static string? DescribeForwardingDelay(RequestTrace trace)
+    {
+        var (nodeId, request) = trace.NodeReports[^1];
+        var forward = request.Calls.LastOrDefault(call => call is { Kind: RequestCallKind.Coordinate, Outcome: RequestCallOutcome.Ok });
+        if (forward is not null)
+        {
+            return $"{nodeId} forwarded the request to {forward.NodeId}, which has not reported its part";
+        }
+
+        return request.DurationMs < trace.Request.DurationMs * SlowCallMinShareOfDuration
+            ? $"most of the time was spent forwarding the request from {trace.NodeId} to {nodeId}"
+            : null;
+    }
+
+    /// <summary>Explains whether the coordinator spent its time on one replica, on consecutive calls, or on its own work.</summary>
+    private static string DescribeCoordinatorDelay(RequestTrace trace)
+    {
+        var (nodeId, request) = trace.NodeReports[^1];
+        var mostOfTheTimeMs = request.DurationMs * SlowCallMinShareOfDuration;
+        var awaitedCalls = TraceWaterfall.Of(trace).Rows
+            .Where(row => row is { IsOnCriticalPath: true, Call.Kind: not RequestCallKind.Coordinate })
+            .Select(row => row.Call!)
+            .ToList();
+        if (awaitedCalls.Find(call => call.DurationMs >= mostOfTheTimeMs) is { } slowCall)
+        {
+            return $"{slowCall.NodeId} was slow, and its response was needed for the quorum";
+        }
+
+        return awaitedCalls.Sum(call => call.DurationMs) >= mostOfTheTimeMs
+            ? $"most of the time was spent waiting for replicas, in {awaitedCalls.Count} consecutive round trips"
+            : $"most of the time was spent inside {nodeId}, not waiting for replicas";
     }
 
     private static (Tone Tone, string Reason)? DescribeConflict(RequestEvent request) =>

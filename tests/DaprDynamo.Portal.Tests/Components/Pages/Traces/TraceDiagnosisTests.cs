@@ -33,6 +33,30 @@ public sealed class TraceDiagnosisTests
         Tone.Warn, Put(75, Call("node-2", RequestCallKind.Read, 4, 2)) with { QuorumMs = 6 });
 
     [Fact]
+    public void Diagnosis_adds_up_the_phases_of_a_conditional_write() => AssertDiagnosis(
+        "31 ms: most of the time was spent waiting for replicas, in 3 consecutive round trips",
+        Tone.Warn,
+        Put(
+            31,
+            Call("node-2", RequestCallKind.Write, 7, 12) with { Phase = "prepare" },
+            Call("node-3", RequestCallKind.Write, 19, 4) with { Phase = "accept" },
+            Call("node-2", RequestCallKind.Write, 23, 7) with { Phase = "commit" }) with
+        { QuorumMs = 30 });
+
+    [Fact]
+    public void Diagnosis_does_not_blame_the_coordinator_for_slow_forwarding() => AssertDiagnosis(
+        "80 ms: most of the time was spent forwarding the request from node-9 to node-2",
+        Tone.Warn,
+        Trace(
+            ("node-9", Put(80, Call("node-2", RequestCallKind.Coordinate, 0, 79)) with { Coordinator = "node-2" }),
+            ("node-2", Put(4, Call("node-3", RequestCallKind.Write, 1, 2)) with { Coordinator = "node-2", QuorumMs = 3 })));
+
+    [Fact]
+    public void Diagnosis_says_if_the_report_of_the_coordinator_is_missing() => AssertDiagnosis(
+        "80 ms: node-1 forwarded the request to node-2, which has not reported its part",
+        Tone.Warn, Put(80, Call("node-2", RequestCallKind.Coordinate, 0, 79)) with { Coordinator = "node-2" });
+
+    [Fact]
     public void Diagnosis_explains_that_calls_were_not_recorded_under_load() => AssertDiagnosis(
         "75 ms: slow; details were not recorded because the node was under heavy load", Tone.Warn, Put(75) with { HasCallsNoted = false });
 
