@@ -37,7 +37,7 @@ public sealed class ApiPageTests(PortalFixture portal)
         var key = $"tried-{Guid.NewGuid():n}";
         await portal.CreateAsync(key, "found");
         await using var tab = await portal.OpenAsync("/api");
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Open API reference" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Try the API" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Test Request (get /v1/{key})" }).ClickAsync();
         var client = tab.Page.GetByRole(AriaRole.Dialog);
         await client.Locator("[contenteditable][aria-label*=Value]").First.FillAsync(key);
