@@ -169,7 +169,9 @@ public static class PortalHost
         services.AddSingleton<RingChangeTracker>();
         services.AddHostedService(provider => provider.GetRequiredService<RingChangeTracker>());
         services.AddHealthChecks().AddCheck<ClusterHealthCheck>("cluster", tags: [HealthExtensions.ReadyTag]);
+        services.AddSingleton<KeyOperationLog>();
         services.AddSingleton<HubSubscriptions>();
+        services.AddHostedService<KeyOperationPoller>();
         services.AddSingleton<HubMessageFactory>();
         services.AddHostedService<HubPublisher>();
         services.AddSignalR();

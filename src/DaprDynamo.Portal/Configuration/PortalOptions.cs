@@ -143,6 +143,9 @@ public sealed record PortalOptions : IValidatableObject
     /// <summary>The configured data directory, or the default if none is configured.</summary>
     internal string EffectiveDataDirectory => DataDirectory.Length > 0 ? DataDirectory : Path.Combine("data", "portal");
 
+    /// <summary>How long history is kept, on disk or in memory.</summary>
+    internal TimeSpan HistoryDuration => TimeSpan.FromHours(HistoryHours == 0 ? MaxHistoryHours : HistoryHours);
+
     /// <inheritdoc/>
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

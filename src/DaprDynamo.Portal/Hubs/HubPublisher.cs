@@ -15,7 +15,7 @@ internal sealed class HubPublisher(
     HubSubscriptions subscriptions,
     HubMessageFactory messages,
     LiveCluster cluster,
-    TraceLog traces,
+    KeyOperationLog operations,
     TimeProvider time,
     ILogger<HubPublisher> logger)
     : BackgroundService
@@ -82,16 +82,12 @@ internal sealed class HubPublisher(
 
     private void PublishTraces()
     {
-        var latest = traces.LastId;
+        var latest = operations.Entries.LastId;
         foreach (var subscriber in subscriptions.GetSubscribers(ClusterHubGroups.Traces).Where(subscriber => subscriber.ShouldSend(latest)))
         {
-            var (added, lastId, missed) = traces.ReadSince(subscriber.SentVersion, MaxTraces);
-            var operations = HubMessageFactory.CreateTraceMessages(added, subscriber.SentVersion);
-            List<TraceMessage> sent = [.. operations.TakeLast(MaxTraces)];
-            var omitted = missed + (operations.Count - sent.Count);
-            var hasNews = sent.Count > 0 || omitted > 0;
-            subscriber.StartSend(
-                lastId, () => hasNews ? hub.Clients.Client(subscriber.ConnectionId).TracesAdded(sent, omitted) : Task.CompletedTask);
+            var (added, lastId, missed) = operations.Entries.ReadSince(subscriber.SentVersion, MaxTraces);
+            List<TraceMessage> entries = [.. added.Select(HubMessageFactory.CreateTraceMessage)];
+            subscriber.StartSend(lastId, () => hub.Clients.Client(subscriber.ConnectionId).TracesAdded(entries, missed));
         }
     }
 

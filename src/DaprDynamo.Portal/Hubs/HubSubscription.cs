@@ -6,11 +6,14 @@ namespace DaprDynamo.Portal.Hubs;
 /// </summary>
 /// <param name="connectionId">The client's SignalR connection ID.</param>
 /// <param name="initialVersion">The version of the group's data that counts as already sent.</param>
-internal sealed class HubSubscription(string connectionId, long initialVersion)
+/// <param name="subscribedAt">When the client subscribed.</param>
+internal sealed class HubSubscription(string connectionId, long initialVersion, DateTimeOffset subscribedAt)
 {
     private Task _sending = Task.CompletedTask;
 
     internal string ConnectionId => connectionId;
+
+    internal DateTimeOffset SubscribedAt => subscribedAt;
 
     /// <summary>The version number of the data that was last sent to the client.</summary>
     internal long SentVersion { get; private set; } = initialVersion;

@@ -5,18 +5,23 @@ using DaprDynamo.Portal.Live;
 namespace DaprDynamo.Portal.Hubs;
 
 /// <summary>Tracks the hub's subscriptions, so that the publisher builds messages only for groups with subscribers.</summary>
-internal sealed class HubSubscriptions(TraceLog traces)
+internal sealed class HubSubscriptions(KeyOperationLog operations, TimeProvider time)
 {
     private readonly ConcurrentDictionary<(string ConnectionId, string Group), HubSubscription> _subscriptions = [];
     private readonly ChangeSignal _subscribed = new();
+    private readonly ChangeNotifier _changes = new();
+
+    /// <summary>Reports each added or removed subscription.</summary>
+    internal IChangeSource Changes => _changes;
 
     // Adds a subscription. A subscriber to the traces group receives only the requests that are traced from now on. A subscriber to any
     // other group first receives the current state.
     internal void Subscribe(string connectionId, string group)
     {
-        var initialVersion = group == ClusterHubGroups.Traces ? traces.LastId : 0;
-        _subscriptions.TryAdd((connectionId, group), new HubSubscription(connectionId, initialVersion));
+        var initialVersion = group == ClusterHubGroups.Traces ? operations.Entries.LastId : 0;
+        _subscriptions.TryAdd((connectionId, group), new HubSubscription(connectionId, initialVersion, time.GetUtcNow()));
         _subscribed.Set();
+        _changes.Notify();
     }
 
     /// <summary>Completes as soon as there is a subscription. Only one caller may wait at a time.</summary>
@@ -28,7 +33,11 @@ internal sealed class HubSubscriptions(TraceLog traces)
         }
     }
 
-    internal void Unsubscribe(string connectionId, string group) => _subscriptions.TryRemove((connectionId, group), out _);
+    internal void Unsubscribe(string connectionId, string group)
+    {
+        _subscriptions.TryRemove((connectionId, group), out _);
+        _changes.Notify();
+    }
 
     internal IReadOnlyList<HubSubscription> GetSubscribers(string group) =>
         _subscriptions.IsEmpty

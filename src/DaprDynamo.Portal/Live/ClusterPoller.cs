@@ -235,7 +235,8 @@ internal sealed class ClusterPoller(
             var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             if (!_cursors.TryGetValue(nodeId, out var cursor))
             {
-                cursor = new EventCursor();
+                // An idle node can still buffer events that history has already expired. They must not be stored again.
+                cursor = new EventCursor(backlogStart: time.GetUtcNow() - options.HistoryDuration);
                 _cursors[nodeId] = cursor;
             }
 

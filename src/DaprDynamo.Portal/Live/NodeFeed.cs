@@ -9,17 +9,11 @@ internal sealed class NodeFeed(
     NodeAddress node, EventCursor cursor, DaprDynamoAdminClient api, LiveStores stores, Action onClusterEvent, TimeProvider time,
     ILogger logger) : IDisposable
 {
-    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(10);
-
-    // The pause between two polls for a node's events, which lets events accumulate into batches.
-    private static readonly TimeSpan PollPause = TimeSpan.FromMilliseconds(100);
-
-    // The number of events in one response that indicates a backlog at the node. The next poll then starts without a pause.
-    private const int MinEventsToSkipPollPause = 200;
     private static readonly TimeSpan StatsInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _statsRequested = new(0, 1);
+    private readonly EvictedErrorCounts _evictedErrors = new(stores.Activity.PortalErrors.PortalId);
 
     internal NodeAddress Node => node;
 
@@ -60,26 +54,16 @@ internal sealed class NodeFeed(
         {
             try
             {
-                var response = await api.ReadEventsByRequestAsync(node, cursor.LastSequenceNumber, LongPollTimeout, cancellationToken);
-                if (response.Session != cursor.NodeProcessRunId && cursor.LastSequenceNumber != 0)
+                var isFirst = cursor.LastSequenceNumber == 0;
+                var response = await api.ReadEventsByRequestAsync(node, cursor.LastSequenceNumber, cursor.PollTimeout, cancellationToken);
+                var events = cursor.Advance(response);
+                if (events is not null)
                 {
-                    // Read the node's events again from the start. The node has restarted and renumbered them, so the old read position may
-                    // have skipped some.
-                    cursor.NodeProcessRunId = response.Session;
-                    cursor.LastSequenceNumber = 0;
-                    cursor.UntracedErrors = 0;
-                    continue;
+                    ApplyEvents(response with { Events = events }, isFirst);
+                    SetEventsError(error: null);
                 }
 
-                var isFirst = cursor.LastSequenceNumber == 0;
-                cursor.NodeProcessRunId = response.Session;
-                cursor.LastSequenceNumber = response.Next;
-                ApplyEvents(response, isFirst);
-                SetEventsError(error: null);
-                if (response.Events.Count < MinEventsToSkipPollPause)
-                {
-                    await Task.Delay(PollPause, time, cancellationToken);
-                }
+                await Task.Delay(cursor.PollPause, time, cancellationToken);
             }
             catch (DaprDynamoException failure)
             {
@@ -123,7 +107,7 @@ internal sealed class NodeFeed(
             try
             {
                 var stats = await api.ReadStatsAsync(node, cancellationToken);
-                stores.Activity.Add(node.Name, stats, time.GetUtcNow());
+                stores.Activity.Add(node.Name, _evictedErrors.Restore(stats), time.GetUtcNow());
 
                 // The hub publishes these statistics and the history stores them. Neither needs each node's list of hot keys.
                 UpdateSnapshot(current => WithFeedState(current, FeedState.Live, null) with { Stats = stats with { Hot = null } });

@@ -74,9 +74,6 @@ public sealed record RequestTrace
     /// <summary>The trace's share of a bounded list: 1, plus 1 for each row, because a row takes as much memory as a trace.</summary>
     internal int Weight => 1 + (Request.Rows?.Count ?? 0);
 
-    /// <summary>The ID that the log assigned to each of <see cref="NodeReports"/> on arrival; empty for a stored trace.</summary>
-    internal ImmutableArray<long> ReportIds { get; init; } = [];
-
     /// <summary>The calls in all reports and rows.</summary>
     internal IEnumerable<RequestCall> AllCalls =>
         NodeReports.Select(static report => report.Request).Concat(Request.Rows ?? []).SelectMany(static request => request.Calls);

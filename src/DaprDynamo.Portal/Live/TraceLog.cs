@@ -7,13 +7,13 @@ namespace DaprDynamo.Portal.Live;
 /// retention. The reports of a forwarded request are merged into one trace. Thread-safe.
 /// </summary>
 /// <param name="capacity">The maximum number of retained traces. Each row of a batch counts as one more.</param>
-public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeSource
+/// <param name="maxMergeCandidates">
+/// How many of the latest traces with one trace ID are searched for a request's other reports. A client may reuse an ID without limit.
+/// </param>
+public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMergeCandidates = 1024) : IChangeSource
 {
     /// <summary>The default number of retained traces.</summary>
     public const int CapacityDefault = 6000;
-
-    // How many of the latest traces with one trace ID are searched for a request's other reports. A client may reuse an ID without limit.
-    private const int MaxMergeCandidates = 1024;
 
     // The weight of new traces after which subscribers are notified, even within one call. History reads the traces in its notification,
     // so the backlogs of several nodes cannot evict a failure before history has seen it.
@@ -136,13 +136,26 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
         }
     }
 
+    /// <summary>Frees the retained traces. Their IDs are not reused, and they do not count as missed.</summary>
+    internal void Clear()
+    {
+        lock (_lock)
+        {
+            _traces.Clear();
+            _byTraceId.Clear();
+            _totalWeight = 0;
+            _current = null;
+        }
+
+        _subscribers.Notify();
+    }
+
     /// <summary>Returns a request's trace with a coordinator's report added.</summary>
     private static RequestTrace Merge(RequestTrace request, RequestTrace coordination) => new()
     {
         Id = Math.Max(request.Id, coordination.Id),
         FirstAssignedId = Math.Min(request.FirstAssignedId, coordination.Id),
         NodeReports = request.NodeReports.Add(coordination.NodeReports[0]),
-        ReportIds = request.ReportIds.Add(coordination.Id),
     };
 
     /// <summary>Adds a report, and returns the trace that contains it.</summary>
@@ -150,11 +163,11 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault) : IChangeS
     {
         _lastId++;
         _current = null;
-        var trace = new RequestTrace { Id = _lastId, NodeReports = [part], ReportIds = [_lastId] };
+        var trace = new RequestTrace { Id = _lastId, NodeReports = [part] };
         var related = trace.TraceId is { } traceId ? _byTraceId.GetValueOrDefault(traceId) : null;
         if (related is not null)
         {
-            List<RequestTrace> candidates = [.. related.TakeLast(MaxMergeCandidates)];
+            List<RequestTrace> candidates = [.. related.TakeLast(maxMergeCandidates)];
             trace = trace.IsPartial ? MergeIntoRequest(trace, candidates) : MergeCoordinatorReports(trace, candidates);
         }
 

@@ -12,20 +12,22 @@ namespace DaprDynamo.Portal.Tests.Hubs;
 public sealed class HubPublisherTests : IDisposable
 {
     private readonly LiveCluster _cluster = new();
-    private readonly TraceLog _traces = new();
+    private readonly TraceLog _traces;
     private readonly FakeHubContext _clients = new();
     private readonly HubSubscriptions _subscriptions;
     private readonly HubPublisher _publisher;
 
     public HubPublisherTests()
     {
-        _subscriptions = new HubSubscriptions(_traces);
+        var operations = new KeyOperationLog();
+        _traces = operations.Entries;
+        _subscriptions = new HubSubscriptions(operations, TimeProvider.System);
         _publisher = new HubPublisher(
             _clients,
             _subscriptions,
             new HubMessageFactory(_cluster, TimeProvider.System),
             _cluster,
-            _traces,
+            operations,
             TimeProvider.System,
             NullLogger<HubPublisher>.Instance);
     }
@@ -80,47 +82,23 @@ public sealed class HubPublisherTests : IDisposable
         Assert.Equal((500, 100), (last.Messages.Count, last.Missed));
     }
 
-    [Fact]
-    public void Subscriber_receives_one_entry_per_key_operation_and_no_other_requests()
-    {
-        _subscriptions.Subscribe("a", ClusterHubGroups.Traces);
-        _traces.Add("node-1", [WholeRequests.Of("list"), WholeRequests.Of("put", 401, "secret")]);
-        _publisher.PublishAll();
-        Assert.Empty(_clients.ReceivedBy("a"));
-
-        _traces.Add("node-1", [WholeRequests.Batch() with { OmittedRows = 4 }]);
-        _traces.Add("node-2", [WholeRequests.Coordination("b")]);
-        _publisher.PublishAll();
-
-        var (messages, missed) = Assert.IsType<TraceBatch>(Assert.Single(_clients.ReceivedBy("a")));
-        Assert.Equal(
-            ["put a ", "put b node-2", "put c "], messages.Select(one => $"{one.Request.Verb} {one.Request.Key} {one.CoordinatorId}"));
-
-        // Rows that the node has omitted are sampled out, and the hub has never counted such operations as missed.
-        Assert.Equal((3, 0), (messages.DistinctBy(message => message.Id).Count(), missed));
-    }
-
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void Subscriber_ends_with_one_entry_per_row_in_any_order_of_reports(int reportsBeforeBatch)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Reports_of_a_large_batch_are_merged_in_either_order(bool isCoordinatorFirst)
     {
         _subscriptions.Subscribe("a", ClusterHubGroups.Traces);
-        List<TracePart> reports = [new("node-2", WholeRequests.Coordination("b")), new("node-2", WholeRequests.Coordination("c"))];
-        reports.Insert(reportsBeforeBatch, new("node-1", WholeRequests.Batch()));
-        foreach (var (nodeId, request) in reports)
-        {
-            _traces.Add(nodeId, [request]);
-            _publisher.PublishAll();
-        }
+        var forwarded = TestRequests.Put(1, TestRequests.Call("node-2", RequestCallKind.Coordinate, 0, 1));
+        TracePart[] reports = [new("node-1", forwarded), new("node-2", TestRequests.Put(1) with { IsForwarded = true })];
+        var (first, second) = isCoordinatorFirst ? (reports[1], reports[0]) : (reports[0], reports[1]);
 
-        var messages = _clients.ReceivedBy("a").Cast<TraceBatch>().SelectMany(batch => batch.Messages).ToList();
-        var entries = messages.GroupBy(message => message.Id, (_, versions) => versions.Last());
-        Assert.Equal(
-            ["a node-1 ", "b node-1 node-2", "c node-1 node-2"],
-            entries.Select(entry => $"{entry.Request.Key} {entry.NodeId} {entry.CoordinatorId}").Order(StringComparer.Ordinal));
-        Assert.Equal(5, messages.Count);
+        _traces.Add(first.NodeId, [first.Request]);
+        _traces.Add("node-1", Enumerable.Range(0, 1500).Select(number => TestRequests.Put(1) with { Key = $"k{number}" }));
+        _traces.Add(second.NodeId, [second.Request]);
+        _publisher.PublishAll();
+
+        var merged = Assert.IsType<TraceBatch>(Assert.Single(_clients.ReceivedBy("a"))).Messages[^1];
+        Assert.Equal((1, "node-1", "node-2"), (merged.Id, merged.NodeId, merged.CoordinatorId));
     }
 
     private sealed record TraceBatch(IReadOnlyList<TraceMessage> Messages, int Missed);

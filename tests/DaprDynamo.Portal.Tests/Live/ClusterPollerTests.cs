@@ -57,13 +57,36 @@ public sealed class ClusterPollerTests
         Assert.Equal("ours", cluster.Current.Members!.Formation);
     }
 
-    private static ClusterPoller CreatePoller(DaprDynamoAdminClient api, LiveCluster cluster, params string[] nodes)
+    [Fact]
+    public async Task Buffered_failure_older_than_the_history_is_skipped_but_a_new_one_never_is()
+    {
+        var now = DateTimeOffset.UtcNow;
+        var traces = new TraceLog();
+        using var node = new EventSourceNode();
+        node.Add("expired", now.AddHours(-25));
+        node.Add("retained", now.AddHours(-23));
+        using var api = new DaprDynamoAdminClient(node);
+        using var poller = CreatePoller(api, new LiveCluster(), traces, "http://n1");
+
+        await poller.StartAsync(CancellationToken.None);
+        await Poll.UntilAsync(() => traces.Current.Count > 0, () => "The backlog was not read.");
+        node.Add("wrong clock", now.AddDays(-400));
+        await Poll.UntilAsync(() => traces.Current.Count > 1, () => "The new event was not read.");
+        await poller.StopAsync(CancellationToken.None);
+
+        Assert.Equal(["retained", "wrong clock"], traces.Current.Select(trace => trace.Request.Key));
+    }
+
+    private static ClusterPoller CreatePoller(DaprDynamoAdminClient api, LiveCluster cluster, params string[] nodes) =>
+        CreatePoller(api, cluster, new TraceLog(), nodes);
+
+    private static ClusterPoller CreatePoller(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
     {
         var options = new PortalOptions { Nodes = nodes, RememberNodes = false };
         return new(
             options,
             api,
-            new LiveStores(cluster, new TraceLog(), new EventLog(), new ActivityLog()),
+            new LiveStores(cluster, traces, new EventLog(), new ActivityLog()),
             new KnownNodesFile(options, NullLogger<KnownNodesFile>.Instance),
             TimeProvider.System,
             NullLogger<ClusterPoller>.Instance);
