@@ -23,7 +23,7 @@ namespace DaprDynamo.Portal.Proxy;
 /// <param name="cluster">Provides the current nodes and ring.</param>
 /// <param name="logger">Logs requests that could not be forwarded.</param>
 /// <param name="local">The local cluster that the portal belongs to; null for none.</param>
-/// <param name="errors">Provides the portal's ID, and counts the errors that the portal's own pages get; null to do neither.</param>
+/// <param name="errors">Provides the portal's ID, and records the errors that the portal's own pages get; null to do neither.</param>
 /// <param name="stopping">Cancelled when the portal stops. It ends streams and long polls; other requests complete.</param>
 internal sealed class FailoverHandler(
     HttpMessageHandler inner,
@@ -31,7 +31,7 @@ internal sealed class FailoverHandler(
     LiveCluster cluster,
     ILogger<FailoverHandler> logger,
     INodeStarter? local = null,
-    PortalErrors? errors = null,
+    ProxyErrorRecorder? errors = null,
     CancellationToken stopping = default) : DelegatingHandler(inner)
 {
     /// <summary>A placeholder base address for requests to this handler, which replaces it with a node's address.</summary>
@@ -42,9 +42,6 @@ internal sealed class FailoverHandler(
     /// streams and long polls.
     /// </summary>
     internal static readonly HttpRequestOptionsKey<CancellationToken> SignInEndedTokenKey = new(nameof(SignInEndedTokenKey));
-
-    // The caller's name for the requests of the portal's own pages.
-    private const string PagesCallerName = "portal";
 
     // The time that is added to the configured timeouts, so that the error response of a node that reaches its own timeout can still
     // arrive.
@@ -57,45 +54,39 @@ internal sealed class FailoverHandler(
     /// <summary>The time within which this handler returns a response, or its own error, for any request except a long poll.</summary>
     internal TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + TimeoutMargin;
 
-    /// <inheritdoc/>
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-    {
-        var isProxied = request.Options.TryGetValue(RelayedResponse.OptionKey, out var proxied);
-        var relayed = proxied ?? new RelayedResponse();
-        if (!isProxied)
-        {
-            SetHeader(request, RequestCaller.HeaderName, PagesCallerName);
-        }
+    /// <summary>Returns whether a request has a precondition on the key's ETag.</summary>
+    internal static bool IsConditional(HttpRequestMessage request) =>
+        request.Headers.Contains(HeaderNames.IfMatch) || request.Headers.Contains(HeaderNames.IfNoneMatch);
 
+    /// <inheritdoc/>
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
         if (errors is not null)
         {
-            SetHeader(request, ForwardingPortal.HeaderName, errors.PortalId);
+            request.Headers.Remove(ForwardingPortal.HeaderName);
+            request.Headers.TryAddWithoutValidation(ForwardingPortal.HeaderName, errors.PortalId);
         }
 
-        var response = await SendWithFailoverAsync(request, relayed, cancellationToken);
+        // The error of a proxied request is recorded when its response has ended, because the proxy can still replace the response.
+        return request.Options.TryGetValue(RelayedResponse.OptionKey, out var relayed)
+            ? SendWithFailoverAsync(request, relayed, cancellationToken)
+            : SendForPageAsync(request, cancellationToken);
+    }
 
-        // ProxyErrorCounter counts the errors of proxied requests, because the proxy can still replace their response.
+    private async Task<HttpResponseMessage> SendForPageAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        using var trace = PageRequestTrace.Start(request);
+        var startedAt = Stopwatch.GetTimestamp();
+        var relayed = new RelayedResponse();
+        var response = await SendWithFailoverAsync(request, relayed, cancellationToken);
         var status = (int)response.StatusCode;
-        if (!isProxied && ResponseStatuses.IsError(status))
+        if (ResponseStatuses.IsError(status))
         {
-            errors?.Add(relayed.NodeIdFor(status), OperationNameOf(request), status);
+            errors?.OnCompleted(PageRequestTrace.Describe(request, relayed, status, Stopwatch.GetElapsedTime(startedAt)));
         }
 
         return response;
     }
-
-    private static void SetHeader(HttpRequestMessage request, string name, string value)
-    {
-        request.Headers.Remove(name);
-        request.Headers.TryAddWithoutValidation(name, value);
-    }
-
-    private static string OperationNameOf(HttpRequestMessage request) => KeyPath.IsOfManyKeys(request.RequestUri!.PathAndQuery)
-        ? KeyOperationNames.OfManyKeys(request.Method.Method, WatchRequests.IsStream(request.Headers))
-        : KeyOperationNames.OfSingleKey(request.Method.Method, request.RequestUri.Query, IsConditional(request));
-
-    private static bool IsConditional(HttpRequestMessage request) =>
-        request.Headers.Contains(HeaderNames.IfMatch) || request.Headers.Contains(HeaderNames.IfNoneMatch);
 
     private async Task<HttpResponseMessage> SendWithFailoverAsync(
         HttpRequestMessage request, RelayedResponse relayed, CancellationToken cancellationToken)

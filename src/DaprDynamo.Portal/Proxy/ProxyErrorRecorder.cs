@@ -4,14 +4,19 @@ using DaprDynamo.ServiceDefaults.Requests;
 namespace DaprDynamo.Portal.Proxy;
 
 /// <summary>
-/// Traces the errors that clients of the portal's key API get. No node reports those that the portal creates itself, such as 401 or a 503
-/// because no node is reachable. An error that the portal only relays is traced here only if its node does not report it.
+/// Counts and traces the errors that clients of the portal's key API and the portal's own pages get. No node reports those that the portal
+/// creates itself, such as 401 or a 503 because no node is reachable. An error that the portal only relays is traced here only if its node
+/// does not report it.
 /// </summary>
-internal sealed class ProxyErrorRecorder(TraceLog traces, RelayedErrorTracker relayedErrors, TimeProvider time) : IKeyRequestObserver
+internal sealed class ProxyErrorRecorder(ActivityLog activity, TraceLog traces, RelayedErrorTracker relayedErrors, TimeProvider time)
+    : IKeyRequestObserver
 {
     private readonly ErrorTraceLimit _ownErrorLimit = new(time);
     private readonly ErrorTraceLimit _relayedErrorLimit = new(time);
     private long _lastSequence;
+
+    /// <summary>The ID under which nodes count the errors that they return to this portal.</summary>
+    internal string PortalId => activity.PortalErrors.PortalId;
 
     public void OnCompleted(in CompletedKeyRequest request)
     {
@@ -22,6 +27,7 @@ internal sealed class ProxyErrorRecorder(TraceLog traces, RelayedErrorTracker re
 
         var now = time.GetUtcNow();
         var nodeId = request.Context.Features.Get<RelayedResponse>()?.NodeIdFor(request.Status);
+        activity.PortalErrors.Add(nodeId, request.Operation, request.Status);
         var isWithinLimit = (nodeId is null ? _ownErrorLimit : _relayedErrorLimit).TryAcquire(request.Status);
         if (!isWithinLimit)
         {

@@ -22,10 +22,10 @@ internal static class ProxySetup
             provider.GetRequiredService<LiveCluster>(),
             provider.GetRequiredService<ILogger<FailoverHandler>>(),
             provider.GetService<INodeStarter>(),
-            provider.GetRequiredService<ActivityLog>().PortalErrors,
+            provider.GetRequiredService<ProxyErrorRecorder>(),
             provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
-        services.AddSingleton<IKeyRequestObserver, ProxyErrorCounter>();
-        services.AddSingleton<IKeyRequestObserver, ProxyErrorRecorder>();
+        services.AddSingleton<ProxyErrorRecorder>();
+        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<ProxyErrorRecorder>());
         services.AddSingleton<RelayedErrorTracker>();
         services.AddHostedService(provider => provider.GetRequiredService<RelayedErrorTracker>());
         services.AddSingleton(provider => new ClientRateLimiter(provider.GetRequiredService<PortalOptions>()));

@@ -1,7 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Traces;
+using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.AspNetCore.Http;
@@ -34,6 +36,36 @@ public sealed class ErrorTraceTests
         Assert.True(new TraceFilter { NodeId = relayed.Request.Coordinator }.Accepts(relayed));
         Assert.Contains("the portal responded with 50", TraceDiagnosis.Of(own).Text, StringComparison.Ordinal);
         Assert.NotNull(own.Request.Error);
+    }
+
+    [Fact]
+    public async Task Each_error_of_a_page_is_counted_and_found_by_the_ID_that_the_page_shows()
+    {
+        await using var portal = await TestPortal.StartAsync([]);
+        var keys = portal.Host.Services.GetRequiredService<KeyService>();
+        var traces = portal.Host.Services.GetRequiredService<TraceLog>();
+
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.DeleteAsync("cart/7", clock: null, quorum: null));
+
+        var trace = Assert.Single(traces.Find(failure.TraceId!));
+        Assert.Equal(("delete", "cart/7", "portal", 503), (trace.Operation, trace.Request.Key, trace.Caller, trace.Request.HttpStatus));
+        Assert.StartsWith("No node is reachable", trace.Request.Error, StringComparison.Ordinal);
+        await Poll.UntilAsync(
+            () => ErrorLedger.ActivityOf(portal).PortalCounters.Failures == traces.Current.Count, () => portal.Output(30));
+    }
+
+    [Fact]
+    public async Task Error_that_a_node_returns_to_a_page_is_found_by_its_ID()
+    {
+        await using var node = await ScriptedNode.StartAsync(FailAsync);
+        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={node.Address}"]);
+        var keys = portal.Host.Services.GetRequiredService<KeyService>();
+        var traces = portal.Host.Services.GetRequiredService<TraceLog>();
+
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.DeleteAsync("cart", clock: null, quorum: null));
+
+        await Poll.UntilAsync(() => traces.Current.Count > 0, () => portal.Output(30));
+        Assert.Equal(507, Assert.Single(traces.Find(failure.TraceId!)).Request.HttpStatus);
     }
 
     private static async Task<string> SendFailingRequestAsync(TestPortal portal)
