@@ -7,6 +7,8 @@ namespace DaprDynamo.Portal.Live;
 public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILogger<SnapshotPublisher> logger)
     : BackgroundService, IChangeSource
 {
+    private const string ProcessingError = "The portal failed to evaluate the cluster's state. See the portal's log.";
+
     private static readonly TimeSpan MinPublishInterval = TimeSpan.FromMilliseconds(250);
 
     // The minimum interval between updates of statistics. They arrive many times per second, which is faster than users can read them.
@@ -31,7 +33,7 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Builds a snapshot now, and notifies the subscribers if it differs from the previous one.</summary>
-    internal void Publish() => Publish(includeStatistics: true);
+    internal void Publish() => Publish(previous => Build(previous, includeStatistics: true));
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -80,8 +82,9 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     {
         try
         {
-            Publish(includeStatistics);
-            _isFailing &= !includeStatistics;
+            // After a failure, only a complete snapshot shows that the cause has gone.
+            Publish(previous => Build(previous, includeStatistics || _isFailing));
+            _isFailing = false;
         }
 #pragma warning disable CA1031 // Logged and retried after the next change, because a node's unexpected report must not stop the portal.
         catch (Exception failure)
@@ -92,16 +95,17 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
             }
 
             _isFailing = true;
+            Publish(MarkAsStale);
         }
 #pragma warning restore CA1031
     }
 
-    private void Publish(bool includeStatistics)
+    private void Publish(Func<PortalSnapshot, PortalSnapshot> buildNext)
     {
         bool differsOnlyInTraces;
         lock (_lock)
         {
-            var next = Build(_current, includeStatistics);
+            var next = buildNext(_current);
             if (next == _current)
             {
                 return;
@@ -118,14 +122,27 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
         }
     }
 
+    /// <summary>
+    /// Keeps the last state that could be evaluated, but replaces its health and safety verdict with an error that every page shows.
+    /// </summary>
+    private PortalSnapshot MarkAsStale(PortalSnapshot previous)
+    {
+        var next = WithLatestLogs(previous);
+        if (previous.Cluster.Error == ProcessingError)
+        {
+            return next;
+        }
+
+        var cluster = previous.Cluster with { Error = ProcessingError, ErrorSince = previous.Cluster.ErrorSince ?? time.GetUtcNow() };
+        return next with { Cluster = cluster, Health = ClusterHealth.Evaluate(cluster, failuresLastMinute: 0) };
+    }
+
+    private PortalSnapshot WithLatestLogs(PortalSnapshot snapshot) =>
+        snapshot with { Events = stores.Events.Current, Traces = stores.Traces.Current, TraceSummary = stores.Traces.Summary };
+
     private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)
     {
-        var next = previous with
-        {
-            Events = stores.Events.Current,
-            Traces = stores.Traces.Current,
-            TraceSummary = stores.Traces.Summary,
-        };
+        var next = WithLatestLogs(previous);
         var cluster = stores.Cluster.Displayed;
         if (includeStatistics)
         {

@@ -101,6 +101,35 @@ public sealed class SnapshotPublisherTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Failure_to_derive_the_health_is_published_until_its_cause_has_gone()
+    {
+        await StartAsync();
+        var valid = _stores.Cluster.Current;
+        var validHealth = _publisher.Current.Health;
+
+        _stores.Cluster.Update(cluster => cluster with { Ring = cluster.Ring! with { PreferenceLists = null! } });
+        await AdvanceUntilAsync(snapshot => snapshot.Cluster.ErrorSince is not null);
+        Assert.Same(valid.Ring, _publisher.Current.Cluster.Ring);
+        Assert.Equal(SafetyLevel.Unknown, _publisher.Current.Health!.Safety.Level);
+        Assert.Contains("failed to evaluate", _publisher.Current.Health.Safety.Detail, StringComparison.Ordinal);
+
+        _stores.Traces.Add("node-1", [TestRequests.Put(1)]);
+        await AdvanceUntilAsync(snapshot => snapshot.Traces.Count == 1);
+        Assert.NotNull(_publisher.Current.Cluster.Error);
+
+        _stores.Cluster.Update(_ => valid);
+        await AdvanceUntilAsync(snapshot => snapshot.Cluster.Error is null && snapshot.Health == validHealth);
+    }
+
+    private Task AdvanceUntilAsync(Func<PortalSnapshot, bool> condition) => Poll.UntilAsync(
+        () =>
+        {
+            _time.Advance(PublishInterval);
+            return condition(_publisher.Current);
+        },
+        () => $"Published health: {_publisher.Current.Health}");
+
     private async Task StartAsync()
     {
         await _publisher.StartAsync(CancellationToken.None);
