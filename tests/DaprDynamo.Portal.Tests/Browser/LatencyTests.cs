@@ -117,7 +117,8 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
     [InlineData("/traces", "Key contains", "a b.c", "key=a%20b.c123")]
     [InlineData("/traces", "Min. ms", "0.050", "minMs=0.050123")]
     [InlineData("/cluster?tab=audit", "Filter", " a b.", "q=%20a%20b.123")]
-    public async Task Filter_field_loses_no_keystroke_on_a_slow_network_and_can_be_cleared(string page, string label, string text, string query)
+    public async Task Filter_field_loses_no_keystroke_on_a_slow_network_and_can_be_cleared(
+        string page, string label, string text, string query)
     {
         var tab = await OpenAsync(page);
         var field = tab.Field(label);
