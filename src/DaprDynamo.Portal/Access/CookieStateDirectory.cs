@@ -8,6 +8,8 @@ namespace DaprDynamo.Portal.Access;
 /// </summary>
 internal sealed class CookieStateDirectory
 {
+    private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>Creates the directory and checks that it is writable.</summary>
     public CookieStateDirectory(PortalOptions options, ILogger<CookieStateDirectory> logger)
     {
@@ -20,11 +22,11 @@ internal sealed class CookieStateDirectory
         var path = System.IO.Path.Combine(options.EffectiveDataDirectory, "keys");
         try
         {
-            Create(path);
-            File.Create(System.IO.Path.Combine(path, System.IO.Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
+            // Use another thread, so that a hanging disk cannot prevent the portal from starting.
+            Task.Run(() => CreateAndProbe(path)).WaitAsync(DiskTimeout).GetAwaiter().GetResult();
             Path = path;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
         {
             logger.LogWarning(
                 "Users will be signed out when the portal restarts, because {Folder} is not writable. "
@@ -36,6 +38,12 @@ internal sealed class CookieStateDirectory
 
     /// <summary>The directory's path; null if it is not writable or sign-in is disabled.</summary>
     internal string? Path { get; }
+
+    private static void CreateAndProbe(string path)
+    {
+        Create(path);
+        File.Create(System.IO.Path.Combine(path, System.IO.Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
+    }
 
     private static void Create(string path)
     {

@@ -1,11 +1,13 @@
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live;
 using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Portal.History;
 
 /// <summary>
 /// Runs one read or write at a time on the history database, and keeps it within its quotas. History is never worth stopping the portal
-/// for, so storage errors are not thrown: they are logged and appear in <see cref="Retention"/>. Thread-safe.
+/// for, so storage errors are not thrown: they are logged and appear in <see cref="Retention"/>. Only writes wait for a hanging disk.
+/// Thread-safe.
 /// </summary>
 internal sealed class HistoryDatabase : IDisposable
 {
@@ -17,17 +19,19 @@ internal sealed class HistoryDatabase : IDisposable
     private const string FailingProblem = "The latest history cannot be saved: the disk is full or failing. See the portal's log.";
 
     private static readonly TimeSpan TrimInterval = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RecoveryDelay = TimeSpan.FromSeconds(30);
 
-    private readonly SemaphoreSlim _gate = new(1, 1);
+    private readonly DatabaseGate _gate;
     private readonly TimeSpan _duration;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private HistoryFile? _file;
-    private EntryTable _table;
+
+    // The first operation sets the table, and the gate runs no other operation before it.
+    private EntryTable _table = null!;
     private (long Entries, long Bytes, DateTimeOffset At) _lastTrim;
-    private bool _isDisposed;
+    private volatile bool _isDisposed;
+    private volatile bool _isOnDisk;
     private volatile string? _openProblem;
     private volatile bool _isFailing;
     private long _lastFailureTimestamp;
@@ -36,25 +40,26 @@ internal sealed class HistoryDatabase : IDisposable
 
     internal HistoryDatabase(PortalOptions options, TimeProvider time, ILogger logger)
     {
-        _duration = TimeSpan.FromHours(options.HistoryHours == 0 ? PortalOptions.MaxHistoryHours : options.HistoryHours);
+        _duration = options.HistoryDuration;
         _time = time;
         _logger = logger;
-        if (options.HistoryHours == 0)
-        {
-            DeleteEarlierFile(options.EffectiveDataDirectory);
-        }
+        _gate = new DatabaseGate(time, logger);
+        _isOnDisk = options.HistoryHours != 0;
 
-        _table = options.HistoryHours == 0 ? HistoryFile.OpenInMemory() : OpenFileOrMemory(options.EffectiveDataDirectory);
-
-        // Trim now, so that pages never show what expired while the portal was stopped.
-        Write(static _ => { });
+        // If the disk hangs, the portal starts without history, and the database opens as soon as the disk responds.
+        _gate.RunUnlessStalledAsync(() => Open(options.EffectiveDataDirectory), usesDisk: true, CancellationToken.None)
+            .GetAwaiter().GetResult();
     }
 
-    internal HistoryRetention Retention => new(_duration, IsOnDisk: _file is not null)
+    internal HistoryRetention Retention => new(_duration, _isOnDisk)
     {
         Problem = _isFailing ? FailingProblem : _openProblem,
+        IsUnavailable = _gate.IsStalled,
         DroppedRecords = Interlocked.Read(ref _droppedRecords),
     };
+
+    /// <summary>Reports each change of <see cref="HistoryRetention.IsUnavailable"/>.</summary>
+    internal IChangeSource AvailabilityChanges => _gate;
 
     /// <summary>The time of the current cluster's oldest snapshot; null if there is none.</summary>
     internal DateTimeOffset? OldestSnapshotTime =>
@@ -62,25 +67,69 @@ internal sealed class HistoryDatabase : IDisposable
 
     public void Dispose()
     {
-        // If the disk hangs in an operation, leave the database open rather than block the shutdown. SQLite recovers at the next start.
-        var isIdle = _gate.Wait(CloseTimeout);
-        if (isIdle)
+        // If the disk hangs, leave the database open rather than block the shutdown. SQLite recovers at the next start.
+        _isDisposed = true;
+        _gate.RunUnlessStalledAsync(Close, _isOnDisk, CancellationToken.None).GetAwaiter().GetResult();
+
+        bool Close()
         {
-            _isDisposed = true;
             _table.Dispose();
             _file?.Dispose();
-            _gate.Release();
+            return true;
         }
     }
 
     /// <summary>Counts traces or events that should have been stored, but were not.</summary>
     internal void CountDropped(long records) => Interlocked.Add(ref _droppedRecords, records);
 
-    /// <summary>Runs a query. It blocks all other use of the database, so decode the entries afterwards.</summary>
-    /// <returns>The query's result; the type's default value if the database failed.</returns>
-    internal async Task<T?> ReadAsync<T>(Func<EntryTable, T> query, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs a query. It blocks all other use of the database, so decode the entries afterwards. It may run on another thread, and may
+    /// continue after this method has returned, so it must not use the caller's mutable state.
+    /// </summary>
+    /// <returns>The query's result; the type's default value if the database failed or the disk hangs.</returns>
+    internal Task<T?> ReadAsync<T>(Func<EntryTable, T> query, CancellationToken cancellationToken) =>
+        _gate.RunUnlessStalledAsync(() => Read(query), _isOnDisk, cancellationToken);
+
+    /// <summary>Makes changes in one transaction.</summary>
+    /// <param name="change">Makes the changes.</param>
+    /// <param name="onCommitted">Runs after the commit, before any query can see the changes.</param>
+    /// <returns>False if the database failed, and nothing was changed.</returns>
+    internal Task<bool> WriteAsync(Action<EntryTable> change, Action? onCommitted = null) =>
+        _gate.RunAsync(() => !_isDisposed && Write(change, onCommitted), _isOnDisk);
+
+    /// <summary>Moves the stored times by a jump of the portal's clock, before a trim could mistake the entries for expired.</summary>
+    /// <param name="jump">The size of the jump; negative if the clock was set back.</param>
+    /// <param name="shiftOtherTimes">Runs while no query does, even if the database fails.</param>
+    internal Task ShiftTimesAsync(TimeSpan jump, Action shiftOtherTimes) => _gate.RunAsync(
+        () =>
+        {
+            shiftOtherTimes();
+            var now = _time.GetUtcNow();
+            _lastTrim = (_table.InsertedEntries, _table.InsertedBytes, now);
+            return !_isDisposed && Write(table => table.ShiftTimes(jump, now));
+        },
+        _isOnDisk);
+
+    // SQLITE_ERROR counts too: the statements are fixed, so it means that the file does not have the schema that its version claims.
+    private static bool IsCorruption(SqliteException failure) =>
+        failure.SqliteErrorCode is SQLitePCL.raw.SQLITE_CORRUPT or SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_ERROR;
+
+    /// <returns>False if the database is open, but its first write has failed.</returns>
+    private bool Open(string directory)
     {
-        await _gate.WaitAsync(cancellationToken);
+        if (!_isOnDisk)
+        {
+            DeleteEarlierFile(directory);
+        }
+
+        _table = _isOnDisk ? OpenFileOrMemory(directory) : HistoryFile.OpenInMemory();
+
+        // Trim now, so that pages never show what expired while the portal was stopped.
+        return Write(static _ => { });
+    }
+
+    private T? Read<T>(Func<EntryTable, T> query)
+    {
         try
         {
             return _isDisposed ? default : query(_table);
@@ -90,54 +139,7 @@ internal sealed class HistoryDatabase : IDisposable
             HandleFailure(failure);
             return default;
         }
-        finally
-        {
-            _gate.Release();
-        }
     }
-
-    /// <summary>Makes changes in one transaction.</summary>
-    /// <param name="change">Makes the changes.</param>
-    /// <param name="onCommitted">Runs after the commit, before any query can see the changes.</param>
-    /// <returns>False if the database failed, and nothing was changed.</returns>
-    internal async Task<bool> WriteAsync(Action<EntryTable> change, Action? onCommitted = null)
-    {
-        await _gate.WaitAsync();
-        try
-        {
-            return !_isDisposed && Write(change, onCommitted);
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
-
-    /// <summary>Moves the stored times by a jump of the portal's clock, before a trim could mistake the entries for expired.</summary>
-    /// <param name="jump">The size of the jump; negative if the clock was set back.</param>
-    /// <param name="shiftOtherTimes">Runs while no query does, even if the database fails.</param>
-    internal async Task ShiftTimesAsync(TimeSpan jump, Action shiftOtherTimes)
-    {
-        await _gate.WaitAsync();
-        try
-        {
-            shiftOtherTimes();
-            var now = _time.GetUtcNow();
-            _lastTrim = (_table.InsertedEntries, _table.InsertedBytes, now);
-            if (!_isDisposed)
-            {
-                Write(table => table.ShiftTimes(jump, now));
-            }
-        }
-        finally
-        {
-            _gate.Release();
-        }
-    }
-
-    // SQLITE_ERROR counts too: the statements are fixed, so it means that the file does not have the schema that its version claims.
-    private static bool IsCorruption(SqliteException failure) =>
-        failure.SqliteErrorCode is SQLitePCL.raw.SQLITE_CORRUPT or SQLitePCL.raw.SQLITE_NOTADB or SQLitePCL.raw.SQLITE_ERROR;
 
     private bool Write(Action<EntryTable> change, Action? onCommitted = null)
     {
@@ -176,7 +178,7 @@ internal sealed class HistoryDatabase : IDisposable
         }
 
         _lastTrim = (_table.InsertedEntries, _table.InsertedBytes, now);
-        foreach (var quota in EntryQuota.ForAllKinds(_duration, isOnDisk: _file is not null))
+        foreach (var quota in EntryQuota.ForAllKinds(_duration, _isOnDisk))
         {
             _table.InTransaction(() => _table.Trim(quota, now));
         }
@@ -245,6 +247,7 @@ internal sealed class HistoryDatabase : IDisposable
 
         _file?.Dispose();
         _file = null;
+        _isOnDisk = false;
         return HistoryFile.OpenInMemory();
     }
 

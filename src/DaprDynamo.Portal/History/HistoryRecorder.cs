@@ -10,8 +10,17 @@ internal sealed class HistoryRecorder(
     : BackgroundService
 {
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FinalSaveTimeout = TimeSpan.FromSeconds(10);
 
     private bool _isFailing;
+
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        // Limit the wait for the final save, so that a hanging disk does not use up the host's time for shutting down.
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(FinalSaveTimeout);
+        await base.StopAsync(deadline.Token);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

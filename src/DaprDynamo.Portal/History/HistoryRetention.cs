@@ -19,11 +19,18 @@ public sealed record HistoryRetention(TimeSpan Duration, bool IsOnDisk)
     /// <summary>The number of slowest requests, and also of sampled requests, that are stored per <see cref="SamplingInterval"/>.</summary>
     public const int TracesPerInterval = 10;
 
+    /// <summary>Sentences for users that explain <see cref="IsUnavailable"/>.</summary>
+    public const string UnavailableSummary =
+        "History is unavailable, because the portal's disk is not responding. Pages show only the latest traces, events and charts.";
+
     /// <summary>The interval from which the slowest requests and a sample of the others are stored.</summary>
     public static readonly TimeSpan SamplingInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Why history is not on disk or cannot be written, as a sentence; null if it works as configured.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>Whether the disk hangs. Queries then return only the recent data that the portal has in memory.</summary>
+    public bool IsUnavailable { get; init; }
 
     /// <summary>The number of traces and events that could not be written since the portal started.</summary>
     public long DroppedRecords { get; init; }
@@ -33,6 +40,7 @@ public sealed record HistoryRetention(TimeSpan Duration, bool IsOnDisk)
         Invariant($"History is kept for {Duration.TotalHours:0} {(Duration.TotalHours > 1 ? "hours" : "hour")}")
         + (IsOnDisk ? "." : ", in memory only: a restart of the portal erases it.")
         + (Problem is null ? "" : $" {Problem}")
+        + (IsUnavailable ? $" {UnavailableSummary}" : "")
         + (DroppedRecords == 0 ? "" : Invariant($" Traces and events that could not be saved: {DroppedRecords:N0}."));
 
     /// <summary>Sentences for users that say which traces are kept.</summary>

@@ -42,6 +42,9 @@ public sealed class PortalHistory : IDisposable
     /// <summary>What is kept, for how long and where.</summary>
     public HistoryRetention Retention => Database.Retention;
 
+    /// <summary>Reports each change of <see cref="HistoryRetention.IsUnavailable"/>.</summary>
+    public IChangeSource AvailabilityChanges => Database.AvailabilityChanges;
+
     internal HistoryDatabase Database { get; }
 
     /// <summary>

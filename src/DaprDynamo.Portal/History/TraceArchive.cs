@@ -135,20 +135,23 @@ internal sealed class TraceArchive : IDisposable
         while (true)
         {
             // Decode while holding the database, so that any number of searching pages together use one core at most, and take turns.
+            var (before, belowId) = position;
             var page = await _database.ReadAsync(
                 table =>
                 {
-                    var entries = table.Read(kind, range.From, position.At, PageSize, position.Id);
-                    matches.AddRange(Decode(entries).Where(filter).Take(limit - matches.Count));
-                    return entries;
+                    var entries = table.Read(kind, range.From, before, PageSize, belowId);
+                    return new DecodedPage(entries, [.. Decode(entries)]);
                 },
                 cancellationToken);
-            if (page is not { Count: PageSize } || matches.Count == limit)
+
+            // Apply the filter in the caller's context, because it may use the state of a page.
+            matches.AddRange(page?.Traces.Where(filter).Take(limit - matches.Count) ?? []);
+            if (page is not { Entries: { Count: PageSize } read } || matches.Count == limit)
             {
                 return matches;
             }
 
-            position = (page[^1].At, page[^1].Id);
+            position = (read[^1].At, read[^1].Id);
 
             // Let the calling page handle input, which may cancel this search.
             await Task.Yield();
@@ -169,4 +172,6 @@ internal sealed class TraceArchive : IDisposable
             }
         }
     }
+
+    private sealed record DecodedPage(List<StoredEntry> Entries, List<RequestTrace> Traces);
 }

@@ -6,7 +6,7 @@ namespace DaprDynamo.Portal.Live;
 
 /// <summary>
 /// Persists the members' addresses in <c>nodes.json</c>, so that a restarted portal can find the cluster when all configured seeds are
-/// down. A missing or unreadable file is treated as empty.
+/// down. A missing or unreadable file is treated as empty. A hanging disk delays the caller for a limited time.
 /// </summary>
 internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFile> logger)
 {
@@ -14,23 +14,47 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
     // valid node ID and its value is not an address.
     private const string ClusterIdPropertyName = "$clusterId";
 
+    private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(2);
+
     private readonly string _file = Path.Combine(options.EffectiveDataDirectory, "nodes.json");
     private IReadOnlyList<NodeAddress>? _nodes;
+    private Task<IReadOnlyList<NodeAddress>>? _loading;
+    private Task _saving = Task.CompletedTask;
 
     /// <summary>Returns the last saved members.</summary>
-    internal async Task<IReadOnlyList<NodeAddress>> ReadAsync(CancellationToken cancellationToken) =>
-        _nodes ??= await LoadAsync(cancellationToken);
+    internal async Task<IReadOnlyList<NodeAddress>> ReadAsync(CancellationToken cancellationToken)
+    {
+        if (_loading is null)
+        {
+            _loading = Task.Run(() => LoadAsync(cancellationToken), cancellationToken);
+            await WaitForDiskAsync(_loading, cancellationToken);
+        }
+
+        return _nodes ?? (_loading.IsCompleted ? await _loading : []);
+    }
 
     /// <summary>Saves the members if they have changed. Their order does not matter.</summary>
     internal async Task WriteAsync(IEnumerable<NodeAddress> nodes, CancellationToken cancellationToken)
     {
         List<NodeAddress> next = [.. nodes.OrderBy(node => node.Name, StringComparer.Ordinal)];
-        if (!options.RememberNodes || next.SequenceEqual(await ReadAsync(cancellationToken)))
+        var saved = await ReadAsync(cancellationToken);
+
+        // Skip the write while the previous one hangs. The caller offers the members again after each poll.
+        if (!options.RememberNodes || !_saving.IsCompleted || next.SequenceEqual(saved))
         {
             return;
         }
 
         _nodes = next;
+        _saving = Task.Run(() => SaveAsync(next, cancellationToken), cancellationToken);
+        await WaitForDiskAsync(_saving, cancellationToken);
+    }
+
+    private static async Task WaitForDiskAsync(Task operation, CancellationToken cancellationToken) =>
+        await operation.WaitAsync(DiskTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async Task SaveAsync(List<NodeAddress> next, CancellationToken cancellationToken)
+    {
         try
         {
             Directory.CreateDirectory(options.EffectiveDataDirectory);

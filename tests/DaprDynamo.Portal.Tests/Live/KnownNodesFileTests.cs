@@ -21,6 +21,16 @@ public sealed class KnownNodesFileTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    public async Task Hanging_read_does_not_block_the_caller()
+    {
+        using var disk = new HangingLogger<KnownNodesFile>();
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "nodes.json"), "corrupt");
+        var file = new KnownNodesFile(new PortalOptions { DataDirectory = _folder.Path }, disk);
+
+        Assert.Empty(await Task.Run(() => file.ReadAsync(CancellationToken.None)).WaitAsync(TestTimeout.Current));
+    }
+
+    [Fact]
     public async Task Restarted_portal_uses_saved_members_when_its_configured_node_is_down()
     {
         await using var cluster = await TestCluster.StartAsync(3);

@@ -112,6 +112,12 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
         var traces = idPart.Length == TraceIdLength
             ? await history.FindTracesAsync(Convert.ToHexStringLower(Convert.FromHexString(idPart)), cancellationToken)
             : snapshots.Current.Traces.Where(trace => trace.TraceId?.StartsWith(idPart, StringComparison.OrdinalIgnoreCase) == true);
+        if (idPart.Length == TraceIdLength && !traces.Any() && history.Retention.IsUnavailable)
+        {
+            // An empty result would wrongly suggest that no such trace exists.
+            return [new SearchResult(idPart, "history is unavailable", Icons.Material.Outlined.Timeline, $"traces/{idPart}")];
+        }
+
         return traces.Select(trace => trace.TraceId!).Distinct(StringComparer.Ordinal).TakeLast(MaxTraces)
             .Select(id => new SearchResult(id, "trace", Icons.Material.Outlined.Timeline, $"traces/{id}"));
     }
