@@ -37,7 +37,10 @@ internal sealed class ReadinessMonitor(
         IsReady: NotReadyReason is null,
         IsCatchingUp: catchUp.WaitReason is not null,
         ledger.IsRefillingAfterDataLoss,
-        hints.HadHintsAtLastCount(senderId));
+        hints.HadHintsAtLastCount(senderId))
+    {
+        SuspectIds = [.. node.Members.Current.MemberIds.Where(detector.IsSuspect)],
+    };
 
     /// <summary>
     /// Returns a message for the operator if this node reaches too few members for any read or write quorum; otherwise null.

@@ -6,11 +6,14 @@ using DaprDynamo.Core.Membership;
 namespace DaprDynamo.Cluster.Health;
 
 /// <summary>Whether a peer can be relied on, with the reason if it cannot.</summary>
-internal readonly record struct PeerSafety(Safety Safety, string? Reason = null);
+/// <param name="Safety">The verdict.</param>
+/// <param name="Reason">Why the verdict is not <see cref="Safety.Safe"/>; null if it is.</param>
+/// <param name="SuspectIds">The members that do not respond to the peer; null if the peer has not reported them.</param>
+internal readonly record struct PeerSafety(Safety Safety, string? Reason = null, IReadOnlyList<string>? SuspectIds = null);
 
 /// <summary>
 /// The rules of the ok-to-stop check. They do no I/O. A partition is safe if enough peers are known to be reliable, unsafe if there are too
-/// few even when the uncertain ones are counted, and unknown otherwise.
+/// few even when the uncertain ones are counted, and unknown otherwise. A peer counts towards a quorum only if it can itself reach one.
 /// </summary>
 /// <param name="view">The cluster.</param>
 /// <param name="selfId">The node that is to stop.</param>
@@ -23,21 +26,8 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     /// Judges whether a peer can be relied on, from its response to a heartbeat that was sent for the ok-to-stop check. The response is
     /// null if the peer did not answer.
     /// </summary>
-    internal static PeerSafety EvaluatePeer(ClusterView view, string nodeId, Pong? response) => response switch
-    {
-        null => new(Safety.Unsafe, $"{nodeId} is not responding."),
-        { Health: null } => new(
-            Safety.Unknown, $"{nodeId} runs a release older than 0.3.0, so it cannot report whether its data is complete."),
-        { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
-        { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
-        { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it from the other replicas."),
-        { Status.IncompletePartitionCount: > 0 } => new(
-            Safety.Unsafe, $"{nodeId} has incomplete copies of some partitions. See /admin/members."),
-        { Health.IsReady: false } => new(Safety.Unsafe, $"{nodeId} is not ready."),
-        _ when response.Status.ViewDigest != view.MembershipDigest =>
-            new(Safety.Unknown, $"The member list of {nodeId} differs from this node's list."),
-        _ => new(Safety.Safe),
-    };
+    internal static PeerSafety EvaluatePeer(ClusterView view, string nodeId, Pong? response) =>
+        EvaluateHealth(view, nodeId, response) with { SuspectIds = response?.Health?.SuspectIds };
 
     /// <summary>
     /// Decides from this node's membership state alone whether the node can safely be stopped. Returns null if that state is not enough to
@@ -86,6 +76,22 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     internal StopVerdict EvaluateDiskLoss(IReadOnlyDictionary<string, long> hints, Func<string, int, PeerSafety> compare) =>
         CombineRisks(Partitions.SelectMany(partition => RisksOfDiskLoss(partition, compare)).Concat(hints.SelectMany(RisksOfLosingHints)));
 
+    private static PeerSafety EvaluateHealth(ClusterView view, string nodeId, Pong? response) => response switch
+    {
+        null => new(Safety.Unsafe, $"{nodeId} is not responding."),
+        { Health: null } => new(
+            Safety.Unknown, $"{nodeId} runs a release older than 0.3.0, so it cannot report whether its data is complete."),
+        { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
+        { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
+        { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it from the other replicas."),
+        { Status.IncompletePartitionCount: > 0 } => new(
+            Safety.Unsafe, $"{nodeId} has incomplete copies of some partitions. See /admin/members."),
+        { Health.IsReady: false } => new(Safety.Unsafe, $"{nodeId} is not ready."),
+        _ when response.Status.ViewDigest != view.MembershipDigest =>
+            new(Safety.Unknown, $"The member list of {nodeId} differs from this node's list."),
+        _ => new(Safety.Safe),
+    };
+
     private IEnumerable<Risk> RisksOfStoppingNode(int partition, bool isSloppy)
     {
         var list = view.ReadPlacement.PreferenceListOf(partition);
@@ -94,14 +100,41 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         var forQuorum = (isSloppy ? list.AllMemberIds : replicas).Remove(selfId);
         if (replicas.Contains(selfId))
         {
-            return RisksOfTooFewPeers(partition, (replicas.Length / 2) + 1, replicas.Remove(selfId), SafetyOfPeer)
-                .Concat(RisksOfTooFewPeers(partition, quorum, forQuorum, SafetyOfPeer));
+            return RisksOfLosingQuorum(partition, (replicas.Length / 2) + 1, replicas.Remove(selfId))
+                .Concat(RisksOfLosingQuorum(partition, quorum, forQuorum));
         }
 
         // This node is not a replica of the partition. Stopping it is a risk only if a sloppy quorum needs it as a fallback, that is, if
         // the other usable members fall short of the quorum by exactly one.
         var isLastFallback = isSloppy && forQuorum.Count(nodeId => SafetyOfPeer(nodeId).Safety != Safety.Unsafe) == quorum - 1;
-        return isLastFallback ? RisksOfTooFewPeers(partition, quorum, forQuorum, SafetyOfPeer) : [];
+        return isLastFallback ? RisksOfLosingQuorum(partition, quorum, forQuorum) : [];
+    }
+
+    private IEnumerable<Risk> RisksOfLosingQuorum(int partition, int needed, ImmutableArray<string> candidates) =>
+        RisksOfTooFewPeers(partition, needed, candidates, nodeId => EvaluateAsCoordinator(nodeId, needed, candidates));
+
+    /// <summary>
+    /// Judges whether a peer could gather a quorum among the candidates. Two healthy replicas that cannot reach each other have a majority
+    /// only as long as the node that is to stop keeps running.
+    /// </summary>
+    private PeerSafety EvaluateAsCoordinator(string nodeId, int needed, ImmutableArray<string> candidates)
+    {
+        var peer = SafetyOfPeer(nodeId);
+        if (peer is not { Safety: Safety.Safe, SuspectIds: { Count: > 0 } suspectIds })
+        {
+            return peer;
+        }
+
+        // Ignore the candidates that have a fault of their own, so that the verdict names that fault and not every link to them.
+        var usableIds = candidates.Where(id => SafetyOfPeer(id).Safety != Safety.Unsafe).ToList();
+        var cutOffIds = usableIds.FindAll(suspectIds.Contains);
+        var reachableIds = usableIds.Except(cutOffIds, StringComparer.Ordinal).ToList();
+        if (cutOffIds.Count == 0 || reachableIds.Count(id => SafetyOfPeer(id).Safety == Safety.Safe) >= needed)
+        {
+            return peer;
+        }
+
+        return new(reachableIds.Count >= needed ? Safety.Unknown : Safety.Unsafe, $"{nodeId} cannot reach {string.Join(", ", cutOffIds)}.");
     }
 
     private IEnumerable<Risk> RisksOfDiskLoss(int partition, Func<string, int, PeerSafety> compare)

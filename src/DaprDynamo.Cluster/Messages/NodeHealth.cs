@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>A node's own assessment of its health, reported in every heartbeat response.</summary>
@@ -8,6 +10,9 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="HasHintsForSender">Whether it stores hints for the node that sent the heartbeat.</param>
 public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp, bool IsRefilling, bool HasHintsForSender)
 {
+    /// <summary>The members that do not respond to the node. They let a third node find a broken link between two others.</summary>
+    public ImmutableArray<string> SuspectIds { get; init; } = [];
+
     /// <summary>Whether the disk is stalled or failing, so that other replicas should coordinate the node's keys.</summary>
     public bool IsDiskFaulty => Disk is DiskState.Stalled or DiskState.Failing;
 }

@@ -130,7 +130,10 @@ public abstract record PeerResponse
         f.Flag(2, m?.IsReady),
         f.Flag(3, m?.IsCatchingUp),
         f.Flag(4, m?.IsRefilling),
-        f.Flag(5, m?.HasHintsForSender));
+        f.Flag(5, m?.HasHintsForSender))
+    {
+        SuspectIds = f.List(6, m?.SuspectIds, CoreTypeCodecs.Text),
+    };
 
     private static PartitionLeaves PartitionLeavesFields(ref FieldCodec f, PartitionLeaves m) =>
         new PartitionLeaves(f.Number(1, m.Partition), f.Hashes(2, m.Leaves)) is { Leaves.Length: HashTree.LeafCount } tree

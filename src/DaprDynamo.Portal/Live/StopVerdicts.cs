@@ -3,8 +3,8 @@ using DaprDynamo.Contracts.Admin;
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
-/// Decides for each node whether the portal may call it safe to stop. A node's own "safe" is not enough: the node sees only its own links,
-/// so it misses a broken link between two other replicas, and its verdict can be older than a failure that another node has reported.
+/// Decides for each node whether the portal may call it safe to stop. A node's own "safe" is not enough, because it can be older than a
+/// failure that another node has reported. A node before release 0.3.0 also knows nothing of a broken link between two other replicas.
 /// </summary>
 internal static class StopVerdicts
 {

@@ -50,7 +50,7 @@ public sealed class DataSafetyTests
         DataSafety.Of(Confirmed.WithVerdicts("node-2")));
 
     [Fact]
-    public void Node_that_misses_a_broken_link_between_its_peers_must_not_stop()
+    public void Node_whose_verdict_predates_a_broken_link_between_its_peers_must_not_stop()
     {
         var cluster = TestSnapshots.Of(8).WithVerdicts();
         cluster = Change(cluster, "node-2", _ => cluster.WithVerdicts("node-3").Safety["node-2"]);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.Processes;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.TestKit.InProcess;
 
@@ -11,11 +12,16 @@ public sealed class TestCluster : IAsyncDisposable
     private const int Tries = 5;
 
     private readonly IReadOnlyDictionary<string, string?> _settings;
+    private readonly Action<IServiceCollection>? _configure;
     private readonly SortedDictionary<string, TestNode> _nodes = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, IReadOnlyDictionary<string, string?>> _settingsOfNodes = new(StringComparer.Ordinal);
     private readonly TempFolder _folder = new();
 
-    private TestCluster(IReadOnlyDictionary<string, string?> settings) => _settings = settings;
+    private TestCluster(IReadOnlyDictionary<string, string?> settings, Action<IServiceCollection>? configure)
+    {
+        _settings = settings;
+        _configure = configure;
+    }
 
     /// <summary>The running nodes by ID.</summary>
     public IReadOnlyDictionary<string, TestNode> Nodes => _nodes;
@@ -29,11 +35,13 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts node-1 to node-<paramref name="nodes"/>, and waits until they have formed a cluster.</summary>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="settings">Settings for every node, which override the defaults of <see cref="TestNode"/>.</param>
-    public static async Task<TestCluster> StartAsync(int nodes, IReadOnlyDictionary<string, string?>? settings = null)
+    /// <param name="configure">Adds or replaces services of every node.</param>
+    public static async Task<TestCluster> StartAsync(
+        int nodes, IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null)
     {
         for (var tries = 1; ; tries++)
         {
-            var cluster = new TestCluster(settings ?? new Dictionary<string, string?>());
+            var cluster = new TestCluster(settings ?? new Dictionary<string, string?>(), configure);
             try
             {
                 await cluster.StartTogetherAsync(nodes);
@@ -156,7 +164,7 @@ public sealed class TestCluster : IAsyncDisposable
         {
             var settings = SettingsOf(number, AddressOf(number), seeds);
             _settingsOfNodes[IdOf(number)] = settings;
-            _nodes[IdOf(number)] = TestNode.Build(settings);
+            _nodes[IdOf(number)] = TestNode.Build(settings, _configure);
         }
 
         await Task.WhenAll(_nodes.Values.Select(node => node.StartAsync()));
@@ -165,7 +173,7 @@ public sealed class TestCluster : IAsyncDisposable
 
     private async Task<TestNode> StartAsync(string nodeId, IReadOnlyDictionary<string, string?> settings)
     {
-        var node = await TestNode.StartAsync(settings);
+        var node = await TestNode.StartAsync(settings, _configure);
         _nodes[nodeId] = node;
         _settingsOfNodes[nodeId] = settings;
         return node;

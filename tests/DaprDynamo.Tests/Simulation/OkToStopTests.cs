@@ -53,6 +53,25 @@ public class OkToStopTests
         });
     }
 
+    [Theory]
+    [InlineData(3, Safety.Unsafe)]
+    [InlineData(5, Safety.Safe)]
+    public void Broken_link_between_two_peers_is_a_risk_only_if_their_majority_needs_it(int replicas, Safety stop)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5, quorum: new QuorumSettings(replicas, 2, 2));
+        var (asked, one, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1].NodeId, scenario.PreferenceList[2].NodeId);
+        var view = scenario.Cluster.View;
+        var shared = view.PartitionsSharedBy(asked.NodeId, one).Intersect(view.PartitionsSharedBy(asked.NodeId, other));
+        scenario.Cluster.Network.Conditions.Cut(
+            new HashSet<string>(StringComparer.Ordinal) { one }, new HashSet<string>(StringComparer.Ordinal) { other });
+        scenario.RunUntil(() => scenario.PreferenceList[1].Engine!.Admin.IsSuspect(other), "the broken link is noticed");
+
+        var verdict = Check(scenario, asked).Stop;
+
+        Assert.Equal(stop, verdict.Safety);
+        Assert.Equal(stop == Safety.Safe ? [] : shared.ToList(), verdict.PartitionsAtRisk);
+    }
+
     [Fact]
     public void Disk_is_not_safe_to_lose_while_a_peer_is_recopying_its_lost_data()
     {

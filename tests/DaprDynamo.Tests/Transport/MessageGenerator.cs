@@ -122,7 +122,7 @@ internal sealed class MessageGenerator(ulong seed)
         new ChangesRead(Number(), Small(), Value()) { WasLogTruncated = Flag(), HasMore = Flag(), UptimeMs = Small() },
         new Pong(Echo(), new MemberStatus(Number(), Number(), Number(), Number(), TransferProgress.None))
         {
-            Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()),
+            Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()) { SuspectIds = ListOf(NodeId) },
         },
     ];
 
