@@ -26,7 +26,10 @@ internal sealed class SafetyPoller(LiveCluster cluster, DaprDynamoAdminClient ap
         var conditions = SafetyConditions.Of(snapshot);
         foreach (var node in snapshot.ReachableNodes.Where(node => IsDue(node.Name, conditions)))
         {
-            _latestChecks[node.Name] = new(conditions, time.GetTimestamp(), CheckAsync(node, conditions, cancellationToken));
+            var session = NodeSession.Of(snapshot.Nodes[node.Name]);
+            var earlier = _latestChecks.GetValueOrDefault(node.Name) is { } latest && latest.Session == session ? latest.Completion : null;
+            var completion = CheckAsync(node, conditions, earlier, cancellationToken);
+            _latestChecks[node.Name] = new(conditions, session, time.GetTimestamp(), completion);
         }
 
         foreach (var (nodeId, check) in _latestChecks)
@@ -60,19 +63,25 @@ internal sealed class SafetyPoller(LiveCluster cluster, DaprDynamoAdminClient ap
     private static NodeSafety CreateUnknown(string conditions, string reason) =>
         new(conditions, new SafetyResponse { Verdict = SafetyVerdict.Unknown, PartitionsAtRisk = [], Reasons = [reason] });
 
-    private Task WaitForChecksAsync() => Task.WhenAll(_latestChecks.Values.Select(check => check.Completion));
+    private async Task WaitForChecksAsync() => await Task.WhenAll(_latestChecks.Values.Select(check => check.Completion));
 
     private bool IsDue(string nodeId, string conditions) => _latestChecks.GetValueOrDefault(nodeId) is not { } latest
         || (latest.Completion.IsCompleted && (latest.Conditions != conditions || time.GetElapsedTime(latest.StartedAt) >= CheckInterval));
 
-    private async Task CheckAsync(NodeAddress node, string conditions, CancellationToken cancellationToken)
+    /// <summary>Updates a node's verdict. The node is not asked if it has responded with 404 in its current session.</summary>
+    private async Task<NodeSafety> CheckAsync(
+        NodeAddress node, string conditions, Task<NodeSafety>? earlierInSession, CancellationToken cancellationToken)
     {
-        var result = await ReadVerdictAsync(node, conditions, cancellationToken);
+        var earlier = earlierInSession is null ? null : await earlierInSession;
+        var result = earlier is { IsUnsupported: true }
+            ? earlier with { Conditions = conditions }
+            : await ReadVerdictAsync(node, conditions, cancellationToken);
 
         // Keep the snapshot if the result is unchanged, so that an idle cluster renders nothing.
         cluster.Update(snapshot => snapshot.Safety.GetValueOrDefault(node.Name)?.HasSameContentAs(result) == true
             ? snapshot
             : snapshot with { Safety = snapshot.Safety.SetItem(node.Name, result) });
+        return result;
     }
 
     /// <summary>Asks a node for its verdict. Every failure yields an unknown verdict, so that an earlier "safe" never remains.</summary>
@@ -103,5 +112,5 @@ internal sealed class SafetyPoller(LiveCluster cluster, DaprDynamoAdminClient ap
 #pragma warning restore CA1031
     }
 
-    private sealed record Check(string Conditions, long StartedAt, Task Completion);
+    private sealed record Check(string Conditions, NodeSession Session, long StartedAt, Task<NodeSafety> Completion);
 }

@@ -80,6 +80,28 @@ public sealed class SafetyPollerTests : IDisposable
     }
 
     [Fact]
+    public async Task Old_node_is_asked_again_only_after_a_restart_or_an_upgrade()
+    {
+        _nodes.Respond = _ => Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
+        await PollAsync();
+        _cluster.Update(cluster => cluster.With("node-2", member => member with { IsReady = true }));
+        _time.Advance(SafetyPoller.CheckInterval);
+        await PollAsync();
+        Assert.Equal(3, _nodes.Requests.Count);
+        Assert.Equal(3, _cluster.Current.GetCurrentSafety().Values.Count(result => result.IsUnsupported));
+
+        _nodes.Respond = RespondSafe;
+        _cluster.Update(cluster => cluster
+            .With("node-1", node => node with { FeedSince = node.FeedSince.AddHours(1) })
+            .With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = "0.3.0" } }));
+        _time.Advance(SafetyPoller.CheckInterval);
+        await PollAsync();
+        Assert.Equal(
+            [SafetyVerdict.Safe, SafetyVerdict.Safe, SafetyVerdict.Unknown],
+            _cluster.Current.Safety.Values.Select(result => result.Stop.Verdict));
+    }
+
+    [Fact]
     public async Task Verdict_of_a_former_member_is_discarded()
     {
         await PollAsync();
