@@ -124,6 +124,9 @@ public sealed class AdminService
     /// <summary>Returns the round-trip times of the heartbeats to which a member responded in the last minute, shortest first.</summary>
     public IReadOnlyList<TimeSpan> ReadRoundTrips(string nodeId) => _roundTrips.ReadSorted(nodeId);
 
+    /// <summary>Returns the shortest round trip of a heartbeat to a member in about the last day; null if it has never responded.</summary>
+    public TimeSpan? ReadShortestRoundTrip(string nodeId) => _roundTrips.ReadShortest(nodeId);
+
     /// <summary>Returns how long a member has been suspected; null if it is not.</summary>
     public TimeSpan? GetSuspicionDuration(string nodeId) => _detector.GetSuspicionDuration(nodeId);
 

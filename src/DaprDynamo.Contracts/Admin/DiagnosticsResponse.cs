@@ -48,6 +48,12 @@ public sealed record ProcessDiagnostics
     /// <summary>The working set, in bytes. The limit is that of the control group, or else the machine's memory.</summary>
     public required ResourceUsage MemoryBytes { get; init; }
 
+    /// <summary>
+    /// The managed heap after the latest garbage collection, in bytes; null if it is not reported. The runtime's limit for the heap is
+    /// usually lower than that of <see cref="MemoryBytes"/>, and allocations fail when it is reached.
+    /// </summary>
+    public ResourceUsage? HeapBytes { get; init; }
+
     /// <summary>The number of open files and sockets.</summary>
     public required ResourceUsage FileDescriptors { get; init; }
 
@@ -88,7 +94,14 @@ public sealed record DiskDiagnostics(ResourceUsage SpaceBytes, LatencySummary? F
 /// <param name="NodeId">The other member's ID.</param>
 /// <param name="RoundTrip">The round-trip time of heartbeats; null if the member responded to none recently.</param>
 /// <param name="IsSuspect">Whether the member currently does not respond to the node.</param>
-public sealed record PeerDiagnostics(string NodeId, LatencySummary? RoundTrip, bool IsSuspect);
+public sealed record PeerDiagnostics(string NodeId, LatencySummary? RoundTrip, bool IsSuspect)
+{
+    /// <summary>
+    /// The round trip that the distance to the member's zone explains, in milliseconds: the shortest one to any member of that zone in
+    /// about the last day. It is null if the member is in the node's own zone, or if no member of its zone has responded yet.
+    /// </summary>
+    public double? ZoneRoundTripMs { get; init; }
+}
 
 /// <summary>The distribution of a latency in the last minute. Frequent operations are sampled.</summary>
 /// <param name="SampleCount">The number of samples; at least 1.</param>
@@ -105,6 +118,6 @@ public sealed record SidecarDiagnostics(string? OutageReason);
 /// </summary>
 /// <param name="At">When the message was last logged.</param>
 /// <param name="IsError">Whether its level is above that of a warning.</param>
-/// <param name="Message">The latest text, without secrets and truncated to 500 characters.</param>
+/// <param name="Message">The latest text with its exception, without secrets and truncated to 500 characters.</param>
 /// <param name="Count">How often it was logged.</param>
 public sealed record LoggedWarning(DateTimeOffset At, bool IsError, string Message, long Count);

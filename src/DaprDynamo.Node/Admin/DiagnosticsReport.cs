@@ -30,7 +30,7 @@ internal sealed class DiagnosticsReport(
         NodeId = options.NodeId,
         Process = process.Read(),
         Disk = running.Store is SqliteRecordStore store ? ReadDisk(store) : null,
-        Peers = [.. running.Membership.Current.MemberIds.Where(id => id != options.NodeId).Order(StringComparer.Ordinal).Select(ReadPeer)],
+        Peers = ReadPeers(),
         Sidecar = options.Transport == TransportKind.Dapr
             ? new SidecarDiagnostics(RedactIfPresent(services.GetRequiredService<SidecarReadiness>().OutageReason))
             : null,
@@ -58,8 +58,19 @@ internal sealed class DiagnosticsReport(
             RedactIfPresent(running.Node.Admin.DiskProblem));
     }
 
-    private PeerDiagnostics ReadPeer(string nodeId) =>
-        new(nodeId, Summarize(running.Node.Admin.ReadRoundTrips(nodeId)), running.Node.Admin.IsSuspect(nodeId));
+    private List<PeerDiagnostics> ReadPeers()
+    {
+        var view = running.Membership.Current;
+        var admin = running.Node.Admin;
+        var peers = view.MemberIds.Where(id => id != options.NodeId).Order(StringComparer.Ordinal).Select(id => view.Members[id]).ToList();
+        var roundTripsByOtherZone = peers.Where(peer => peer.Zone != options.Zone)
+            .ToLookup(peer => peer.Zone, peer => admin.ReadShortestRoundTrip(peer.NodeId), StringComparer.Ordinal);
+        return peers.ConvertAll(peer =>
+            new PeerDiagnostics(peer.NodeId, Summarize(admin.ReadRoundTrips(peer.NodeId)), admin.IsSuspect(peer.NodeId))
+            {
+                ZoneRoundTripMs = roundTripsByOtherZone[peer.Zone].Min()?.TotalMilliseconds,
+            });
+    }
 
     private string? RedactIfPresent(string? message) => message is null ? null : _redactor.Redact(message);
 }

@@ -9,15 +9,20 @@ namespace DaprDynamo.Node.Diagnostics;
 /// <param name="rootFolder">The root of the file system. Tests pass another folder.</param>
 internal sealed class ControlGroup(string rootFolder = "/")
 {
+    private static readonly string[] MemoryLimitFiles = ["memory.max", "memory.high", "memory.limit_in_bytes"];
+
     /// <summary>Returns the CPU quota and its usage counters; null if there is no quota, or if the system does not report it.</summary>
     internal CpuQuota? ReadCpuQuota() => FoldersOf("cpu").Select(ReadCpuQuota).MinBy(quota => quota?.Cores ?? double.MaxValue);
 
-    /// <summary>Returns the lowest memory limit in bytes, or else the machine's memory; null if unknown.</summary>
+    /// <summary>
+    /// Returns the lowest memory limit in bytes, or else the machine's memory; null if unknown. <c>memory.high</c> counts as a limit,
+    /// because the kernel throttles a process that exceeds it.
+    /// </summary>
     internal double? ReadMemoryLimitBytes()
     {
         var machineBytes = ReadCounter(ReadLines(rootFolder, "proc/meminfo"), "MemTotal:") * 1024;
         return FoldersOf("memory")
-            .Select(folder => ReadNumber(folder, "memory.max") ?? ReadNumber(folder, "memory.limit_in_bytes"))
+            .SelectMany(folder => MemoryLimitFiles.Select(file => ReadNumber(folder, file)))
             .Append(machineBytes)
             .Min();
     }

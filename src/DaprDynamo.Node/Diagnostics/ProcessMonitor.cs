@@ -43,6 +43,7 @@ internal sealed class ProcessMonitor : BackgroundService
                 Math.Min(latest.Quota?.Cores ?? double.MaxValue, Environment.ProcessorCount)),
             CpuThrottledShare = ThrottledShareBetween(oldest.Quota, latest.Quota),
             MemoryBytes = new(Environment.WorkingSet, _controlGroup.ReadMemoryLimitBytes() ?? ProcessLimits.MemorySizeBytes),
+            HeapBytes = new(ReadHeapSizeBytes(), ProcessLimits.MemorySizeBytes),
             FileDescriptors = new(CountFileDescriptors(), ProcessLimits.MaxOpenFiles),
             GcPauses = _pauses.GcPauses,
             ProcessPauses = _pauses.ProcessPauses,
@@ -59,6 +60,11 @@ internal sealed class ProcessMonitor : BackgroundService
         var throttledPeriods = later?.ThrottledPeriodCount - earlier?.ThrottledPeriodCount;
         return periods == 0 ? 0 : throttledPeriods / periods;
     }
+
+    /// <summary>Returns the size of the objects that survived the latest collection. Newer garbage says nothing about a shortage.</summary>
+    private static long ReadHeapSizeBytes() => GC.GetGCMemoryInfo() is { Index: > 0 } collection
+        ? collection.HeapSizeBytes - collection.FragmentedBytes
+        : GC.GetTotalMemory(forceFullCollection: false);
 
     private static int? CountFileDescriptors()
     {

@@ -32,7 +32,8 @@ public sealed class RecentWarnings : ILogEventSink
             return;
         }
 
-        var identity = logEvent.Properties.ContainsKey(KeyHashProperty) ? logEvent.MessageTemplate.Text : IdentityOf(logEvent);
+        var text = logEvent.Properties.ContainsKey(KeyHashProperty) ? logEvent.MessageTemplate.Text : IdentityOf(logEvent);
+        var identity = text + logEvent.Exception?.GetType().Name;
         lock (_lock)
         {
             var earlierCount = _entries.Find(entry => entry.Identity == identity)?.Count ?? 0;
@@ -46,6 +47,7 @@ public sealed class RecentWarnings : ILogEventSink
     }
 
     /// <summary>Returns the retained warnings, newest first, each with its latest text and its number of occurrences.</summary>
+    /// <remarks>The text ends with the type and message of the event's exception and of its root cause. It may contain secrets.</remarks>
     public IReadOnlyList<(DateTimeOffset At, bool IsError, string Message, long Count)> Read()
     {
         Entry[] entries;
@@ -73,8 +75,13 @@ public sealed class RecentWarnings : ILogEventSink
     {
         using var text = new StringWriter();
         Formatter.Format(logEvent, text);
-        return text.ToString();
+        Exception?[] exceptions = [logEvent.Exception, logEvent.Exception?.GetBaseException()];
+        return exceptions.OfType<Exception>().Distinct().Aggregate(text.ToString(), AppendException);
     }
+
+    private static string AppendException(string text, Exception exception) => text.Contains(exception.Message, StringComparison.Ordinal)
+        ? $"{text} ({exception.GetType().Name})"
+        : $"{text} ({exception.GetType().Name}: {exception.Message})";
 
     private sealed record Entry(string Identity, LogEvent Latest, long Count);
 }

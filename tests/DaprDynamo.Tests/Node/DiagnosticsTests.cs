@@ -1,12 +1,14 @@
 using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
 using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
@@ -35,11 +37,44 @@ public sealed class DiagnosticsTests
 
         Assert.InRange(report.Process.NodeCount, 2, int.MaxValue);
         Assert.All(
-            [report.Process.CpuCores, report.Process.MemoryBytes, report.Disk!.SpaceBytes],
+            [report.Process.CpuCores, report.Process.MemoryBytes, report.Process.HeapBytes, report.Disk!.SpaceBytes],
             usage => Assert.True(usage is { Used: > 0, Limit: > 0 }, $"{usage}"));
         Assert.Equal(OperatingSystem.IsLinux(), report.Process.FileDescriptors is { Used: > 0, Limit: > 0 });
         Assert.Null(report.Sidecar);
         Assert.Equal(("Sqlite", "256"), (report.Settings["Dynamo:Storage"], report.Settings["Dynamo:Partitions"]));
+    }
+
+    [Fact]
+    public async Task Node_reports_the_shortest_round_trip_only_to_another_zone()
+    {
+        await using var cluster = await TestCluster.StartAsync(2);
+        await cluster.AddAsync(3, new Dictionary<string, string?> { ["Dynamo:Zone"] = "far" });
+        IReadOnlyList<PeerDiagnostics> peers = [];
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                peers = (await cluster[1].Http.GetFromJsonAsync<DiagnosticsResponse>("/admin/diagnostics"))!.Peers;
+                return peers is [{ RoundTrip: not null, ZoneRoundTripMs: null }, { NodeId: "node-3", ZoneRoundTripMs: > 0 }];
+            },
+            () => string.Join(' ', peers));
+    }
+
+    [Fact]
+    public void Shortest_round_trip_outlasts_a_slow_period_but_not_a_day()
+    {
+        var time = new FakeTimeProvider();
+        var table = new RoundTripTable(time);
+        table.Record("peer", TimeSpan.FromMilliseconds(40));
+        table.Record("peer", TimeSpan.FromMilliseconds(30));
+
+        time.Advance(TimeSpan.FromHours(23));
+        table.Record("peer", TimeSpan.FromMilliseconds(90));
+        Assert.Equal(TimeSpan.FromMilliseconds(30), table.ReadShortest("peer"));
+
+        time.Advance(TimeSpan.FromHours(2));
+        table.Record("peer", TimeSpan.FromMilliseconds(90));
+        Assert.Equal(TimeSpan.FromMilliseconds(90), table.ReadShortest("peer"));
     }
 
     [Fact]
@@ -84,6 +119,40 @@ public sealed class DiagnosticsTests
         var warnings = (await node.Http.GetFromJsonAsync<DiagnosticsResponse>("/admin/diagnostics"))!.Warnings;
         Assert.Contains(warnings, warning => warning.Message == "Slow disk");
         Assert.Contains(warnings, warning => warning is { Message: "Key hash-49 failed at node-49", Count: 50 });
+    }
+
+    [Fact]
+    public async Task Warning_names_its_exception_and_root_cause_without_secrets()
+    {
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "s3cr3t-api" });
+        var logger = node.Host.Services.GetRequiredService<ILogger<DiagnosticsTests>>();
+
+        logger.LogError(new IOException("No space left."), "Task failed");
+        logger.LogError(new InvalidOperationException("Bad s3cr3t-api.", new FormatException("Bad 'Bearer other'.")), "Task failed");
+        logger.LogError(new IOException("Broken."), "Writes fail: {Reason}", "Broken.");
+
+        var warnings = (await node.Http.GetFromJsonAsync<DiagnosticsResponse>("/admin/diagnostics"))!.Warnings;
+        Assert.Equal(
+            [
+                "Writes fail: Broken. (IOException)",
+                "Task failed (InvalidOperationException: Bad (hidden).) (FormatException: Bad 'Bearer (hidden)'.)",
+                "Task failed (IOException: No space left.)",
+            ],
+            warnings.Where(warning => warning.IsError).Select(warning => warning.Message));
+    }
+
+    [Theory]
+    [InlineData("SORT_KEY", "1", "node-1 sent 1")]
+    [InlineData("USE_TOKEN", "true", "node-1 sent true")]
+    [InlineData("OTHER_KEY", "s3cr3t-key", "node-1 sent (hidden)")]
+    [InlineData("Dynamo:ClusterToken", "abc", "node-1 sent (hidden)")]
+    [InlineData("DAPR_API_TOKEN", "abc", "node-1 sent (hidden)")]
+    [InlineData("CONSUL_HTTP_AUTH", "ann:abc", "node-1 sent (hidden)")]
+    public void Short_value_is_a_secret_only_in_a_setting_that_the_node_reads(string name, string value, string expected)
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(name, value)]).Build();
+
+        Assert.Equal(expected, new SecretRedactor(configuration).Redact($"node-1 sent {value}"));
     }
 
     [Fact]
@@ -152,6 +221,15 @@ public sealed class DiagnosticsTests
         ("sys/fs/cgroup/pod/memory.max", "2000"),
         ("sys/fs/cgroup/pod/app/cpu.max", "max 100000"),
         ("sys/fs/cgroup/pod/app/memory.max", "1000"));
+
+    [Fact]
+    public void Memory_limit_at_which_the_kernel_throttles_the_group_applies() => AssertLimits(
+        quota: null,
+        800,
+        ("proc/self/cgroup", "0::/app"),
+        ("sys/fs/cgroup/memory.high", "max"),
+        ("sys/fs/cgroup/app/memory.high", "800"),
+        ("sys/fs/cgroup/app/memory.max", "1000"));
 
     [Fact]
     public void Throttling_is_read_from_the_container_if_its_pod_has_the_same_quota() => AssertLimits(
