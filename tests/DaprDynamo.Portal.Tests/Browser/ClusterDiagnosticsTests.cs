@@ -13,6 +13,9 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
 {
     private const string None = "none found";
 
+    // The length of each injected pause. It is the fault itself, and not a wait for something to happen.
+    private static readonly TimeSpan InjectedPause = TimeSpan.FromMilliseconds(800);
+
     [Fact]
     public async Task Latency_matrix_leads_to_a_nodes_resources_and_settings()
     {
@@ -97,7 +100,7 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
     {
         node.Freeze();
         var write = WriteAsync(cluster);
-        await Task.Delay(TimeSpan.FromMilliseconds(800));
+        await Task.Delay(InjectedPause);
         node.Thaw();
         await write;
         await node.MembersAsync();

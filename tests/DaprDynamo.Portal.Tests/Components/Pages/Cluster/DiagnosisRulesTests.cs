@@ -45,6 +45,31 @@ public sealed class DiagnosisRulesTests
             DiagnosisRules.Diagnose(reports)["node-2"][0].Evidence);
     }
 
+    [Theory]
+    [InlineData(30, "")]
+    [InlineData(280, "")]
+    [InlineData(600, "node-3 SlowLink")]
+    public void Steady_latency_between_zones_is_no_fault_if_distance_can_explain_it(double roundTripMs, string causes) =>
+        AssertCauses(causes, Healthy(3).WithFarZone(roundTripMs, "node-3"));
+
+    [Theory]
+    [InlineData("node-4", 45.0, "")]
+    [InlineData("node-4", 70.0, "node-1 SlowLink, node-4 SlowLink")]
+    [InlineData("node-4", null, "node-1 SlowLink, node-4 SlowLink")]
+    [InlineData("node-2", 30.0, "node-1 SlowLink, node-2 SlowLink")]
+    public void Slow_link_is_still_named_in_a_cluster_of_two_regions(string peerId, double? roundTripMs, string causes) =>
+        AssertCauses(causes, Healthy(6).WithFarZone(30, "node-4", "node-5", "node-6").WithLinks("node-1", roundTripMs, peerId));
+
+    [Fact]
+    public void Nearly_full_heap_is_named_although_the_container_has_free_memory()
+    {
+        var reports = Healthy(1).WithProcess("node-1", process => process with { MemoryBytes = new(600, 1000), HeapBytes = new(460, 500) });
+
+        Assert.Equal(
+            new Finding(Cause.MemoryLimit, "In use on the managed heap: 460 B of 500 B."),
+            Assert.Single(DiagnosisRules.Diagnose(reports)["node-1"]));
+    }
+
     [Fact]
     public void Stalled_process_is_not_mistaken_for_a_slow_disk_or_link()
     {

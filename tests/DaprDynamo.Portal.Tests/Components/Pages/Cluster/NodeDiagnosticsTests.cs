@@ -1,4 +1,5 @@
 using System.Net;
+using System.Reflection;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
@@ -128,6 +129,41 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal(renderCounts.Item2, list.RenderCount);
     }
 
+    [Fact]
+    public async Task Idle_cluster_on_a_loaded_machine_pauses_its_figures_but_shows_a_new_cause()
+    {
+        await PollAsync(Healthy(3));
+        var (page, panel) = (RenderNode("node-1"), Render<ClusterDiagnosticsPanel>());
+        var selected = SelectStates(page, panel);
+
+        await PollAsync(Healthy(3).WithLinks("node-1", 15).WithFsync("node-1", new(100, 9, 60))
+            .WithProcess("node-1", process => process with { CpuCores = new(0.4, 2), ProcessPauses = new(900, 300) }));
+
+        Assert.Equal(selected, SelectStates(page, panel));
+        Assert.All([page.Markup, panel.Markup], markup => Assert.Contains("paused as of", markup, StringComparison.Ordinal));
+        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 150, 150)));
+        page.WaitForAssertion(() => Assert.Equal("Slow disk", page.Find(".diagnosis h3").TextContent), TestTimeout.Current);
+        panel.WaitForAssertion(() => Assert.Equal("Slow disk", panel.Find(".cause").TextContent.Trim()), TestTimeout.Current);
+    }
+
+    [Fact]
+    public async Task Pages_of_a_busy_cluster_render_only_for_the_figures_that_they_show()
+    {
+        Activity.Add("node-1", TestStats.Of(100), DateTimeOffset.UtcNow.AddSeconds(-5));
+        Activity.Add("node-1", TestStats.Of(105, gets: (1, 50)), DateTimeOffset.UtcNow);
+        await PollAsync(Healthy(3));
+        var (page, panel) = (RenderNode("node-1"), Render<ClusterDiagnosticsPanel>());
+        var selected = SelectStates(page, panel);
+
+        await PollAsync(Healthy(3).WithProcess("node-2", process => process with { CpuCores = new(1.2, 2) }));
+
+        Assert.Equal(selected, SelectStates(page, panel));
+        Assert.Empty(page.FindAll(".paused-figures"));
+        await PollAsync(Healthy(3).WithLinks("node-2", 9, "node-3").WithProcess("node-1", it => it with { CpuCores = new(1.2, 2) }));
+        page.WaitForAssertion(() => Assert.Contains("1.2 cores", page.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        panel.WaitForAssertion(() => Assert.Contains("node-3: 9 ms", panel.Markup, StringComparison.Ordinal), TestTimeout.Current);
+    }
+
     [Theory]
     [InlineData(8 * 1024, true)]
     [InlineData(2 * 1024 * 1024, false)]
@@ -187,6 +223,16 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
 
         Assert.Contains("node-2 (no response), node-3 (400 ms)", page.Find(".diagnosis").TextContent, StringComparison.Ordinal);
         Assert.Equal(nameof(Tone.Unknown), page.Find(".diagnosis .state-mark").GetAttribute("data-tone"));
+        Assert.Equal("Slow or lost link to an older node", Render<ClusterDiagnosticsPanel>().Find(".cause").TextContent.Trim());
+    }
+
+    [Fact]
+    public async Task Steady_latency_to_an_old_node_in_another_zone_is_no_fault()
+    {
+        await PollAsync(Healthy(3).WithFarZone(30, "node-3").WithFailure("node-3", ReportFailure.Unsupported));
+
+        Assert.Equal(nameof(Tone.Good), RenderNode("node-1").Find(".diagnosis .state-mark").GetAttribute("data-tone"));
+        Assert.Equal("none found", Render<ClusterDiagnosticsPanel>().Find(".cause").TextContent.Trim());
     }
 
     [Fact]
@@ -218,6 +264,16 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
                 ? FakeNodes.Json(node)
                 : new HttpResponseMessage(HttpStatusCode.NotFound));
         return Poller.PollAsync(CancellationToken.None);
+    }
+
+    /// <summary>
+    /// Returns the states whose change makes the pages render. A render count would not prove that nothing renders, because a live update
+    /// can be delayed.
+    /// </summary>
+    private (object? Page, object? Panel) SelectStates(IRenderedComponent<NodePage> page, IRenderedComponent<ClusterDiagnosticsPanel> panel)
+    {
+        var selectState = typeof(SnapshotComponent).GetMethod("SelectState", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        return (selectState.Invoke(page.Instance, [Publisher.Current]), selectState.Invoke(panel.Instance, [Publisher.Current]));
     }
 
     private IRenderedComponent<NodePage> RenderNode(string nodeId) =>

@@ -37,7 +37,21 @@ internal static class TestDiagnostics
         bool IsAffected(params string[] ends) => ends.Contains(nodeId) && ends.Contains(onlyPeerId ?? nodeId);
 
         PeerDiagnostics Change(PeerDiagnostics peer) =>
-            new(peer.NodeId, roundTripMs is { } ms ? new(50, ms, ms) : null, roundTripMs is null);
+            peer with { RoundTrip = roundTripMs is { } ms ? new(50, ms, ms) : null, IsSuspect = roundTripMs is null };
+    }
+
+    /// <summary>Moves some nodes to a second zone, to which the round trip is steady.</summary>
+    internal static List<NodeReport> WithFarZone(this List<NodeReport> reports, double roundTripMs, params string[] farIds)
+    {
+        return reports.Aggregate(reports, (all, report) => all.With(report.NodeId, ChangePeers));
+
+        DiagnosticsResponse ChangePeers(DiagnosticsResponse node) => node with
+        {
+            Peers = [.. node.Peers.Select(peer => farIds.Contains(node.NodeId) == farIds.Contains(peer.NodeId) ? peer : MoveAway(peer))],
+        };
+
+        PeerDiagnostics MoveAway(PeerDiagnostics peer) =>
+            peer with { RoundTrip = new(50, roundTripMs, roundTripMs), ZoneRoundTripMs = roundTripMs - 1 };
     }
 
     private static DiagnosticsResponse Healthy(string nodeId, IEnumerable<string> peerIds) => new()

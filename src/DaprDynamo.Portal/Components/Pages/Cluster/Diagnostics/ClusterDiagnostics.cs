@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
@@ -11,6 +12,7 @@ public sealed class ClusterDiagnostics
     {
         Reports = reports;
         _findings = DiagnosisRules.Diagnose(reports);
+        Content = new DisplayedContent(this);
     }
 
     /// <summary>The snapshot before the first poll.</summary>
@@ -19,21 +21,56 @@ public sealed class ClusterDiagnostics
     /// <summary>The report of each node that has been polled, in natural ID order.</summary>
     public IReadOnlyList<NodeReport> Reports { get; }
 
+    /// <summary>What each page displays of this snapshot.</summary>
+    internal DisplayedContent Content { get; }
+
     /// <summary>Returns a node's report; null if the node has not been polled.</summary>
     public NodeReport? ReportOf(string nodeId) => Reports.FirstOrDefault(report => report.NodeId == nodeId);
 
     /// <summary>Returns a node's findings, the most likely cause first.</summary>
     public IReadOnlyList<Finding> FindingsOf(string nodeId) => _findings.GetValueOrDefault(nodeId, []);
 
+    /// <summary>
+    /// Returns a node's slow or lost links that the rules cannot judge, because the peer is unreachable or runs an older release.
+    /// </summary>
+    internal List<PeerDiagnostics> ListUnexplainedLinks(string nodeId) =>
+    [
+        .. (ReportOf(nodeId)?.Diagnostics?.Peers ?? [])
+            .Where(link => LinkRules.IsNoticeablySlow(link) && ReportOf(link.NodeId)?.Diagnostics is null),
+    ];
+
+    /// <summary>Returns whether a node has a slow or lost link to a node that responds to the portal, but runs an older release.</summary>
+    internal bool HasBadLinkToOldNode(string nodeId) =>
+        ListUnexplainedLinks(nodeId).Exists(link => ReportOf(link.NodeId)?.Failure == ReportFailure.Unsupported);
+
     /// <summary>Returns the snapshot after a poll of all nodes; this instance if nothing has changed materially.</summary>
-    internal ClusterDiagnostics With(IEnumerable<NodeReport> latest)
+    /// <param name="arrived">The reports that have arrived.</param>
+    /// <param name="lateIds">The nodes whose reports are still awaited. They keep their previous reports.</param>
+    internal ClusterDiagnostics With(IEnumerable<NodeReport> arrived, IReadOnlyCollection<string> lateIds)
     {
+        var latest = arrived.Select(report => KeepLinksTo(lateIds, report)).Concat(lateIds.Select(ReportOf).OfType<NodeReport>());
         var exact = new ClusterDiagnostics([.. latest.OrderBy(report => report.NodeId, NodePalette.NaturalOrder)]);
         var reports = exact.Reports.Select(Smooth).ToList();
         var smoothed = reports.SequenceEqual(Reports) ? this : new ClusterDiagnostics(reports);
 
         // A figure can cross a rule's threshold with a change that is too small to display. The causes must follow the exact figures.
         return smoothed.ListCauses().SequenceEqual(exact.ListCauses()) ? smoothed : exact;
+    }
+
+    /// <summary>
+    /// Restores a report's previous links to the late nodes. A node that has just been paused would otherwise be diagnosed with a slow
+    /// link, because its peers already miss it while its own previous report shows no pause.
+    /// </summary>
+    private NodeReport KeepLinksTo(IReadOnlyCollection<string> lateIds, NodeReport report)
+    {
+        if (lateIds.Count == 0 || report.Diagnostics is not { } node)
+        {
+            return report;
+        }
+
+        var previous = ReportOf(report.NodeId);
+        var links = node.Peers.Select(link => lateIds.Contains(link.NodeId) ? previous?.LinkTo(link.NodeId) ?? link : link);
+        return report with { Diagnostics = node with { Peers = [.. links] } };
     }
 
     private IEnumerable<(string NodeId, Cause Cause)> ListCauses() =>

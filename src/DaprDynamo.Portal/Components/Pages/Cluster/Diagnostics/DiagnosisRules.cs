@@ -50,7 +50,8 @@ public static class DiagnosisRules
             node.Disk?.Fault is { } fault ? new Finding(Cause.DiskFault, fault) : null,
             FindStall(node.Process) ?? FindSlowDisk(node, running.Where(peer => peer.NodeId != report.NodeId)),
             links.FindSlowLinks(report.NodeId),
-            FindExhaustion(Cause.MemoryLimit, node.Process.MemoryBytes, DisplayFormat.Size),
+            FindExhaustion(Cause.MemoryLimit, node.Process.MemoryBytes, DisplayFormat.Size)
+                ?? FindExhaustion(Cause.MemoryLimit, node.Process.HeapBytes, DisplayFormat.Size, "In use on the managed heap"),
             FindExhaustion(Cause.FileDescriptorLimit, node.Process.FileDescriptors, DisplayFormat.Rounded),
             FindExhaustion(Cause.DiskSpaceLimit, node.Disk?.SpaceBytes, DisplayFormat.Size),
         ];
@@ -132,8 +133,8 @@ public static class DiagnosisRules
         return isSlow ? new Finding(Cause.SlowDisk, $"An fsync takes {DiagnosticsFormat.Latency(own)}. {comparison}") : null;
     }
 
-    private static Finding? FindExhaustion(Cause cause, ResourceUsage? usage, Func<double, string> format) =>
+    private static Finding? FindExhaustion(Cause cause, ResourceUsage? usage, Func<double, string> format, string label = "In use") =>
         usage is { Limit: > 0 } && usage.Used >= NearLimitShare * usage.Limit
-            ? new Finding(cause, $"In use: {DiagnosticsFormat.Usage(usage, format)}.")
+            ? new Finding(cause, $"{label}: {DiagnosticsFormat.Usage(usage, format)}.")
             : null;
 }

@@ -16,6 +16,13 @@ internal static class DiagnosticsFormat
 
     internal static string Latency(LatencySummary latency) => $"{Milliseconds(latency.P50Ms)} (p90: {Milliseconds(latency.P90Ms)})";
 
+    internal static string MedianFsync(DiskDiagnostics? disk) => disk switch
+    {
+        null => "no disk",
+        { Fsync: { } fsync } => Milliseconds(fsync.P50Ms),
+        _ => "no writes",
+    };
+
     internal static string Usage(ResourceUsage usage, Func<double, string> format) => usage switch
     {
         { Used: { } used, Limit: { } limit } => $"{format(used)} of {format(limit)}",

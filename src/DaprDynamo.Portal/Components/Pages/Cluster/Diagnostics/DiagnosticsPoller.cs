@@ -1,21 +1,26 @@
-using System.Collections.Concurrent;
 using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
-/// <summary>Reads the diagnostics of all nodes every few seconds, and notifies the open pages of material changes.</summary>
+/// <summary>
+/// Reads the diagnostics of all nodes every few seconds, and notifies the open pages of material changes. The nodes are read in rounds,
+/// because the rules compare reports of the same age. A round waits only briefly for a late node, whose request continues on its own.
+/// </summary>
 public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient api, TimeProvider time, ILogger<DiagnosticsPoller> logger)
     : BackgroundService, IChangeSource
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    /// <summary>The time between two rounds. A node that has not responded by the end of a round counts as timed out.</summary>
+    internal static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a late node can delay the reports of the other nodes.</summary>
+    internal static readonly TimeSpan MaxDelayByLateNode = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan IntervalWithoutNodes = TimeSpan.FromSeconds(1);
 
     private readonly ChangeNotifier _subscribers = new();
-
-    // The nodes that have no diagnostics. Each is polled again only after a restart or an upgrade, because it logs every 404.
-    private readonly ConcurrentDictionary<string, (DateTimeOffset FeedSince, string? Version)> _oldNodes = new(StringComparer.Ordinal);
+    private Dictionary<string, Read> _latestReads = new(StringComparer.Ordinal);
     private volatile ClusterDiagnostics _current = ClusterDiagnostics.Empty;
 
     /// <summary>The latest diagnostics.</summary>
@@ -24,15 +29,21 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
-    /// <summary>Polls all nodes once. Calls must not overlap.</summary>
+    /// <summary>Runs one round, which takes <see cref="PollInterval"/> at most. Calls must not overlap.</summary>
     internal async Task PollAsync(CancellationToken cancellationToken)
     {
-        var next = await ReadAllAsync(cancellationToken);
-        if (!ReferenceEquals(next, _current))
+        try
         {
-            _current = next;
-            _subscribers.Notify();
+            await RunRoundAsync(cancellationToken);
         }
+#pragma warning disable CA1031 // Logged and retried, so that an unexpected response cannot stop the portal.
+        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+        {
+            // Discard the reports, so that pages do not show old figures as new.
+            logger.LogError(failure, "Failed to process the nodes' diagnostics; retrying");
+            Publish(ClusterDiagnostics.Empty);
+        }
+#pragma warning restore CA1031
     }
 
     /// <inheritdoc/>
@@ -40,49 +51,83 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     {
         while (true)
         {
-            var hasNodes = !cluster.Current.Nodes.IsEmpty;
+            var nextRound = Task.Delay(cluster.Current.Nodes.IsEmpty ? IntervalWithoutNodes : PollInterval, time, stoppingToken);
             await PollAsync(stoppingToken);
-            await Task.Delay(hasNodes ? PollInterval : IntervalWithoutNodes, time, stoppingToken);
+            await nextRound;
         }
     }
 
-    /// <summary>Returns the next snapshot. It is empty after an unexpected failure, so that pages do not show old figures as new.</summary>
-    private async Task<ClusterDiagnostics> ReadAllAsync(CancellationToken cancellationToken)
+    private async Task RunRoundAsync(CancellationToken cancellationToken)
     {
-        try
+        var earlyDeadline = Task.Delay(MaxDelayByLateNode, time, cancellationToken);
+        var roundDeadline = Task.Delay(PollInterval, time, cancellationToken);
+        _latestReads = cluster.Current.Nodes.ToDictionary(
+            node => node.Key, node => StartOrContinueRead(node.Value, cancellationToken), StringComparer.Ordinal);
+        var allReads = Task.WhenAll(_latestReads.Values.Select(read => read.Report));
+
+        await Task.WhenAny(allReads, earlyDeadline);
+        var (reports, lateIds) = await CollectAsync(cancellationToken);
+        Publish(_current.With(reports, lateIds));
+        if (lateIds.Count > 0)
         {
-            return _current.With(await Task.WhenAll(cluster.Current.Nodes.Values.Select(node => ReadAsync(node, cancellationToken))));
+            await Task.WhenAny(allReads, roundDeadline);
+            (reports, lateIds) = await CollectAsync(cancellationToken);
+            Publish(_current.With(reports.Concat(lateIds.Select(CreateTimeoutReport)), lateIds: []));
         }
-#pragma warning disable CA1031 // Logged and retried, so that an unexpected response cannot stop the portal.
-        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
-        {
-            logger.LogError(failure, "Failed to process the nodes' diagnostics; retrying");
-            return ClusterDiagnostics.Empty;
-        }
-#pragma warning restore CA1031
     }
 
-    private async Task<NodeReport> ReadAsync(NodeSnapshot node, CancellationToken cancellationToken)
+    private Read StartOrContinueRead(NodeSnapshot node, CancellationToken cancellationToken)
     {
-        var nodeId = node.Address.Name;
-        var session = (node.FeedSince, node.Stats?.Version);
-        if (_oldNodes.TryGetValue(nodeId, out var oldSession) && oldSession == session)
+        var latest = _latestReads.GetValueOrDefault(node.Address.Name);
+        if (latest is { Report.IsCompleted: false })
         {
-            return new NodeReport(nodeId, Diagnostics: null, ReportFailure.Unsupported);
+            return latest;
         }
 
+        var session = NodeSession.Of(node);
+        var isStillOldRelease = latest?.Session == session
+            && latest.Report is { IsCompletedSuccessfully: true, Result.Failure: ReportFailure.Unsupported };
+        return isStillOldRelease ? latest! : new Read(session, ReadAsync(node.Address, cancellationToken));
+    }
+
+    /// <summary>Returns the reports that have arrived, and the IDs of the nodes whose requests are still in flight.</summary>
+    private async Task<(NodeReport[] Reports, List<string> LateIds)> CollectAsync(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var readsByCompletion = _latestReads.ToLookup(read => read.Value.Report.IsCompleted);
+        var reports = await Task.WhenAll(readsByCompletion[true].Select(read => read.Value.Report));
+        return (reports, [.. readsByCompletion[false].Select(read => read.Key)]);
+    }
+
+    // Reuses an earlier timeout, so that the message does not alternate with that of the request's own timeout.
+    private NodeReport CreateTimeoutReport(string nodeId) => _current.ReportOf(nodeId) is { Failure: ReportFailure.TimedOut } earlier
+        ? earlier
+        : new NodeReport(nodeId, Diagnostics: null, ReportFailure.TimedOut, $"{nodeId} has not responded to the portal in time.");
+
+    private void Publish(ClusterDiagnostics next)
+    {
+        if (!ReferenceEquals(next, _current))
+        {
+            _current = next;
+            _subscribers.Notify();
+        }
+    }
+
+    private async Task<NodeReport> ReadAsync(NodeAddress node, CancellationToken cancellationToken)
+    {
         try
         {
-            return new NodeReport(nodeId, await api.ReadDiagnosticsAsync(node.Address, cancellationToken));
+            return new NodeReport(node.Name, await api.ReadDiagnosticsAsync(node, cancellationToken));
         }
         catch (DaprDynamoException failure) when (failure.Status == HttpStatusCode.NotFound)
         {
-            _oldNodes[nodeId] = session;
-            return new NodeReport(nodeId, Diagnostics: null, ReportFailure.Unsupported);
+            return new NodeReport(node.Name, Diagnostics: null, ReportFailure.Unsupported);
         }
         catch (DaprDynamoException failure)
         {
-            return new NodeReport(nodeId, Diagnostics: null, ReportFailures.Classify(failure), failure.Message);
+            return new NodeReport(node.Name, Diagnostics: null, ReportFailures.Classify(failure), failure.Message);
         }
     }
+
+    private sealed record Read(NodeSession Session, Task<NodeReport> Report);
 }

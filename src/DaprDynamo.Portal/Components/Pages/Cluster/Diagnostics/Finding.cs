@@ -28,7 +28,7 @@ public sealed record Finding(Cause Cause, string Evidence)
         Cause.DownBehindSidecar => ("Only the sidecar responds", "Check that the node is running, and listens on the sidecar's app port."),
         Cause.NotFoundByDapr => ("Not found by Dapr",
             "Check that the node, its sidecar and any Consul agent are running. If the agent lost its data, restart the sidecar."),
-        Cause.MemoryLimit => ("Memory nearly exhausted", "Raise the node's memory limit."),
+        Cause.MemoryLimit => ("Memory nearly exhausted", "Raise the node's memory limit. The managed heap gets a share of it."),
         Cause.FileDescriptorLimit => ("File descriptors nearly exhausted", "Raise the limit of open files, or reduce client connections."),
         _ => ("Disk nearly full", "Free space, enlarge the volume, or add nodes."),
     };

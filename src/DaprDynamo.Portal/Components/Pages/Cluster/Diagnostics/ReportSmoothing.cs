@@ -50,6 +50,9 @@ internal static class ReportSmoothing
             ? latest.CpuThrottledShare
             : shown.CpuThrottledShare,
         MemoryBytes = Smooth(shown.MemoryBytes, latest.MemoryBytes, SizeToleranceBytes),
+        HeapBytes = shown.HeapBytes is null || latest.HeapBytes is null
+            ? latest.HeapBytes
+            : Smooth(shown.HeapBytes, latest.HeapBytes, SizeToleranceBytes),
         FileDescriptors = Smooth(shown.FileDescriptors, latest.FileDescriptors, DescriptorTolerance),
         GcPauses = Smooth(shown.GcPauses, latest.GcPauses, GcToleranceMs),
         ProcessPauses = Smooth(shown.ProcessPauses, latest.ProcessPauses, PauseToleranceMs),
@@ -64,8 +67,13 @@ internal static class ReportSmoothing
         };
 
     // Ignores the 90th percentile of the round trips, which no page displays.
-    private static PeerDiagnostics Smooth(PeerDiagnostics? shown, PeerDiagnostics latest) =>
-        latest with { RoundTrip = Smooth(shown?.RoundTrip, latest.RoundTrip, p90ToleranceMs: double.PositiveInfinity) };
+    private static PeerDiagnostics Smooth(PeerDiagnostics? shown, PeerDiagnostics latest) => latest with
+    {
+        RoundTrip = Smooth(shown?.RoundTrip, latest.RoundTrip, p90ToleranceMs: double.PositiveInfinity),
+        ZoneRoundTripMs = Differs(shown?.ZoneRoundTripMs, latest.ZoneRoundTripMs, P50ToleranceMs)
+            ? latest.ZoneRoundTripMs
+            : shown?.ZoneRoundTripMs,
+    };
 
     private static ResourceUsage Smooth(ResourceUsage shown, ResourceUsage latest, double tolerance)
     {
