@@ -152,7 +152,12 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
             ? [new(Safety.Unsafe, partition, $"{selfId} stores the only copy of its partitions.", NeedsMoreNodes: true)]
             : RisksOfTooFewPeers(partition, needed, replicas.Remove(selfId), Holds);
 
-        PeerSafety Holds(string nodeId) => SafetyOfPeer(nodeId).Safety == Safety.Safe ? compare(nodeId, partition) : SafetyOfPeer(nodeId);
+        // Replacing a disk also stops the node, so a peer that needs this node for its majority does not count.
+        PeerSafety Holds(string nodeId)
+        {
+            var peer = EvaluateAsCoordinator(nodeId, (replicas.Length / 2) + 1, replicas.Remove(selfId));
+            return peer.Safety == Safety.Safe ? compare(nodeId, partition) : peer;
+        }
     }
 
     /// <summary>

@@ -66,10 +66,10 @@ public class OkToStopTests
             new HashSet<string>(StringComparer.Ordinal) { one }, new HashSet<string>(StringComparer.Ordinal) { other });
         scenario.RunUntil(() => scenario.PreferenceList[1].Engine!.Admin.IsSuspect(other), "the broken link is noticed");
 
-        var verdict = Check(scenario, asked).Stop;
+        var report = Check(scenario, asked);
 
-        Assert.Equal(stop, verdict.Safety);
-        Assert.Equal(stop == Safety.Safe ? [] : shared.ToList(), verdict.PartitionsAtRisk);
+        Assert.Equal((stop, stop), (report.Stop.Safety, report.LoseDisk.Safety));
+        Assert.Equal(stop == Safety.Safe ? [] : shared.ToList(), report.Stop.PartitionsAtRisk);
     }
 
     [Fact]
