@@ -29,6 +29,9 @@ public sealed record KeyApiOption(string Name)
     /// <summary>The endpoints that accept this option as a JSON property.</summary>
     public KeyEndpoint EndpointsAcceptingInJson { get; init; }
 
+    /// <summary>The endpoints that tolerate this option as a query parameter, but ignore it.</summary>
+    public KeyEndpoint EndpointsIgnoringInQuery { get; init; }
+
     /// <summary>The endpoints that tolerate this option as an HTTP header, but ignore it.</summary>
     public KeyEndpoint EndpointsIgnoringInHeader { get; init; }
 
@@ -43,6 +46,9 @@ public sealed record KeyApiOption(string Name)
 
     /// <summary>Whether the option is a Boolean, so that <c>false</c> is the same as omitting it.</summary>
     public bool IsFlag { get; init; }
+
+    /// <summary>If the name belongs to responses only, the name of the option that a request uses instead; otherwise null.</summary>
+    public string? RequestOptionName { get; init; }
 
     /// <summary>Returns the endpoints on which the option takes effect if it is sent in the given part of the request.</summary>
     public KeyEndpoint EndpointsIn(OptionLocation location) => location switch
@@ -62,7 +68,7 @@ public sealed record KeyApiOption(string Name)
         {
             OptionLocation.Header => EndpointsIgnoringInHeader,
             OptionLocation.Property => EndpointsIgnoringInJson,
-            _ => KeyEndpoint.None,
+            _ => EndpointsIgnoringInQuery,
         };
         return ((EndpointsIn(location) | ignoring) & endpoint) != 0;
     }

@@ -82,6 +82,8 @@ public static class KeyApiOptions
         },
         new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
         new(Atomic) { IsFlag = true },
+        ExpiryOfResponses("expiresAt"),
+        ExpiryOfResponses("expiresIn"),
     ];
 
     // Declared after All, because static initializers run in the order of the source.
@@ -92,6 +94,19 @@ public static class KeyApiOptions
     /// <summary>Finds the option that a caller meant. It ignores case, and knows spellings such as <c>dry_run</c>.</summary>
     /// <returns>Null if the name is not that of an option.</returns>
     public static KeyApiOption? Find(string name) => OptionsBySpelling.GetValueOrDefault(name);
+
+    /// <summary>
+    /// Declares a name under which responses report an expiry. A write rejects it, because ignoring it would store a value that never
+    /// expires. The body of a single write is an exception, because clients send the body of a response back. Reads and deletes ignore the
+    /// name, as every release has, unless they reject all unknown names.
+    /// </summary>
+    private static KeyApiOption ExpiryOfResponses(string name) => new(name)
+    {
+        RequestOptionName = KeyApi.TimeToLiveParameter,
+        EndpointsIgnoringInQuery = Get | Delete | List,
+        EndpointsIgnoringInHeader = Get | Delete | List | Watch | DeletePrefix,
+        EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
+    };
 
     private static IEnumerable<string> SpellingsOf(KeyApiOption option)
     {

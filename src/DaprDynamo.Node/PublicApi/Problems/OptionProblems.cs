@@ -47,6 +47,11 @@ internal static class OptionProblems
     /// </summary>
     private static string AdviceFor(KeyApiOption option, KeyEndpoint endpoint)
     {
+        if (option.RequestOptionName is { } name && KeyApiOptions.Find(name) is { } meant)
+        {
+            return $"Only responses have '{option.Name}'; requests use '{name}'. {AdviceFor(meant, endpoint)}";
+        }
+
         var locations = Enum.GetValues<OptionLocation>();
         var here = locations.Where(location => option.EndpointsIn(location).HasFlag(endpoint)).ToList();
         if (here.Count > 0)

@@ -10,6 +10,9 @@ namespace DaprDynamo.Tests.Node.Contract;
 public sealed class OptionTests(ContractNodes nodes)
 {
     private const string ListOptions = ".prefix .after .limit .values .from";
+    private const string ExpiryProperties = " .expiresAt .expiresIn";
+    private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
+    private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
 
     private readonly string _key = ContractNodes.NewPrefix();
 
@@ -18,13 +21,17 @@ public sealed class OptionTests(ContractNodes nodes)
     /// parameter, <c>.a</c> is a JSON property, and any other name is a header.
     /// </summary>
     [Theory]
-    [InlineData(KeyEndpoint.Get, "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match", "Idempotency-Key")]
-    [InlineData(KeyEndpoint.Create, ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key", ".clock " + ListOptions)]
-    [InlineData(KeyEndpoint.Put, ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key", ListOptions)]
-    [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", "")]
-    [InlineData(KeyEndpoint.List, "?prefix ?after ?limit ?values", "If-None-Match Idempotency-Key")]
-    [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key")]
-    [InlineData(KeyEndpoint.DeletePrefix, "?prefix ?after ?dryRun", "Idempotency-Key")]
+    [InlineData(KeyEndpoint.Get, "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match", "Idempotency-Key " + ExpiryAnywhere)]
+    [InlineData(
+        KeyEndpoint.Create, ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key", ".clock " + ListOptions + ExpiryProperties)]
+    [InlineData(
+        KeyEndpoint.Put,
+        ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key",
+        ListOptions + ExpiryProperties)]
+    [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", ExpiryAnywhere)]
+    [InlineData(KeyEndpoint.List, "?prefix ?after ?limit ?values", "If-None-Match Idempotency-Key " + ExpiryAnywhere)]
+    [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key " + ExpiryHeadersAndProperties)]
+    [InlineData(KeyEndpoint.DeletePrefix, "?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.Batch, "Idempotency-Key", "")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", "")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
@@ -77,6 +84,9 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"TTL":60}""", "Send it as the query parameter 'ttl'.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"IfMatch":"x","value":2}""", "Send it as the header 'If-Match'.")]
     [InlineData("POST /v1?TTL=60", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'ttl' on each operation.")]
+    [InlineData("PUT /v1/KEY?overwrite=true&expiresAt=x", """{"value":2}""", "requests use 'ttl'. Send it as the query parameter 'ttl'.")]
+    [InlineData("POST /v1/KEY?expires_in=60", """{"value":2}""", "Send it as the query parameter 'ttl'.")]
+    [InlineData("POST /v1?expiresAt=x", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'ttl' on each operation.")]
     public async Task Option_sent_in_the_wrong_part_of_a_request_gets_400_naming_the_right_part(string line, string? body, string advice)
     {
         var created = await nodes.Healthy.CallAsync($"POST /v1/{_key}", """{"value":1}""");
@@ -92,6 +102,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("DELETE /v1?prefix=KEY", "Dry-Run: true", "Send it as the query parameter 'dryRun'.")]
     [InlineData("DELETE /v1/KEY", "IfMatch: \"x\"", "Send it as the header 'If-Match'.")]
     [InlineData("DELETE /v1/KEY", "idempotency_key: 1", "Send it as the header 'Idempotency-Key'.")]
+    [InlineData("PUT /v1/KEY?overwrite=true", "Expires-At: x", "Send it as the query parameter 'ttl'.")]
     public async Task Misspelled_option_header_gets_400_with_the_correct_way_to_send_it(string line, string header, string advice)
     {
         var created = await CallAsync("POST /v1/KEY", """{"value":1}""");
@@ -101,6 +112,15 @@ public sealed class OptionTests(ContractNodes nodes)
         Assert.Equal(400, reply.Status);
         Assert.Contains(advice, reply["detail"], StringComparison.Ordinal);
         Assert.Equal(created.ETag, (await CallAsync("GET /v1/KEY")).ETag);
+    }
+
+    [Fact]
+    public async Task Batch_operation_with_expiresAt_is_told_to_use_ttl()
+    {
+        var reply = await CallAsync("POST /v1", """{"operations":[{"create":"KEY","value":1,"expiresAt":"2099-01-02T03:04:05Z"}]}""");
+
+        Assert.Contains("Send it as the JSON property 'ttl'.", reply.Text, StringComparison.Ordinal);
+        Assert.Equal(404, (await CallAsync("GET /v1/KEY")).Status);
     }
 
     [Fact]
