@@ -31,4 +31,8 @@ public sealed record ReplicaResponse
 /// <param name="Digest">A hash of the record, as 16 hexadecimal digits. Equal records have equal digests.</param>
 /// <param name="ChangedAt">When the node last changed the record, according to that node's clock.</param>
 public sealed record ReplicaRecordResponse(
-    IReadOnlyList<JsonElement> Values, IReadOnlyList<string> Dots, string Context, string Digest, DateTimeOffset ChangedAt);
+    IReadOnlyList<JsonElement> Values, IReadOnlyList<string> Dots, string Context, string Digest, DateTimeOffset ChangedAt)
+{
+    /// <summary>For each value, when it expires, or null if it never does. The list is null if the node is older than 0.3.0.</summary>
+    public IReadOnlyList<DateTimeOffset?>? Expiries { get; init; }
+}

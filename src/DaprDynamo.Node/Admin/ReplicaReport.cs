@@ -37,5 +37,10 @@ internal sealed class ReplicaReport(RunningNode running)
         [.. record.Versions.Siblings.Select(sibling => sibling.Dot.ToString())],
         record.Versions.Context.ToString(),
         RecordDigest.Of(key, record.Versions).ToString("x16", CultureInfo.InvariantCulture),
-        DateTimeOffset.FromUnixTimeMilliseconds(record.ChangedAtMs));
+        DateTimeOffset.FromUnixTimeMilliseconds(record.ChangedAtMs))
+    {
+        Expiries = [.. record.Versions.Siblings.Select(sibling => ToExpiry(sibling.ExpiresAtMs))],
+    };
+
+    private static DateTimeOffset? ToExpiry(long unixMs) => unixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(unixMs);
 }
