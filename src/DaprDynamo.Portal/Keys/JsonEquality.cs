@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -9,6 +10,9 @@ namespace DaprDynamo.Portal.Keys;
 /// </summary>
 internal static class JsonEquality
 {
+    /// <summary>Compares values in the same way for hash tables.</summary>
+    internal static IEqualityComparer<JsonNode?> NodeComparer { get; } = EqualityComparer<JsonNode?>.Create(AreEqual, HashOf);
+
     internal static bool AreEqual(JsonElement one, JsonElement other)
     {
         try
@@ -31,5 +35,42 @@ internal static class JsonEquality
         {
             return one?.ToJsonString() == other?.ToJsonString();
         }
+    }
+
+    // The hashes of properties are combined with XOR, because their order does not matter.
+    private static int HashOf(JsonNode? value) => value switch
+    {
+        null => 0,
+        JsonObject members => members.Aggregate(1, (hash, member) => hash ^ HashCode.Combine(member.Key, HashOf(member.Value))),
+        JsonArray items => items.Aggregate(2, (hash, item) => HashCode.Combine(hash, HashOf(item))),
+        _ => value.GetValueKind() switch
+        {
+            JsonValueKind.String => HashCode.Combine(value.GetValue<string>()),
+            JsonValueKind.Number => HashOfNumber(value.ToJsonString()),
+            var kind => (int)kind,
+        },
+    };
+
+    /// <summary>
+    /// Hashes a number's significant digits and exponent, so that 1.50 and 15e-1 agree. A double would not do: it gives thousands of
+    /// consecutive 64-bit IDs the same hash.
+    /// </summary>
+    private static int HashOfNumber(string text)
+    {
+        var parts = text.Split('e', 'E');
+        var digits = parts[0].TrimStart('-');
+        var integerLength = digits.Split('.')[0].Length;
+        var allDigits = digits.Replace(".", "", StringComparison.Ordinal);
+        var significant = allDigits.Trim('0');
+        if (significant.Length == 0)
+        {
+            return 0;
+        }
+
+        var exponentText = parts.Length > 1 ? parts[1] : "0";
+        var leadingZeros = allDigits.AsSpan().IndexOfAnyExcept('0');
+        return long.TryParse(exponentText, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var exponent)
+            ? HashCode.Combine(significant, unchecked(exponent + integerLength - leadingZeros))
+            : HashCode.Combine(text);
     }
 }

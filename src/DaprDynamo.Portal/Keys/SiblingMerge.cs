@@ -53,16 +53,8 @@ public static class SiblingMerge
 
         if (values.All(value => value is JsonArray))
         {
-            var merged = new JsonArray();
-            foreach (var element in values.SelectMany(value => value!.AsArray()))
-            {
-                if (!merged.Any(known => JsonEquality.AreEqual(known, element)))
-                {
-                    merged.Add(element?.DeepClone());
-                }
-            }
-
-            return merged;
+            var union = values.SelectMany(value => value!.AsArray()).Distinct(JsonEquality.NodeComparer);
+            return new JsonArray([.. union.Select(element => element?.DeepClone())]);
         }
 
         conflicts.Add(path);

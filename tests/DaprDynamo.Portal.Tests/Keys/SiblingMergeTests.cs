@@ -34,5 +34,22 @@ public sealed class SiblingMergeTests
         Assert.True(merged["b"]!.GetValue<bool>());
     }
 
+    [Theory]
+    [InlineData("[1.50,100,0,0.01]|[15e-1,1E+2,-0.0,1e-2,-1.5]", "[1.50,100,0,0.01,-1.5]")]
+    [InlineData("""[{"a":1,"b":[2]},"A",null]|[{"b":[2.0],"a":1},"\u0041",null,true]""", """[{"a":1,"b":[2]},"A",null,true]""")]
+    [InlineData("[1e99999999999,1]|[2,1e99999999999]", "[1e99999999999,1,2]")]
+    public void Union_keeps_one_of_equal_items_however_they_are_written(string siblings, string merged) =>
+        Assert.Equal(merged, SiblingMerge.Of(Parse(siblings)).Value!.ToJsonString());
+
+    /// <summary>A union that compares all pairs needs five billion comparisons here, and so exceeds the timeout.</summary>
+    [Fact]
+    public async Task Union_of_long_arrays_does_not_compare_all_pairs()
+    {
+        var merged = await Task.Run(() => SiblingMerge.Of(Parse($"{IdsFrom(0)}|{IdsFrom(49_000)}"))).WaitAsync(TestTimeout.Current);
+        Assert.Equal(99_000, merged.Value!.AsArray().Count);
+
+        static string IdsFrom(int first) => JsonSerializer.Serialize(Enumerable.Range(first, 50_000).Select(id => long.MaxValue - id));
+    }
+
     private static List<JsonElement> Parse(string siblings) => [.. siblings.Split('|').Select(text => JsonElement.Parse(text))];
 }
