@@ -12,13 +12,13 @@ public enum DiffKind
     /// <summary>The line is only in the new text.</summary>
     Added,
 
-    /// <summary>A placeholder for omitted lines that are in both texts.</summary>
+    /// <summary>A placeholder for omitted lines or characters.</summary>
     Gap,
 }
 
 /// <summary>A line of a diff.</summary>
 /// <param name="Kind">Whether the line is unchanged, removed, added or a placeholder.</param>
-/// <param name="Text">The line's text or, for a gap, a note with the number of omitted lines.</param>
+/// <param name="Text">The line's text or, for a gap, a note that says what is omitted.</param>
 public readonly record struct DiffLine(DiffKind Kind, string Text);
 
 /// <summary>Computes a line-based diff with a few lines of context, using the longest common subsequence.</summary>
