@@ -1,3 +1,4 @@
+using System.Net;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Shared;
@@ -68,6 +69,42 @@ public sealed class KeyDialogTests : PortalTestContext
         Assert.Equal(
             "The list's filters do not apply here (Conflicts). Every key with this prefix is deleted.",
             _dialogs.Find(".state-mark").TextContent.Trim());
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Fields_are_read_only_during_the_request_and_late_input_is_kept(bool isRename, bool hasLateInput)
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Nodes.Respond = async request =>
+        {
+            await gate.Task;
+            var status = request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK;
+            return FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c" }, status);
+        };
+        await (isRename ? ShowAsync(new DialogParameters<RenameKeyDialog> { { it => it.Key, "old" } }) : ShowAsync<CreateKeyDialog>([]));
+        await _dialogs.InvokeAsync(() => _dialogs.Find(".key-field input").Change("sent"));
+
+        await _dialogs.InvokeAsync(() => _dialogs.Find("form").Submit());
+
+        _dialogs.WaitForElement(".key-field input[readonly]", TestTimeout.Current);
+        Assert.Empty(_dialogs.FindAll("input:not([readonly]):not([disabled]), textarea:not([readonly])"));
+        if (!hasLateInput)
+        {
+            gate.SetResult();
+            _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")), TestTimeout.Current);
+            return;
+        }
+
+        // The browser reports text that was typed before the fields became read-only.
+        await _dialogs.InvokeAsync(() => _dialogs.Find(".key-field input").Change("sent later"));
+        gate.SetResult();
+        var notice = _dialogs.WaitForElement("[role=alert]", TestTimeout.Current);
+        Assert.Contains("without what you typed afterwards", notice.TextContent, StringComparison.Ordinal);
+        Assert.Equal("sent", _dialogs.Find(".exact-key").TextContent.Trim());
     }
 
     private async Task ShowAsync<T>(DialogParameters<T> parameters)
