@@ -14,12 +14,18 @@ namespace DaprDynamo.Portal.Keys;
 /// page before it completes. A failure is thrown as a <see cref="DaprDynamoException"/>.
 /// </summary>
 /// <param name="keys">Writes keys.</param>
+/// <param name="replicas">Reads the expiry of each sibling.</param>
 /// <param name="audit">The audit log.</param>
 /// <param name="users">Identifies the current user.</param>
 /// <param name="access">Checks the user's permissions.</param>
 /// <param name="time">The clock that decides whether a copied value has already expired.</param>
 internal sealed class AuditedKeyWriter(
-    KeyService keys, AuditLog audit, AuthenticationStateProvider users, IAuthorizationService access, TimeProvider time)
+    KeyService keys,
+    ReplicaReader replicas,
+    AuditLog audit,
+    AuthenticationStateProvider users,
+    IAuthorizationService access,
+    TimeProvider time)
 {
     private const int MaxConcurrentDeletes = 8;
 
@@ -32,29 +38,42 @@ internal sealed class AuditedKeyWriter(
     public Task CreateAsync(string key, JsonElement value, ExpiryChoice expiry) => RunAuditedAsync(
         $"create key {AuditLog.TruncateKey(key)}", () => CreateOrThrowAsync(key, value, expiry.ToValueExpiry(isNewKey: true)));
 
-    /// <summary>Replaces the values that were read, with compare-and-swap.</summary>
+    /// <summary>Replaces the values that were shown, with compare-and-swap, or creates the key if it had none.</summary>
     /// <exception cref="KeyChangedException">The key has changed since it was read.</exception>
-    public Task SaveAsync(string key, JsonElement value, Versioned<JsonElement> read, ExpiryChoice expiry) =>
-        RunAuditedAsync($"put key {AuditLog.TruncateKey(key)}", async () =>
+    public Task SaveAsync(string key, SaveRequest save, ExpiryChoice expiry)
+    {
+        var shown = save.Shown;
+        if (!shown.Current.Exists)
         {
-            var result = await keys.TryReplaceAsync(key, value, read, expiry.ToValueExpiry(isNewKey: false));
-            if (!result.Replaced)
+            return CreateAsync(key, save.Value, expiry);
+        }
+
+        return RunAuditedAsync($"put key {AuditLog.TruncateKey(key)}", async () =>
+        {
+            // Keeping a key's expiry means the latest expiry of its values, so a sibling that expires earlier needs an explicit time.
+            if (save.KeptSibling is not { } sibling || shown.ExpiryOf(sibling) == shown.Current.ExpiresAt)
             {
-                throw new KeyChangedException(
-                    $"Another client has changed the key {AuditLog.TruncateKey(key)} since it was read.", result.Current);
+                await ReplaceOrThrowAsync(key, save, expiry.ToValueExpiry(isNewKey: false));
+                return;
             }
+
+            // Read the expiry again, because a renewal changes no ETag.
+            var latest = SiblingExpiries.Find(shown.Current, await replicas.ReadAsync(key, CancellationToken.None));
+            await WriteWithExpiryAsync(latest?[sibling] ?? shown.ExpiryOf(sibling), own => ReplaceOrThrowAsync(key, save, own));
         });
+    }
 
     /// <summary>Deletes a key unless it has changed since it was read.</summary>
-    /// <returns>The deleted values with their latest expiry, for <see cref="RestoreAsync"/>.</returns>
-    public async Task<Versioned<JsonElement>> DeleteAsync(string key, Versioned<JsonElement> read)
+    /// <returns>The deleted values with their current expiries, for <see cref="RestoreAsync"/>.</returns>
+    public async Task<KeyState> DeleteAsync(string key, Versioned<JsonElement> read)
     {
-        var deleted = read;
+        var deleted = new KeyState(read, []);
         await RunAuditedAsync($"delete key {AuditLog.TruncateKey(key)}", async () =>
         {
             // Read the expiry again, because a renewal changes no ETag and causes no event.
             var latest = await keys.GetAsync(key, quorum: null, CancellationToken.None);
-            deleted = latest.ETag == read.ETag ? read with { ExpiresAt = latest.ExpiresAt } : read;
+            var copies = read.HasConflict ? await replicas.ReadAsync(key, CancellationToken.None) : [];
+            deleted = new(latest.ETag == read.ETag ? read with { ExpiresAt = latest.ExpiresAt } : read, copies);
             var isDeleted = await keys.TryDeleteAsync(key, read);
             if (!isDeleted)
             {
@@ -66,30 +85,46 @@ internal sealed class AuditedKeyWriter(
         return deleted;
     }
 
-    /// <summary>Undoes a delete by writing the key's previous values again, including all siblings and the expiry.</summary>
-    public Task RestoreAsync(string key, Versioned<JsonElement> deleted) =>
-        RunAuditedAsync($"restore key {AuditLog.TruncateKey(key)}", async () =>
+    /// <summary>Undoes a delete by writing the key's previous values again, each with its expiry.</summary>
+    /// <returns>The number of values that were left out, because they have expired since the delete.</returns>
+    public async Task<int> RestoreAsync(string key, KeyState deleted)
+    {
+        // The store keeps only the last of several equal values that are written with one clock, so the latest expiry is written last.
+        var now = time.GetUtcNow();
+        var read = deleted.Current;
+        var unexpired = read.Siblings.Select((value, index) => (Value: value, Expiry: deleted.ExpiryOf(index)))
+            .Where(sibling => sibling.Expiry is null || sibling.Expiry > now)
+            .OrderBy(sibling => SiblingExpiries.SortKeyOf(sibling.Expiry))
+            .ToList();
+        await RunAuditedAsync($"restore key {AuditLog.TruncateKey(key)}", async () =>
         {
-            if (!deleted.HasConflict)
+            if (unexpired.Count == 0)
             {
-                await WriteWithExpiryOfAsync(deleted, expiry => CreateOrThrowAsync(key, deleted.Value, expiry));
+                throw ExpiryHasPassed();
+            }
+
+            if (!read.HasConflict)
+            {
+                await WriteWithExpiryAsync(read.ExpiresAt, expiry => CreateOrThrowAsync(key, read.Value, expiry));
                 return;
             }
 
             // Do not add siblings to a value that another client has written since. An earlier attempt may have restored some values.
             var current = await keys.GetAsync(key, quorum: null, CancellationToken.None);
-            if (!current.Siblings.All(value => deleted.Siblings.Any(old => JsonEquality.AreEqual(old, value))))
+            if (!current.Siblings.All(value => read.Siblings.Any(old => JsonEquality.AreEqual(old, value))))
             {
                 throw AlreadyExists(key, current);
             }
 
             // Write every deleted sibling with the same vector clock, read before the delete. The writes are then concurrent, so all values
             // become siblings again.
-            foreach (var value in deleted.Siblings)
+            foreach (var sibling in unexpired)
             {
-                await WriteWithExpiryOfAsync(deleted, expiry => keys.PutAsync(key, value, deleted.Clock!, expiry));
+                await WriteWithFallbackAsync(sibling.Expiry, expiry => keys.PutAsync(key, sibling.Value, read.Clock!, expiry));
             }
         });
+        return read.Siblings.Count - unexpired.Count;
+    }
 
     /// <summary>
     /// Copies a key's current value and expiry to a new key, and then deletes that value from the old key. A value that another client
@@ -106,7 +141,7 @@ internal sealed class AuditedKeyWriter(
                     : "The key was not renamed, because it has been deleted or has expired.");
             }
 
-            await WriteWithExpiryOfAsync(read, expiry => CreateOrThrowAsync(newKey, read.Value, expiry));
+            await WriteWithExpiryAsync(read.ExpiresAt, expiry => CreateOrThrowAsync(newKey, read.Value, expiry));
             try
             {
                 await keys.DeleteAsync(key, read.Clock, quorum: null);
@@ -140,19 +175,25 @@ internal sealed class AuditedKeyWriter(
     }
 
     /// <summary>Writes a copy of a value, so that the copy expires when the original does.</summary>
-    private async Task WriteWithExpiryOfAsync(Versioned<JsonElement> original, Func<ValueExpiry, Task> write)
+    private async Task WriteWithExpiryAsync(DateTimeOffset? expiresAt, Func<ValueExpiry, Task> write)
     {
-        var remaining = original.ExpiresAt - time.GetUtcNow();
-        if (remaining <= TimeSpan.Zero)
+        if (expiresAt <= time.GetUtcNow())
         {
-            throw new DaprDynamoException("Nothing was written, because the value's expiry has passed.");
+            throw ExpiryHasPassed();
         }
 
+        await WriteWithFallbackAsync(expiresAt, write);
+    }
+
+    /// <summary>Writes a value with an absolute expiry or, if the node does not support that, with the remaining time to live.</summary>
+    private async Task WriteWithFallbackAsync(DateTimeOffset? expiresAt, Func<ValueExpiry, Task> write)
+    {
+        var remaining = expiresAt - time.GetUtcNow();
         try
         {
-            await write(ValueExpiry.At(original.ExpiresAt));
+            await write(ValueExpiry.At(expiresAt));
         }
-        catch (DaprDynamoRequestException rejected) when (rejected.Status == HttpStatusCode.BadRequest && remaining is not null)
+        catch (DaprDynamoRequestException rejected) when (rejected.Status == HttpStatusCode.BadRequest && remaining > TimeSpan.Zero)
         {
             // Nodes of release 0.2.0 accept only a time to live. If something else was invalid, this attempt reports it.
             await write(ValueExpiry.After(remaining.Value));
@@ -167,6 +208,18 @@ internal sealed class AuditedKeyWriter(
             throw AlreadyExists(key, result.Current);
         }
     }
+
+    private async Task ReplaceOrThrowAsync(string key, SaveRequest save, ValueExpiry expiry)
+    {
+        var result = await keys.TryReplaceAsync(key, save.Value, save.Shown.Current, expiry);
+        if (!result.Replaced)
+        {
+            throw new KeyChangedException(
+                $"Another client has changed the key {AuditLog.TruncateKey(key)} since it was read.", result.Current);
+        }
+    }
+
+    private static DaprDynamoException ExpiryHasPassed() => new("Nothing was written, because the value's expiry has passed.");
 
     private static KeyChangedException AlreadyExists(string key, Versioned<JsonElement> current) =>
         new($"The key {AuditLog.TruncateKey(key)} already has a value.", current);

@@ -54,7 +54,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     internal Task ReloadAsync()
     {
         _pauseAtKey = _current.State == ListingState.Paused ? _current.ScannedUpTo : _pauseAtKey;
-        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys });
+        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys, IsReload = true });
     }
 
     /// <summary>Resumes the listing after the last page that was read.</summary>

@@ -5,7 +5,7 @@ using DaprDynamo.Portal.Live;
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>
-/// Looks up the size, siblings and expiry of changed keys, once for all pages. It sends at most eight requests per second, however many
+/// Looks up the size, siblings and expiry of changed keys, once for all pages. It sends at most ten requests per second, however many
 /// keys change: a backlog is read in ranges. Results are reported sequentially, so an old result never follows a newer one. Thread-safe.
 /// </summary>
 /// <param name="prefix">The prefix of all keys.</param>
@@ -22,18 +22,21 @@ internal sealed class KeyLookupQueue(
     private const int RequestsPerRound = 4;
 
     private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan MaxLiveDelay = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new();
     private readonly ChangeSignal _signal = new();
     private readonly Dictionary<string, PendingKey> _pending = new(StringComparer.Ordinal);
+    private readonly KeySweep _pendingSweep = new(prefix);
+
+    // The keys whose expiry may have been extended without an event. They are not known to have changed, so they do not count as lag.
+    private readonly HashSet<string> _rechecks = new(StringComparer.Ordinal);
+    private readonly KeySweep _recheckSweep = new(prefix);
+    private readonly LagDetector _lag = new();
+    private readonly long _createdAt = time.GetTimestamp();
     private volatile bool _isBehind;
     private long _lastSequence;
 
-    // The key at which the last range of a backlog ended; empty at the start of a sweep.
-    private string _sweptUpTo = "";
-
-    /// <summary>Whether a key has been waiting for several seconds, because too many keys change or lookups fail.</summary>
+    /// <summary>Whether changes are seconds late, because too many keys change or lookups fail.</summary>
     internal bool IsBehind => _isBehind;
 
     /// <summary>Queues a key for which an event has arrived.</summary>
@@ -58,16 +61,18 @@ internal sealed class KeyLookupQueue(
         return true;
     }
 
-    /// <summary>Queues a key without an event, unless it is already queued or the queue is half full. Events have priority.</summary>
+    /// <summary>Queues a key without an event, unless too many are queued. Such keys get one request per round, after the events.</summary>
     internal void Recheck(string key)
     {
         lock (_lock)
         {
-            if (!_pending.ContainsKey(key) && _pending.Count < MaxKeys / 2)
+            if (_rechecks.Count < MaxKeys)
             {
-                TryAdd(key, hasValue: true);
+                _rechecks.Add(key);
             }
         }
+
+        _signal.Set();
     }
 
     internal void Clear()
@@ -75,6 +80,7 @@ internal sealed class KeyLookupQueue(
         lock (_lock)
         {
             _pending.Clear();
+            _rechecks.Clear();
         }
     }
 
@@ -84,12 +90,14 @@ internal sealed class KeyLookupQueue(
         while (true)
         {
             await _signal.WaitAsync(cancellationToken);
+            UpdateIsBehind();
             ReportRemovedKeys();
             try
             {
                 // A lookup can hang until its timeout, so also measure the delay while the round is in progress.
                 using var delayCheck = time.CreateTimer(_ => UpdateIsBehind(), state: null, RoundInterval, RoundInterval);
                 await LookUpAsync(cancellationToken);
+                await LookUpRechecksAsync(cancellationToken);
             }
             catch (DaprDynamoException)
             {
@@ -121,7 +129,7 @@ internal sealed class KeyLookupQueue(
             var isBacklog = requestsLeft < RequestsPerRound && CountPendingKeys() > requestsLeft;
             if (isBacklog)
             {
-                await LookUpNextRangeAsync(cancellationToken);
+                await LookUpNextRangeAsync(_pendingSweep, _pending.Keys, cancellationToken);
                 continue;
             }
 
@@ -133,6 +141,22 @@ internal sealed class KeyLookupQueue(
 
             await LookUpKeyAsync(next, cancellationToken);
         }
+    }
+
+    private Task LookUpRechecksAsync(CancellationToken cancellationToken)
+    {
+        List<string> firstKeys;
+        lock (_lock)
+        {
+            firstKeys = [.. _rechecks.Take(2)];
+        }
+
+        return firstKeys switch
+        {
+            [] => Task.CompletedTask,
+            [var only] => LookUpKeyAsync(only, cancellationToken),
+            _ => LookUpNextRangeAsync(_recheckSweep, _rechecks, cancellationToken),
+        };
     }
 
     /// <summary>
@@ -163,33 +187,20 @@ internal sealed class KeyLookupQueue(
         Report(page, covers: pending => pending == key, sequence);
     }
 
-    /// <summary>Reads the next range of a sweep through the queued keys. The ranges of one sweep do not overlap.</summary>
-    private async Task LookUpNextRangeAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the next range of a sweep through queued keys.</summary>
+    private async Task LookUpNextRangeAsync(KeySweep sweep, IReadOnlyCollection<string> queued, CancellationToken cancellationToken)
     {
-        var after = FindNextRangeStart();
+        string after;
+        lock (_lock)
+        {
+            after = sweep.FindNextRangeStart(queued);
+        }
+
         var sequence = ReadSequence();
         var page = await pages.ReadAsync(prefix, after, KeyPageReader.PageSize, cancellationToken);
         var order = KeyOrder.Instance;
         Report(page, covers: key => order.Compare(key, after) > 0 && (page.Next is null || order.Compare(key, page.Next) <= 0), sequence);
-        _sweptUpTo = page.Next ?? "";
-    }
-
-    /// <summary>Returns a position shortly before the next queued key of the sweep. After the last key, the sweep starts again.</summary>
-    private string FindNextRangeStart()
-    {
-        var order = KeyOrder.Instance;
-        lock (_lock)
-        {
-            var start = _pending.Keys.Any(key => order.Compare(key, _sweptUpTo) > 0) ? _sweptUpTo : "";
-            if (_pending.Keys.Where(key => order.Compare(key, start) > 0).Min(order) is not { } next)
-            {
-                return start;
-            }
-
-            // A range starts after a position, so use the key without its last character, which sorts before the key.
-            var beforeNext = next[..^(char.IsLowSurrogate(next[^1]) ? 2 : 1)];
-            return beforeNext.Length >= prefix.Length && order.Compare(beforeNext, start) > 0 ? beforeNext : start;
-        }
+        sweep.SweptUpTo = page.Next ?? "";
     }
 
     /// <summary>Reports the queued keys that a page covers.</summary>
@@ -203,8 +214,10 @@ internal sealed class KeyLookupQueue(
         lock (_lock)
         {
             // If some partitions could not be read, a key's absence from the page does not show that it has no value.
-            keys = [.. _pending.Keys.Where(key => covers(key) && (page.MissingPartitions.Count == 0 || found.ContainsKey(key)))];
-            foreach (var key in keys)
+            var queued = _pending.Keys.Concat(_rechecks);
+            keys = [.. queued.Where(key => covers(key) && (page.MissingPartitions.Count == 0 || found.ContainsKey(key))).Distinct()];
+            _rechecks.ExceptWith(keys);
+            foreach (var key in keys.Where(_pending.ContainsKey))
             {
                 if (_pending[key].Sequence <= sequence)
                 {
@@ -222,12 +235,15 @@ internal sealed class KeyLookupQueue(
 
     private void FinishRound()
     {
-        if (CountPendingKeys() > 0)
-        {
-            _signal.Set();
-        }
-
         UpdateIsBehind();
+        lock (_lock)
+        {
+            // Rounds also continue with an empty queue until the pages have been told that they are live again.
+            if (_pending.Count > 0 || _rechecks.Count > 0 || _isBehind)
+            {
+                _signal.Set();
+            }
+        }
     }
 
     private void UpdateIsBehind()
@@ -236,9 +252,10 @@ internal sealed class KeyLookupQueue(
         lock (_lock)
         {
             var oldest = _pending.Values.Min(pending => (long?)pending.QueuedAt);
-            var isBehind = oldest is { } queuedAt && time.GetElapsedTime(queuedAt) > MaxLiveDelay;
-            hasChanged = isBehind != _isBehind;
-            _isBehind = isBehind;
+            var longestWait = oldest is { } queuedAt ? time.GetElapsedTime(queuedAt) : TimeSpan.Zero;
+            _lag.Record(_pending.Count, longestWait, time.GetElapsedTime(_createdAt));
+            hasChanged = _lag.IsBehind != _isBehind;
+            _isBehind = _lag.IsBehind;
         }
 
         if (hasChanged)

@@ -25,14 +25,18 @@ public sealed class KeyOrder : IComparer<string>
 
     /// <summary>Finds a key in a sorted list by binary search.</summary>
     /// <returns>The key's index or, if it is not listed, the bitwise complement of the index at which it belongs.</returns>
-    internal static int IndexOf(IReadOnlyList<ListedKeyResponse> keys, string key)
+    internal static int IndexOf(IReadOnlyList<ListedKeyResponse> keys, string key) => IndexOf(keys, listed => listed.Key, key);
+
+    /// <summary>Finds a key by binary search in a list of items that are sorted by their keys.</summary>
+    /// <returns>The item's index or, if there is none, the bitwise complement of the index at which it belongs.</returns>
+    internal static int IndexOf<T>(IReadOnlyList<T> items, Func<T, string> keyOf, string key)
     {
         var low = 0;
-        var high = keys.Count - 1;
+        var high = items.Count - 1;
         while (low <= high)
         {
             var middle = (low + high) / 2;
-            var order = Instance.Compare(keys[middle].Key, key);
+            var order = Instance.Compare(keyOf(items[middle]), key);
             if (order == 0)
             {
                 return middle;

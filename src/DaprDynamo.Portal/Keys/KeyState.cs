@@ -17,6 +17,12 @@ public sealed record KeyState(Versioned<JsonElement> Current, IReadOnlyList<Comp
             .Select(dot => dot is null ? null : ParsedCausalContext.NodeOf(dot)),
     ];
 
+    /// <summary>For each value, its own expiry or null for none. The list is null if the replicas do not report the expiries.</summary>
+    public IReadOnlyList<DateTimeOffset?>? ExpiryBySibling { get; } = SiblingExpiries.Find(Current, Replicas);
+
+    /// <summary>The earliest known expiry of a value; null if there is none.</summary>
+    public DateTimeOffset? EarliestExpiry => ExpiryBySibling?.Min() ?? Current.ExpiresAt;
+
     /// <summary>The indented value for viewing and editing. Siblings are separated by line breaks. Empty if the key has no value.</summary>
     public string Text { get; } = string.Join("\n", Current.Siblings.Select(JsonIndenter.Indent));
 
@@ -25,4 +31,8 @@ public sealed record KeyState(Versioned<JsonElement> Current, IReadOnlyList<Comp
 
     /// <summary>The total stored size of the values, in bytes.</summary>
     public int SizeBytes { get; } = Current.Siblings.Sum(sibling => CompactJson.Of(sibling).Length);
+
+    /// <summary>Returns a value's own expiry or, if that is unknown, the latest expiry of all values; null for none.</summary>
+    /// <param name="sibling">The value's index.</param>
+    public DateTimeOffset? ExpiryOf(int sibling) => ExpiryBySibling is null ? Current.ExpiresAt : ExpiryBySibling[sibling];
 }

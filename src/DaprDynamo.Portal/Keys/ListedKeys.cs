@@ -42,6 +42,13 @@ public sealed record ListedKeys
     /// <summary>The error message if the listing failed; otherwise null.</summary>
     public string? Error { get; init; }
 
+    /// <summary>Whether the scan was started because changes may have been missed.</summary>
+    internal bool IsReload { get; init; }
+
+    /// <summary>Whether the list still shows keys from before a gap, which the reload has not reached yet.</summary>
+    internal bool HasKeysFromBeforeGap =>
+        IsReload && State == ListingState.Reading && Keys is [.., var last] && KeyOrder.Instance.Compare(last.Key, ScannedUpTo) > 0;
+
     /// <summary>Whether a change of a key can affect the list. While a page is being read, that is true of every matching key.</summary>
     internal bool Follows(string key) =>
         Query.MatchesPrefixAndSearch(key) && (State == ListingState.Reading || MayInsert(key) || KeyOrder.IndexOf(Keys, key) >= 0);

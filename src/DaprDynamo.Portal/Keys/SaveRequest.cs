@@ -8,4 +8,8 @@ namespace DaprDynamo.Portal.Keys;
 /// The state that the page showed, and the only one that the save may replace. The page may already have read a newer state that it has
 /// not rendered yet.
 /// </param>
-public sealed record SaveRequest(JsonElement Value, KeyState Shown);
+public sealed record SaveRequest(JsonElement Value, KeyState Shown)
+{
+    /// <summary>The index of the sibling that the user keeps, together with its own expiry; null for an edited or merged value.</summary>
+    public int? KeptSibling { get; init; }
+}

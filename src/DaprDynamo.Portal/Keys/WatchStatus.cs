@@ -9,7 +9,7 @@ public enum WatchState
     /// <summary>Changes arrive within seconds.</summary>
     Live,
 
-    /// <summary>Changes arrive, but some are several seconds late.</summary>
+    /// <summary>Changes arrive, but so many or so slowly that some may be several seconds late.</summary>
     Behind,
 
     /// <summary>The watch was rejected or has ended. The portal keeps trying to open it.</summary>

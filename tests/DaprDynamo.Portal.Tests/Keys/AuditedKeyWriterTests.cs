@@ -65,7 +65,8 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     {
         Nodes.Respond = _ => Task.FromResult(FakeNodes.Json(new { value = new[] { 3 }, clock = "new" }));
         var deleted = new Versioned<JsonElement>([JsonElement.Parse("1"), JsonElement.Parse("2")], "c", null);
-        await Assert.ThrowsAsync<KeyChangedException>(() => Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("cart", deleted));
+        await Assert.ThrowsAsync<KeyChangedException>(
+            () => Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("cart", new(deleted, [])));
         Assert.Equal(["GET /v1/cart"], Nodes.Requests);
     }
 
@@ -74,7 +75,7 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     {
         var deleted = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null) { ExpiresAt = DateTimeOffset.UnixEpoch };
         var failure = await Assert.ThrowsAsync<DaprDynamoException>(
-            () => Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("lock", deleted));
+            () => Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("lock", new(deleted, [])));
         Assert.Equal("Nothing was written, because the value's expiry has passed.", failure.Message);
         Assert.Empty(Nodes.Requests);
     }

@@ -139,6 +139,35 @@ public sealed class KeyWatchHubTests : PortalTestContext
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Many_events_are_behind_from_the_first_lookup_but_many_rechecks_are_not(bool areEvents)
+    {
+        _lookupGate = new TaskCompletionSource().Task;
+        var time = new FakeTimeProvider();
+        var lookups = new KeyLookupQueue("", Services.GetRequiredService<KeyPageReader>(), time, (_, _) => { }, () => { });
+        foreach (var key in Enumerable.Range(0, LagDetector.BurstChangeCount).Select(number => $"k{number}"))
+        {
+            if (areEvents)
+            {
+                Assert.True(lookups.TryAdd(key, hasValue: true));
+            }
+            else
+            {
+                lookups.Recheck(key);
+            }
+        }
+
+        using var stop = new CancellationTokenSource();
+        var run = lookups.RunAsync(stop.Token);
+        await Poll.UntilAsync(() => LookupCount > 0, () => "No key was looked up.");
+
+        Assert.Equal(areEvents, lookups.IsBehind);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
+    }
+
     [Fact]
     public async Task List_is_told_that_it_is_not_live_when_too_many_keys_wait()
     {

@@ -49,5 +49,18 @@ public sealed class KeyTextTests : BunitContext
         Assert.Equal((key, end), (text.Find(".key-text").TextContent, text.Find(".key-end").TextContent));
     }
 
+    [Theory]
+    [InlineData("sessions/ann-1234/state", 13, "1234")]
+    [InlineData("sessions/ann-1234", 1, "sessi")]
+    [InlineData("photos/😀😀😀😀😀😀😀", 10, "😀😀😀")]
+    [InlineData("users/הזמנה חדשה/orders", 8, "הזמנה חדשה")]
+    [InlineData("sessions/ann-1234", 17, "")]
+    public void Pinning_a_difference_splits_no_character_and_no_right_to_left_run(string key, int difference, string pinned)
+    {
+        var text = Render<KeyText>(parameters => parameters.Add(it => it.Key, key).Add(it => it.Differences, [difference]));
+        Assert.Equal(key, text.Find(".key-text").TextContent);
+        Assert.Equal(pinned, string.Concat(text.FindAll(".key-pinned").Select(part => part.TextContent)));
+    }
+
     private IRenderedComponent<KeyText> Of(string key) => Render<KeyText>(parameters => parameters.Add(it => it.Key, key));
 }

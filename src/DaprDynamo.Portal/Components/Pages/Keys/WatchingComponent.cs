@@ -14,8 +14,8 @@ public abstract class WatchingComponent : SnapshotComponent
     // The time between checks of a key whose expiry has passed on the portal's clock, but not yet on the cluster's.
     private static readonly TimeSpan OverdueCheckInterval = TimeSpan.FromSeconds(2);
 
-    // Timers do not accept delays as long as the longest TTL.
-    private static readonly TimeSpan MaxTimerDelay = TimeSpan.FromDays(1);
+    // A renewal extends an expiry without an event, so the displayed expiries are read again at this interval.
+    private static readonly TimeSpan RenewalCheckInterval = TimeSpan.FromSeconds(5);
 
     private readonly ChangeSignal _wakeUp = new();
     private readonly ChangeNotifier _followed = new();
@@ -23,6 +23,7 @@ public abstract class WatchingComponent : SnapshotComponent
     private KeyInterest? _interest;
     private KeySubscription? _subscription;
     private ITimer? _expiryTimer;
+    private long _renewalsCheckedAt;
     private bool _isDisposed;
 
     /// <summary>Whether changes currently arrive.</summary>
@@ -30,6 +31,11 @@ public abstract class WatchingComponent : SnapshotComponent
 
     /// <summary>The minimum time between two calls of <see cref="FollowAsync"/>.</summary>
     private protected virtual TimeSpan FollowInterval => TimeSpan.FromMilliseconds(500);
+
+    /// <summary>Whether it is time to read the displayed expiries again, and to call <see cref="RecordRenewalCheck"/>.</summary>
+    private protected bool IsRenewalCheckDue => TimeUntilRenewalCheck <= TimeSpan.Zero;
+
+    private TimeSpan TimeUntilRenewalCheck => RenewalCheckInterval - Time.GetElapsedTime(_renewalsCheckedAt);
 
     [Inject]
     private KeyWatchHub Watches { get; set; } = default!;
@@ -58,6 +64,7 @@ public abstract class WatchingComponent : SnapshotComponent
     {
         if (_interest is null)
         {
+            RecordRenewalCheck();
             SubscribeTo(_followed);
             WakeOn(BrowserTab);
             _ = ReportFailureAsync(FollowUntilDisposedAsync(DisposalToken));
@@ -73,7 +80,13 @@ public abstract class WatchingComponent : SnapshotComponent
     /// <summary>Also calls <see cref="FollowAsync"/> whenever a source changes.</summary>
     private protected void WakeOn(IChangeSource source) => _wakeSources.Add(source.Subscribe(_wakeUp.Set));
 
-    /// <summary>Calls <see cref="FollowAsync"/> at an expiry, or soon if it has passed. Null cancels the previous request.</summary>
+    /// <summary>Postpones the next check for renewals, because the displayed expiries have just been requested.</summary>
+    private protected void RecordRenewalCheck() => _renewalsCheckedAt = Time.GetTimestamp();
+
+    /// <summary>
+    /// Calls <see cref="FollowAsync"/> at an expiry or at the next check for renewals, whichever is first, or soon if that time has passed.
+    /// Null cancels the previous request.
+    /// </summary>
     private protected void WakeAtExpiry(DateTimeOffset? expiresAt)
     {
         _expiryTimer?.Dispose();
@@ -82,8 +95,8 @@ public abstract class WatchingComponent : SnapshotComponent
             return;
         }
 
-        var remaining = expiresAt.Value - Time.GetUtcNow();
-        var delay = remaining > TimeSpan.Zero ? TimeSpan.FromTicks(Math.Min(remaining.Ticks, MaxTimerDelay.Ticks)) : OverdueCheckInterval;
+        var remainingTicks = Math.Min((expiresAt.Value - Time.GetUtcNow()).Ticks, TimeUntilRenewalCheck.Ticks);
+        var delay = remainingTicks > 0 ? TimeSpan.FromTicks(remainingTicks) : OverdueCheckInterval;
         _expiryTimer = Time.CreateTimer(_ => _wakeUp.Set(), state: null, delay, Timeout.InfiniteTimeSpan);
     }
 

@@ -97,6 +97,49 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     [Fact]
+    public async Task List_is_not_live_until_the_reload_after_a_gap_has_read_its_keys()
+    {
+        var list = RenderLiveList();
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var respond = Nodes.Respond;
+        Nodes.Respond = async request =>
+        {
+            await (FakeWatchStreams.IsWatch(request) ? Task.CompletedTask : gate.Task);
+            return await respond(request);
+        };
+
+        await _watches.SendAsync(WatchEventNames.Gap, "");
+
+        list.WaitForAssertion(() => Assert.Equal("Not live yet", list.Find(".live-state").TextContent.Trim()), TestTimeout.Current);
+        gate.SetResult();
+        list.WaitForElement(".live-state [data-tone=Good]", TestTimeout.Current);
+    }
+
+    [Fact]
+    public void Long_keys_that_differ_only_in_the_middle_pin_their_differences()
+    {
+        var filler = new string('x', 100);
+        string[] keys = [.. from first in "ab" from second in "123" select $"{filler}{first}{filler}{second}{filler}"];
+        _keys.All.Clear();
+        _keys.All.AddRange(keys.Select(key => FakeKeySet.Of(key)));
+
+        var rows = RenderList(KeyQuery.All).FindAll("[data-row] .key-text");
+
+        Assert.Equal(keys, rows.Select(row => row.TextContent));
+        Assert.Equal(
+            ["axxx 1xxx", "axxx 2xxx", "axxx 3xxx", "bxxx 1xxx", "bxxx 2xxx", "bxxx 3xxx"],
+            rows.Select(row => string.Join(' ', row.QuerySelectorAll(".key-pinned").Select(part => part.TextContent))));
+    }
+
+    [Fact]
+    public void List_says_only_that_it_is_loading_until_the_first_page_arrives()
+    {
+        var status = Render<ListingStatus>(
+            parameters => parameters.Add(it => it.Listing, new ListedKeys()).Add(it => it.Watch, new WatchStatus(WatchState.Live)));
+        Assert.Equal("Loading", status.Find(".status").TextContent.Trim());
+    }
+
+    [Fact]
     public void Tree_expands_the_folders_of_the_open_key()
     {
         var list = RenderList(KeyQuery.All, "/", "user/1");

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Bunit;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Keys;
@@ -169,6 +170,24 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     }
 
     [Fact]
+    public void New_value_and_its_expiry_are_read_only_while_the_save_is_in_progress()
+    {
+        Values = "";
+        var respond = Nodes.Respond;
+        Nodes.Respond = request => request.Method == HttpMethod.Post ? WriteResponse.Task : respond(request);
+        var pane = RenderPane(waitForValue: false);
+        Press(pane, "Add a value");
+        Change(pane, "textarea", "[2]");
+
+        Press(pane, "Create");
+
+        pane.WaitForElement("textarea[readonly]", TestTimeout.Current);
+        Assert.Empty(pane.FindAll(".editor input:not([readonly]):not([disabled])"));
+        WriteResponse.SetResult(FakeNodes.Json(new { type = ProblemTypes.BadRequest, detail = "No." }, HttpStatusCode.BadRequest));
+        pane.WaitForAssertion(() => Assert.Empty(pane.FindAll(".editor [readonly], .editor input[disabled]")), TestTimeout.Current);
+    }
+
+    [Fact]
     public void Cancel_asks_before_it_discards_an_edit()
     {
         var dialogs = Render<MudDialogProvider>();
@@ -211,8 +230,9 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         User.MayChange = false;
         var changes = Services.GetRequiredService<AuditedKeyWriter>();
+        var value = JsonElement.Parse("1");
         await Assert.ThrowsAsync<DaprDynamo.Client.DaprDynamoException>(
-            () => changes.SaveAsync("cart", default, new([default], null, null), ExpiryChoice.Keep));
+            () => changes.SaveAsync("cart", new(value, new(new([value], null, null), [])), ExpiryChoice.Keep));
         Assert.Empty(Nodes.Requests);
         Assert.Equal(["operator: put key cart: You have read-only access."], await ReadAuditAsync());
     }

@@ -1,0 +1,37 @@
+using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Keys;
+
+namespace DaprDynamo.Portal.Components.Pages.Keys;
+
+/// <summary>Finds the characters that distinguish a row of the key list from the rows around it, so that truncation spares them.</summary>
+internal static class KeyRowDifferences
+{
+    // About as many rows as fit on a large screen. The rows are sorted, so the most similar names are among them.
+    private const int ComparedRowsPerSide = 40;
+
+    /// <summary>Returns the index at which a row's name first differs from each nearby name that may have the same visible end.</summary>
+    /// <param name="rows">All rows, in the order of their paths.</param>
+    /// <param name="row">The row.</param>
+    internal static IReadOnlyList<int> Find(IReadOnlyList<KeyRow> rows, KeyRow row)
+    {
+        var name = row.Name;
+        if (name.Length <= KeyParts.MaxEndLength)
+        {
+            return [];
+        }
+
+        var found = KeyOrder.IndexOf(rows, other => other.Path, row.Path);
+        var index = found >= 0 ? found : ~found;
+        var differences = new SortedSet<int>();
+        for (var near = Math.Max(0, index - ComparedRowsPerSide); near < Math.Min(rows.Count, index + ComparedRowsPerSide + 1); near++)
+        {
+            var other = rows[near];
+            if (other.Depth == row.Depth && other.Name != name && !KeyParts.HaveDifferentEnds(name, other.Name))
+            {
+                differences.Add(name.AsSpan().CommonPrefixLength(other.Name));
+            }
+        }
+
+        return [.. differences];
+    }
+}
