@@ -41,4 +41,27 @@ public sealed class LatencyDistributionTests
         Assert.Equal(4, between.PercentileMs(0.5));
         Assert.Equal(8, between.PercentileMs(1));
     }
+
+    [Fact]
+    public void Difference_omits_buckets_that_have_shrunk_or_disappeared()
+    {
+        var later = LatencyDistribution.Of([(8, 2), (2, 1), (4, 5), (8, 1)]);
+        Assert.Equal([(4, 2), (8, 3)], later.Since(LatencyDistribution.Of([(1, 9), (2, 6), (4, 3), (16, 1)])).Buckets);
+    }
+
+    [Fact]
+    public void Sum_allocates_only_a_few_times_the_size_of_its_result()
+    {
+        const int BucketCount = 200;
+        const int BucketSizeBytes = sizeof(double) + sizeof(long);
+        var part = LatencyDistribution.Of(Enumerable.Range(1, BucketCount).Select(ms => ((double)ms, 1L)));
+        var parts = Enumerable.Repeat(part, 100).ToList();
+        LatencyDistribution.Sum(parts);
+
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+        var sum = LatencyDistribution.Sum(parts);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 0, 6 * BucketCount * BucketSizeBytes);
+        Assert.Equal(100 * BucketCount, sum.Count);
+    }
 }
