@@ -3,10 +3,13 @@ namespace DaprDynamo.Portal.Live;
 /// <summary>A time series of the activity of one node or the whole cluster, with the totals since the nodes started.</summary>
 public sealed class ActivityWindow
 {
+    private readonly Lazy<ActivityStep> _lastMinute;
+
     internal ActivityWindow(IReadOnlyList<ActivityStep> steps, IReadOnlyList<NodeActivity> nodes)
     {
         Steps = steps;
         LatestNodeSamples = nodes;
+        _lastMinute = new(() => MergeLatestSteps(steps.Count(step => steps[^1].At - step.At < TimeSpan.FromMinutes(1))));
     }
 
     /// <summary>The consecutive time steps, oldest first. The last step may be incomplete.</summary>
@@ -31,8 +34,14 @@ public sealed class ActivityWindow
         ? ActivityGauges.Sum(gauges)
         : null;
 
-    /// <summary>The activity of the last minute, merged into one step. If steps are longer than a minute, it is the last step.</summary>
-    public ActivityStep LastMinute => MergeLatestSteps(Steps.Count(step => Steps[^1].At - step.At < TimeSpan.FromMinutes(1)));
+    /// <summary>
+    /// The activity of the last minute, merged into one step. If steps are longer than a minute, it is the last step. It is computed once,
+    /// so all pages get the same instance.
+    /// </summary>
+    public ActivityStep LastMinute => _lastMinute.Value;
+
+    /// <summary>The IDs of the nodes whose release counts only key operations by verb, and no listings, rejections or watches.</summary>
+    public IEnumerable<string> OldNodeIds => LatestNodeSamples.Where(node => !node.CountsAllRequests).Select(node => node.NodeId);
 
     /// <summary>Merges the given number of most recent steps, including the incomplete one.</summary>
     public ActivityStep MergeLatestSteps(int steps)

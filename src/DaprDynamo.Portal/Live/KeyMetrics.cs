@@ -21,6 +21,9 @@ public sealed record KeyMetrics(
     /// <summary>The share of requests that failed or were rejected, from 0 to 1; null for a step without requests.</summary>
     public IReadOnlyList<double?> ErrorRate { get; init; } = [];
 
+    /// <summary>The IDs of the nodes whose listings and rejections the metrics omit, because their release does not count them.</summary>
+    public IReadOnlyList<string> OldNodeIds { get; init; } = [];
+
     /// <summary>Computes the metrics from the activity time series.</summary>
     /// <param name="window">The activity of all nodes.</param>
     /// <param name="members">The number of nodes on the ring; at least 1.</param>
@@ -40,6 +43,7 @@ public sealed record KeyMetrics(
             [.. steps.Select(step => EstimateDistinct(step, stored => stored.Conflicts))])
         {
             ErrorRate = [.. steps.Select(step => step.ErrorRate)],
+            OldNodeIds = [.. window.OldNodeIds],
         };
 
         // Estimates the number of distinct keys from the nodes' counts, which include every replica. It assumes that an unresponsive node
@@ -50,5 +54,6 @@ public sealed record KeyMetrics(
 
     internal bool IsSameAs(KeyMetrics other) =>
         Requests.SequenceEqual(other.Requests) && P99Ms.SequenceEqual(other.P99Ms) && Keys.SequenceEqual(other.Keys)
-            && Conflicts.SequenceEqual(other.Conflicts) && ErrorRate.SequenceEqual(other.ErrorRate);
+            && Conflicts.SequenceEqual(other.Conflicts) && ErrorRate.SequenceEqual(other.ErrorRate)
+            && OldNodeIds.SequenceEqual(other.OldNodeIds, StringComparer.Ordinal);
 }

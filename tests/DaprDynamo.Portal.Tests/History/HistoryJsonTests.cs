@@ -29,7 +29,7 @@ public sealed class HistoryJsonTests
            "Safety":{"node-1":{"Conditions":"c","Stop":{"NeedsMoreNodes":true},"IsUnsupported":true}}},
          "Health":{"Level":"AtRisk","Reasons":[{"Text":"t","Href":"h"}],"Safety":{"Headline":"h","Detail":"d"},
            "ConditionalWriteOutages":[{"Headline":"h","Detail":"d"}]},
-         "Metrics":{"Requests":[1,null],"P99Ms":[2],"Keys":[3],"Conflicts":[4],"ErrorRate":[0.5]},
+         "Metrics":{"Requests":[1,null],"P99Ms":[2],"Keys":[3],"Conflicts":[4],"ErrorRate":[0.5],"OldNodeIds":["node-2"]},
          "Hot":{"Keys":[{"Name":"k","PerSecond":1,"MaxErrorPerSecond":2,"Share":0.5}],"Prefixes":[],"Callers":[],"WindowSeconds":60,
            "UnreportedNodeIds":["node-2"]}}
         """;

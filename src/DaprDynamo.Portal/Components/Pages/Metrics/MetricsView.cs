@@ -41,7 +41,7 @@ public sealed class MetricsView
         Charts = new MetricsCharts(steps, query.Operation is null ? Operations : [query.Operation], Errors);
         Nodes = [.. window.LatestNodeSamples.OrderBy(node => node.NodeId, NodePalette.NaturalOrder)];
         PortalCounters = window.PortalCounters;
-        OldNodeIds = [.. Nodes.Where(node => !node.CountsAllRequests).Select(node => node.NodeId)];
+        OldNodeIds = [.. window.OldNodeIds.Order(NodePalette.NaturalOrder)];
         Gauges = query.Range.EndsNow ? window.Gauges : FindLastGauges(steps);
         UnknownIntervals = [.. window.UnknownIntervals.Where(interval => interval.To > Times.Start && interval.From < To)];
 

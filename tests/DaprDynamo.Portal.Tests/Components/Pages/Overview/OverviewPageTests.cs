@@ -142,6 +142,21 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
+    public void Error_rate_names_the_nodes_that_omit_rejections_until_they_are_upgraded()
+    {
+        var upgraded = TestStats.Of(1) with
+        {
+            Requests = new() { Session = "run", Operations = new Dictionary<string, RequestCountsResponse>(), Errors = [] },
+        };
+        Activity.Add("node-1", upgraded, DateTimeOffset.UtcNow);
+        Activity.Add("node-2", TestStats.Of(100), DateTimeOffset.UtcNow);
+        Assert.Matches(@"omit the rejections and listings of\s+node-2, whose", Open("").Find(".old-nodes").TextContent);
+
+        Activity.Add("node-2", upgraded, DateTimeOffset.UtcNow);
+        Assert.Empty(Open("").FindAll(".old-nodes"));
+    }
+
+    [Fact]
     public void Empty_cluster_offers_sample_data_to_operators()
     {
         Cluster.Update(_ => ClusterWithoutKeys());
