@@ -109,6 +109,13 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
+    public void Last_minute_is_merged_once_for_all_readers()
+    {
+        _log.Add("node-1", TestStats.Of(1, 0, (1, 1)), Start);
+        Assert.Same(_log.Current.LastMinute, _log.Current.LastMinute);
+    }
+
+    [Fact]
     public void Idle_samples_within_one_time_bucket_do_not_mark_the_activity_log_as_changed()
     {
         _log.Add("node-1", TestStats.Of(100), Start);
@@ -126,7 +133,7 @@ public sealed class ActivityLogTests
     [Fact]
     public void Idle_cluster_changes_nothing_once_its_last_activity_has_left_the_key_metrics()
     {
-        var lastActiveSecond = (int)ActivityLog.ScrollDuration.TotalSeconds + 2;
+        var lastActiveSecond = (int)ActivityViewCache.ScrollDuration.TotalSeconds + 2;
         _log.Add("node-1", TestStats.Of(100), Start);
         AddSamplesAfterOneRequest(2, lastActiveSecond);
         var (window, hot) = (_log.Current, _log.Hot);
