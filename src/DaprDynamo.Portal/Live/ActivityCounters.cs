@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Live;
 
@@ -135,9 +136,16 @@ public sealed record ActivityCounters
         parts.GroupBy(part => part.Name, part => part.Counters, StringComparer.Ordinal)
             .ToImmutableSortedDictionary(named => named.Key, named => OperationCounters.Sum([.. named]), StringComparer.Ordinal);
 
-    /// <summary>Returns a copy with only one operation's requests. A null name keeps all operations.</summary>
-    internal ActivityCounters FilterByOperation(string? operation) =>
-        operation is null ? this : this with { Operations = Operations.RemoveRange(Operations.Keys.Where(name => name != operation)) };
+    /// <summary>
+    /// Returns a copy with only one operation's requests. The operations inside batches belong to the batch operation. A null name keeps
+    /// all operations.
+    /// </summary>
+    internal ActivityCounters FilterByOperation(string? operation) => operation is null ? this : this with
+    {
+        Operations = Operations.RemoveRange(Operations.Keys.Where(name => name != operation)),
+        BatchOperations = operation == KeyOperationNames.Batch ? BatchOperations : 0,
+        FailedBatchOperations = operation == KeyOperationNames.Batch ? FailedBatchOperations : 0,
+    };
 
     /// <summary>Whether any counter is above zero.</summary>
     internal bool HasActivity => Requests + Repairs.Values.Sum() + Hedges + Forwards + FallbackWrites + HintsDelivered > 0;

@@ -93,7 +93,9 @@ public sealed class MetricsCharts
     private static ChartLine CreateStatusLine(List<ActivityStep> steps, int status)
     {
         var counts = steps.ConvertAll(step => (double?)step.Sum(counters => ErrorTotals.CountByStatus(counters).GetValueOrDefault(status)));
-        return new(ErrorTotals.LabelOf(status), counts) { Style = SeriesStyle.OfHttpStatus(status) };
+
+        // The legend shows the latest count after the name, so a name that ends in a digit would read as part of that number.
+        return new($"{ErrorTotals.LabelOf(status)} ({ErrorTotals.MeaningOf(status)})", counts) { Style = SeriesStyle.OfHttpStatus(status) };
     }
 
     private static ChartLine CreateSourceLine(List<ActivityStep> steps, string sourceId)

@@ -42,8 +42,22 @@ public sealed class MetricsViewTests : PortalTestContext
         Assert.Equal(
             "traces?node=node-1&failures=1&from=2026-01-02T02%3A59%3A26Z&to=2026-01-02T03%3A00%3A10Z",
             table.Find("td a").GetAttribute("href"));
+        Assert.Equal("429 (Too many requests)", view.Charts.ErrorsByStatus[0].Name);
         Assert.Equal(123_604, view.Charts.ErrorsByStatus.SelectMany(line => line.Values).Sum());
         Assert.Equal(123_604, view.Charts.ErrorsBySource.SelectMany(line => line.Values).Sum());
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("batch", true)]
+    [InlineData("get", false)]
+    public void Failures_inside_batches_are_hidden_by_the_filter_of_another_operation(string? operation, bool isShown)
+    {
+        var batches = Served("node-1", "batch", 1);
+        batches = batches with { Counters = batches.Counters with { BatchOperations = 5, FailedBatchOperations = 2 } };
+        var view = ViewOf(WindowOf([batches, Served("node-2", "get", 5)]), Everything with { Operation = operation });
+        var table = Render<ErrorTable>(parameters => parameters.Add(it => it.View, view));
+        Assert.Equal(isShown, table.Markup.Contains("2 operations failed inside batches", StringComparison.Ordinal));
     }
 
     [Theory]
