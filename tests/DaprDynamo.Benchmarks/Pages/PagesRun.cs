@@ -17,6 +17,7 @@ internal sealed class PagesRun(PagesOptions options)
 {
     private const int Connections = 100;
     private const int Mebibyte = 1024 * 1024;
+    private const int MemorySamplesPerPeak = 5;
     private const string MarkedPrefix = "marked/";
 
     // What the portal may use with 50 open pages at 1,000 requests per second.
@@ -55,17 +56,20 @@ internal sealed class PagesRun(PagesOptions options)
         var before = portal.Usage;
         var receivedBefore = pages.ToDictionary(page => page, page => page.ReceivedBytes);
         var marking = WriteMarkersAsync(cluster);
+        var sampling = SampleMemoryAsync(portal);
         var tally = await SendAsync(cluster, TimeSpan.FromSeconds(options.Seconds));
         var after = portal.Usage;
         var received = pages.ToDictionary(page => page, page => page.ReceivedBytes - receivedBefore[page]);
         var cores = (after.ProcessorTime - before.ProcessorTime) / (after.At - before.At);
-        var isWithinBudget = cores < CpuBudgetCores && after.MemorySizeBytes < MemoryBudgetMebibytes * Mebibyte;
+        long[] memorySizesBytes = [before.MemorySizeBytes, .. await sampling, after.MemorySizeBytes];
+        var isWithinBudget = cores < CpuBudgetCores && memorySizesBytes.Max() < MemoryBudgetMebibytes * Mebibyte;
         Console.WriteLine($"requests: {tally}");
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"portal: {cores * 100:0.0} % of a core, {after.MemorySizeBytes / Mebibyte} MiB; "
-            + $"{before.MemorySizeBytes / Mebibyte} MiB {options.Seconds} s before; "
+            $"portal: {cores * 100:0.0} % of a core, at most {memorySizesBytes.Max() / Mebibyte} MiB; "
             + $"{(isWithinBudget ? "within" : "over")} the budget of {CpuBudgetCores * 100:0} % and {MemoryBudgetMebibytes} MiB"));
+        var peaksMebibytes = memorySizesBytes.Chunk(MemorySamplesPerPeak).Select(sizesBytes => sizesBytes.Max() / Mebibyte);
+        Console.WriteLine($"portal's peak memory in each {MemorySamplesPerPeak} s: {string.Join(", ", peaksMebibytes)} MiB");
         foreach (var group in received.GroupBy(page => page.Key.Address.PathAndQuery, StringComparer.Ordinal))
         {
             Console.WriteLine(string.Create(
@@ -77,6 +81,20 @@ internal sealed class PagesRun(PagesOptions options)
         var lags = await MeasureDisplayDelaysAsync(pages, await marking);
         Console.WriteLine($"pages are behind by {lags[lags.Count / 2]} ms at the median, {lags[^1]} ms at most, in {lags.Count} samples");
         return tally.Failures == 0 && pages.TrueForAll(page => page.IsOpen) ? 0 : 1;
+    }
+
+    /// <summary>Reads the portal's working set every second, in bytes. It rises and falls with garbage collections.</summary>
+    private async Task<List<long>> SampleMemoryAsync(PortalProcess portal)
+    {
+        var sizesBytes = new List<long>();
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        while (sizesBytes.Count < options.Seconds - 1)
+        {
+            await timer.WaitForNextTickAsync();
+            sizesBytes.Add(portal.Usage.MemorySizeBytes);
+        }
+
+        return sizesBytes;
     }
 
     /// <summary>Sends reads and writes in equal parts at the configured rate.</summary>
