@@ -57,7 +57,7 @@ public sealed class ClusterPollerTests
         Assert.Equal("ours", cluster.Current.Members!.Formation);
     }
 
-    [Fact(Skip = "This test does not finish, and the cause is not known yet.")]
+    [Fact]
     public async Task Buffered_failure_older_than_the_history_is_skipped_but_a_new_one_never_is()
     {
         var now = DateTimeOffset.UtcNow;
@@ -66,7 +66,7 @@ public sealed class ClusterPollerTests
         node.Add("expired", now.AddHours(-25));
         node.Add("retained", now.AddHours(-23));
         using var api = new DaprDynamoAdminClient(node);
-        using var poller = CreatePoller(api, new LiveCluster(), traces, "http://n1");
+        using var poller = CreatePoller(api, new LiveCluster(), traces, "http://n1:80");
 
         await poller.StartAsync(CancellationToken.None);
         await Poll.UntilAsync(() => traces.Current.Count > 0, () => "The backlog was not read.");
