@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

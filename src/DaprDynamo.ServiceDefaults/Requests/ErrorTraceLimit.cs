@@ -12,10 +12,8 @@ public sealed class ErrorTraceLimit(TimeProvider time)
     /// <summary>The maximum number of rejected requests (401, 403 and 429) that a host traces per second.</summary>
     public const int MaxRejectedPerSecond = 100;
 
-    private readonly Lock _lock = new();
-    private long _currentSecond;
-    private int _failedThisSecond;
-    private int _rejectedThisSecond;
+    private readonly PerSecondRateLimiter _failedLimit = new(time, MaxFailedPerSecond);
+    private readonly PerSecondRateLimiter _rejectedLimit = new(time, MaxRejectedPerSecond);
     private long _untracedCount;
 
     /// <summary>The number of error responses that were not traced since the host started.</summary>
@@ -26,27 +24,14 @@ public sealed class ErrorTraceLimit(TimeProvider time)
     /// <returns>False if the limit is reached. The response then counts as untraced.</returns>
     public bool TryAcquire(int status)
     {
-        var second = time.GetTimestamp() / time.TimestampFrequency;
-        lock (_lock)
+        var limit = ResponseStatuses.IsFailed(status) ? _failedLimit : _rejectedLimit;
+        var isAcquired = limit.TryAcquire();
+        if (!isAcquired)
         {
-            if (second > _currentSecond)
-            {
-                _currentSecond = second;
-                _failedThisSecond = 0;
-                _rejectedThisSecond = 0;
-            }
-
-            var isFailed = ResponseStatuses.IsFailed(status);
-            ref var count = ref isFailed ? ref _failedThisSecond : ref _rejectedThisSecond;
-            if (count >= (isFailed ? MaxFailedPerSecond : MaxRejectedPerSecond))
-            {
-                CountUntraced();
-                return false;
-            }
-
-            count++;
-            return true;
+            CountUntraced();
         }
+
+        return isAcquired;
     }
 
     /// <summary>Counts an error response that could not be traced.</summary>
