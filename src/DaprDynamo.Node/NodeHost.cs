@@ -86,7 +86,6 @@ public static class NodeHost
         var app = builder.Build();
         app.UseServiceDefaults();
         app.Use(app.Services.GetRequiredService<HttpRequestRecorder>().BeginAsync);
-        app.UseMiddleware<RequestTallyMiddleware>();
         app.UseProblemDetails();
         app.UseSidecarPolicy();
         app.UseKeyPaths();
@@ -146,6 +145,7 @@ public static class NodeHost
         services.AddSingleton<HotSpots>();
         services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<HotSpots>());
         services.AddSingleton<RequestTally>();
+        services.AddSingleton<IKeyRequestObserver, RequestTallyObserver>();
         services.AddHostedService<ActivitySummary>();
         services.AddSingleton<AuditEvents>();
         services.AddSingleton(new EventViews(EventBufferCapacity));

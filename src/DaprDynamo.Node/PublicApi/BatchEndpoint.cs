@@ -69,7 +69,7 @@ internal sealed class BatchEndpoint(
             return;
         }
 
-        RequestTallyMiddleware.MarkAlreadyCounted(context);
+        RequestTallyObserver.MarkAlreadyCounted(context);
         log.RecordInvalidBatchOperations(parts.Count - operations.Count);
         var started = time.GetTimestamp();
         var reservation = memory.TryReserve(MaxResponseSizeBytes(operations.Count));

@@ -162,7 +162,7 @@ internal sealed class KeyEndpoints(
             return null;
         }
 
-        RequestTallyMiddleware.MarkAlreadyCounted(context);
+        RequestTallyObserver.MarkAlreadyCounted(context);
         var operation = parsed.Operation;
         var started = time.GetTimestamp();
         OperationResult result;

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.Telemetry;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.PublicApi;
 
@@ -29,7 +30,7 @@ internal sealed class KeyRequestLog(
     {
         for (var i = 0; i < count; i++)
         {
-            tally.Add(RequestTally.BatchOperationName, RequestTally.RejectedOutcome, isFailure: false, took: null);
+            tally.Add(KeyOperationNames.Batch, RequestTally.RejectedOutcome, isFailure: false, took: null);
         }
     }
 

@@ -10,8 +10,8 @@ namespace DaprDynamo.Node.Telemetry;
 internal sealed class EventBuffer(int capacity)
 {
     private readonly Lock _lock = new();
-    private readonly Queue<TelemetryEvent> _ordinaryRequestEvents = new();
-    private readonly Queue<TelemetryEvent> _highPriorityEvents = new();
+    private readonly EventQueue _ordinaryRequestEvents = new();
+    private readonly EventQueue _highPriorityEvents = new();
     private long _lastSequence;
     private int _ordinaryWeight;
     private int _highPriorityWeight;
@@ -48,11 +48,7 @@ internal sealed class EventBuffer(int capacity)
         {
             // A cursor beyond the last event dates from before the node restarted, so start from the beginning.
             var cursor = after > _lastSequence ? 0 : after;
-            var found = _ordinaryRequestEvents.Concat(_highPriorityEvents)
-                .Where(telemetryEvent => telemetryEvent.Sequence > cursor)
-                .OrderBy(telemetryEvent => telemetryEvent.Sequence)
-                .Take(limit)
-                .ToList();
+            var found = MergeBySequence(_ordinaryRequestEvents.After(cursor), _highPriorityEvents.After(cursor), limit);
             var next = found is [.., var last] ? last.Sequence : cursor;
             return (found, next, next - cursor - found.Count);
         }
@@ -81,6 +77,21 @@ internal sealed class EventBuffer(int capacity)
         {
             // No event arrived in time. The reader gets an empty page.
         }
+    }
+
+    private static List<TelemetryEvent> MergeBySequence(ReadOnlySpan<TelemetryEvent> first, ReadOnlySpan<TelemetryEvent> second, int limit)
+    {
+        var count = Math.Min(limit, first.Length + second.Length);
+        var merged = new List<TelemetryEvent>(count);
+        while (merged.Count < count)
+        {
+            var isFirstOlder = second.IsEmpty || (!first.IsEmpty && first[0].Sequence < second[0].Sequence);
+            ref var source = ref isFirstOlder ? ref first : ref second;
+            merged.Add(source[0]);
+            source = source[1..];
+        }
+
+        return merged;
     }
 
     private static bool IsFastSuccessfulRequest(TelemetryEvent telemetryEvent) =>

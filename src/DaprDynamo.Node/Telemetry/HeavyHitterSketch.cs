@@ -32,11 +32,15 @@ internal sealed class HeavyHitterSketch
     /// <summary>Returns every name that has a counter, in no particular order.</summary>
     internal HotListResponse Read()
     {
-        var lists = _buckets.Select(static bucket => bucket.Read()).ToList();
-        return new(
-            lists.Sum(static list => list.Total),
-            [.. lists.SelectMany(static list => list.Items)],
-            lists.Max(static list => list.MaxUnlistedCount));
+        var items = new List<HotItemResponse>(Capacity);
+        var maxUnlistedCount = 0L;
+        foreach (var bucket in _buckets)
+        {
+            bucket.CopyTo(items, out var maxEvictedCount);
+            maxUnlistedCount = Math.Max(maxUnlistedCount, maxEvictedCount);
+        }
+
+        return new(items.Sum(static item => item.Count + item.MaxError), items, maxUnlistedCount);
     }
 
     private sealed class Bucket
@@ -82,13 +86,19 @@ internal sealed class HeavyHitterSketch
             }
         }
 
-        internal HotListResponse Read()
+        /// <summary>Adds the bucket's names to a list, and reports the highest count that a name without a counter can have.</summary>
+        internal void CopyTo(List<HotItemResponse> items, out long maxEvictedCount)
         {
             lock (_lock)
             {
-                var items = _counters.Where(static counter => counter.MaxCount > 0).Select(static counter =>
-                    new HotItemResponse(Encoding.UTF8.GetString(counter.Name), counter.MaxCount - counter.MaxError, counter.MaxError));
-                return new(_counters.Sum(static counter => counter.MaxCount), [.. items], _maxEvictedCount);
+                maxEvictedCount = _maxEvictedCount;
+                foreach (var counter in _counters)
+                {
+                    if (counter.MaxCount > 0)
+                    {
+                        items.Add(new(Encoding.UTF8.GetString(counter.Name), counter.MaxCount - counter.MaxError, counter.MaxError));
+                    }
+                }
             }
         }
     }

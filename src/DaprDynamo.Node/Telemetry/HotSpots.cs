@@ -66,11 +66,13 @@ internal sealed class HotSpots : IKeyRequestObserver, IDisposable
     internal HotStatsResponse Read()
     {
         var (previous, current) = _periods;
-        var keys = Merge(previous.Keys.Read(), current.Keys.Read());
+        var before = previous.FinalCounts;
+        var now = current.ReadCounts();
+        var keys = Merge(before.Keys, now.Keys);
 
         // A key counts for several prefixes or for none, so a prefix's share must refer to the number of key operations.
-        var prefixes = Merge(previous.Prefixes.Read(), current.Prefixes.Read()) with { Total = keys.Total };
-        var callers = Merge(previous.Callers.Read(), current.Callers.Read());
+        var prefixes = Merge(before.Prefixes, now.Prefixes) with { Total = keys.Total };
+        var callers = Merge(before.Callers, now.Callers);
         return new(_time.GetElapsedTime(previous.StartedAt).TotalSeconds, keys, prefixes, callers);
     }
 
@@ -86,14 +88,17 @@ internal sealed class HotSpots : IKeyRequestObserver, IDisposable
     /// <summary>Adds up the counts of two periods, and keeps the most frequent names.</summary>
     private static HotListResponse Merge(HotListResponse previous, HotListResponse current)
     {
-        var before = previous.Items.ToDictionary(static item => item.Name, StringComparer.Ordinal);
-        var now = current.Items.ToDictionary(static item => item.Name, StringComparer.Ordinal);
-        var items = (
-            from name in before.Keys.Union(now.Keys, StringComparer.Ordinal)
-            let first = before.GetValueOrDefault(name) ?? new(name, 0, previous.MaxUnlistedCount)
-            let second = now.GetValueOrDefault(name) ?? new(name, 0, current.MaxUnlistedCount)
-            select new HotItemResponse(name, first.Count + second.Count, first.MaxError + second.MaxError))
-            .OrderByDescending(static item => item.Count).ThenBy(static item => item.Name, StringComparer.Ordinal).ToList();
+        var onlyCurrent = current.Items.ToDictionary(static item => item.Name, StringComparer.Ordinal);
+        var items = new List<HotItemResponse>(previous.Items.Count + current.Items.Count);
+        foreach (var first in previous.Items)
+        {
+            onlyCurrent.Remove(first.Name, out var second);
+            items.Add(new(first.Name, first.Count + (second?.Count ?? 0), first.MaxError + (second?.MaxError ?? current.MaxUnlistedCount)));
+        }
+
+        items.AddRange(onlyCurrent.Values.Select(second => second with { MaxError = second.MaxError + previous.MaxUnlistedCount }));
+        items.Sort(static (one, other) =>
+            one.Count == other.Count ? string.CompareOrdinal(one.Name, other.Name) : other.Count.CompareTo(one.Count));
         var maxUnlistedCount = items.Skip(MaxReportedItems).Select(static item => item.Count + item.MaxError)
             .Append(previous.MaxUnlistedCount + current.MaxUnlistedCount).Max();
         return new(previous.Total + current.Total, [.. items.Take(MaxReportedItems)], maxUnlistedCount);
@@ -103,8 +108,12 @@ internal sealed class HotSpots : IKeyRequestObserver, IDisposable
 
     private sealed record Periods(Period Previous, Period Current);
 
+    private sealed record PeriodCounts(HotListResponse Keys, HotListResponse Prefixes, HotListResponse Callers);
+
     private sealed class Period(long startedAt)
     {
+        private PeriodCounts? _finalCounts;
+
         internal long StartedAt => startedAt;
 
         internal HeavyHitterSketch Keys { get; } = new();
@@ -112,5 +121,10 @@ internal sealed class HotSpots : IKeyRequestObserver, IDisposable
         internal HeavyHitterSketch Prefixes { get; } = new();
 
         internal HeavyHitterSketch Callers { get; } = new();
+
+        /// <summary>The counts of a period that has ended. They are cached, because a portal asks for them every two seconds.</summary>
+        internal PeriodCounts FinalCounts => _finalCounts ??= ReadCounts();
+
+        internal PeriodCounts ReadCounts() => new(Keys.Read(), Prefixes.Read(), Callers.Read());
     }
 }

@@ -32,7 +32,7 @@ internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder r
             return;
         }
 
-        var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow());
+        var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow(), operations?.FirstKey);
         var recorded = operations?.Complete(http) ?? new RecordedRequest(http, [], OmittedCount: 0);
         var hasError = request.IsError || recorded.Operations.Any(static operation => operation.Event.IsFailure);
         var isQueued = recorder.TryPublish(recorded, isNotable: hasError || isSlow);

@@ -8,7 +8,24 @@ namespace DaprDynamo.Node.Telemetry;
 /// <param name="Calls">The calls to replicas; null if the operation was rejected before it reached the engine.</param>
 internal sealed record RecordedOperation(RequestEvent Event, TracedCalls? Calls) : IPendingEvent
 {
+    // The event with its calls, once they have all ended. Both views of the events share it, so the calls are converted and stored once.
+    private RequestEvent? _finalEvent;
+
     public bool HasCallsInFlight => Calls is { HasCallsInFlight: true };
 
-    public RequestEvent ToEvent() => Calls is null ? Event : Event.WithReplicaCalls(Calls);
+    public RequestEvent ToEvent()
+    {
+        if (Calls is null)
+        {
+            return Event;
+        }
+
+        if (HasCallsInFlight)
+        {
+            return Event.WithReplicaCalls(Calls);
+        }
+
+        _finalEvent ??= Event.WithReplicaCalls(Calls);
+        return _finalEvent;
+    }
 }

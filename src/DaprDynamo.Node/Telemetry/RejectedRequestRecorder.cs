@@ -37,7 +37,7 @@ internal sealed class RejectedRequestRecorder(
     {
         var outcome = RequestOutcome.Of(OperationStatus.Overloaded);
         metrics.Record(verb, outcome, TimeSpan.Zero);
-        RequestTallyMiddleware.MarkOverloaded(context);
+        RequestTallyObserver.MarkOverloaded(context);
         Interlocked.Exchange(ref _lastRejectedAt, time.GetTimestamp());
         if (!_eventLimit.TryAcquire())
         {

@@ -30,6 +30,18 @@ internal sealed class RequestOperations(bool isSampled)
     /// <summary>Whether to add an operation even if it was not sampled.</summary>
     internal bool WantsEveryOperation => isSampled && _recorded.Count < MaxRowsUnderLoad;
 
+    /// <summary>The key of the first recorded operation; null if there is none.</summary>
+    internal string? FirstKey
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _recorded is [var first, ..] ? first.Event.Key : null;
+            }
+        }
+    }
+
     /// <summary>The number of operations of a batch that were invalid, and therefore not executed.</summary>
     internal int InvalidCount { get; set; }
 
@@ -81,7 +93,7 @@ internal sealed class RequestOperations(bool isSampled)
         {
             return new(
                 http with { InvalidOperations = InvalidCount },
-                [.. _recorded.OrderBy(static kept => kept.Event.At)],
+                _recorded.Count <= 1 ? _recorded.ToArray() : [.. _recorded.OrderBy(static kept => kept.Event.At)],
                 Volatile.Read(ref _executedCount) - _recorded.Count);
         }
     }

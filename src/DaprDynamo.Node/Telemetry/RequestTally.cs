@@ -28,9 +28,6 @@ internal sealed class RequestCounts
 /// <summary>Counts clients' requests for the next <see cref="ActivitySummary"/>. Thread-safe.</summary>
 internal sealed class RequestTally
 {
-    /// <summary>The operation name under which a rejected batch, or a rejected operation of a batch, is counted.</summary>
-    internal const string BatchOperationName = "batch";
-
     /// <summary>The outcome of an invalid or unauthorized request.</summary>
     internal const string RejectedOutcome = "Rejected";
 

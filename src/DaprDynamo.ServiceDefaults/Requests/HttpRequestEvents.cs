@@ -16,9 +16,10 @@ public static class HttpRequestEvents
     /// <param name="request">The request.</param>
     /// <param name="hostId">The ID of the node or portal that responded.</param>
     /// <param name="now">When the request ended.</param>
-    public static RequestEvent Of(in CompletedKeyRequest request, string hostId, DateTimeOffset now)
+    /// <param name="knownKey">A key that the request used, which saves decoding the URL of a single-key request; null if unknown.</param>
+    public static RequestEvent Of(in CompletedKeyRequest request, string hostId, DateTimeOffset now, string? knownKey = null)
     {
-        var (verb, key) = TargetOf(request.Context, request.Operation);
+        var (verb, key) = TargetOf(request.Context, request.Operation, knownKey);
         return new RequestEvent
         {
             At = now - request.Duration,
@@ -55,7 +56,7 @@ public static class HttpRequestEvents
     }
 
     /// <summary>Returns the event's verb, and the request's key or prefix. The key is empty if it is missing or invalid.</summary>
-    private static (string Verb, string Key) TargetOf(HttpContext context, string operation)
+    private static (string Verb, string Key) TargetOf(HttpContext context, string operation, string? knownKey)
     {
         var query = context.Request.Query;
         var isBase64Url = query[KeyApi.EncodingParameter] == KeyApi.Base64UrlEncoding;
@@ -66,7 +67,7 @@ public static class HttpRequestEvents
 
         // An unsupported method is text that the client controls, so it does not become the verb.
         var verb = RequestVerbs.OfMethod(context.Request.Method);
-        return (RequestVerbs.All.Contains(verb) ? verb : operation, Decode(encodedKey, isBase64Url));
+        return (RequestVerbs.All.Contains(verb) ? verb : operation, knownKey ?? Decode(encodedKey, isBase64Url));
     }
 
     private static string Decode(string encodedKey, bool isBase64Url) =>

@@ -50,7 +50,7 @@ public static class RequestCaller
         }
 
         length += CopyPrintable(AddressSeparator, destination[length..]);
-        return length + WriteAddress(address, destination[length..]);
+        return length + CopyPrintable(TextOf(address), destination[length..]);
     }
 
     private static string? FirstValue(StringValues header) =>
@@ -67,17 +67,15 @@ public static class RequestCaller
         return length;
     }
 
-    private static int WriteAddress(IPAddress address, Span<char> destination)
+    private static ReadOnlySpan<char> TextOf(IPAddress address)
     {
+        // An address caches its text, and all requests of a connection share one instance, so it is formatted once per connection.
+        var text = address.ToString();
+
         // A dual-stack socket reports an IPv4 client as ::ffff:10.0.0.7. Show the address as the operator knows it.
         const string MappedPrefix = "::ffff:";
-        address.TryFormat(destination, out var length);
-        if (!address.IsIPv4MappedToIPv6 || !destination[..length].StartsWith(MappedPrefix))
-        {
-            return length;
-        }
-
-        destination[MappedPrefix.Length..length].CopyTo(destination);
-        return length - MappedPrefix.Length;
+        return address.IsIPv4MappedToIPv6 && text.StartsWith(MappedPrefix, StringComparison.Ordinal)
+            ? text.AsSpan(MappedPrefix.Length)
+            : text;
     }
 }

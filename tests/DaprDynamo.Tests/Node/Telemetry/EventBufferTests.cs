@@ -49,6 +49,18 @@ public class EventBufferTests
     }
 
     [Fact]
+    public void Events_of_both_priorities_are_read_in_order_after_many_evictions()
+    {
+        for (var i = 1; i <= 50; i++)
+        {
+            AddRequest($"k{i}", isFailure: i % 2 == 0);
+        }
+
+        Assert.Equal([47L, 48, 49], _events.Read(after: 0, limit: 3).Events.Select(found => found.Sequence));
+        Assert.Equal([49L, 50], _events.Read(after: 48, limit: 3).Events.Select(found => found.Sequence));
+    }
+
+    [Fact]
     public void Cursor_from_before_a_restart_reads_from_the_first_event()
     {
         Add("a");
