@@ -71,10 +71,21 @@ Option<Workload[]> requests = new("--requests")
     AllowMultipleArgumentsPerToken = true,
     DefaultValueFactory = _ => Enum.GetValues<Workload>(),
 };
+Option<int> workloadWarmUp = new("--warm-up")
+{
+    Description = "How many seconds to warm up each workload on each system that compiles just in time",
+    DefaultValueFactory = _ => 12,
+};
+Option<OptionalSystem[]> excludedSystems = new("--without")
+{
+    Description = "The systems to leave out",
+    AllowMultipleArgumentsPerToken = true,
+    DefaultValueFactory = _ => [],
+};
 Command compare = new(
     "compare", "Compare reads, writes and conditional writes with a bare endpoint, and with etcd, Redis and Garnet if they are installed")
 {
-    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, baseline, json,
+    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, workloadWarmUp, baseline, excludedSystems, json,
 };
 compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(requests)!,
@@ -84,7 +95,10 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(connectionCounts)!,
     parsed.GetValue(keyCount),
     parsed.GetValue(valueSize),
-    parsed.GetValue(baseline), parsed.GetValue(json))).RunAsync());
+    parsed.GetValue(workloadWarmUp),
+    parsed.GetValue(baseline),
+    parsed.GetValue(excludedSystems)!,
+    parsed.GetValue(json))).RunAsync());
 
 Option<int> manyKeys = new("--keys") { Description = "How many keys the cluster grows to", DefaultValueFactory = _ => 1_000_000 };
 Command growth = new("growth", "Measure throughput, memory and restart time with many keys; takes ten minutes")
@@ -140,12 +154,17 @@ pages.SetAction((parsed, _) => new PagesRun(new PagesOptions(
     parsed.GetValue(nodes), parsed.GetValue(pageCount), parsed.GetValue(rate), parsed.GetValue(seconds))).RunAsync());
 
 Argument<string> baselineFolder = new("folder") { Description = "The other build, published to the subfolders 'node' and 'portal'" };
+Option<int> baselineWarmUp = new("--warm-up") { Description = "How many seconds to warm up", DefaultValueFactory = _ => 120 };
 Command cpuComparison = new("baseline", "Compare the nodes' CPU time per request with that of another build, while a portal polls each")
 {
-    baselineFolder, rate, seconds, rounds,
+    baselineFolder, rate, seconds, rounds, baselineWarmUp,
 };
 cpuComparison.SetAction((parsed, _) => new BaselineRun(new BaselineOptions(
-    parsed.GetValue(baselineFolder)!, parsed.GetValue(rate), parsed.GetValue(seconds), parsed.GetValue(rounds))).RunAsync());
+    parsed.GetValue(baselineFolder)!,
+    parsed.GetValue(rate),
+    parsed.GetValue(seconds),
+    parsed.GetValue(rounds),
+    parsed.GetValue(baselineWarmUp))).RunAsync());
 
 Command tail = new("tail", "Measure tail latency at 70 % of the peak load, and again with one node frozen")
 {

@@ -49,6 +49,15 @@ internal sealed class PolledCluster(NodeCluster cluster, PortalProcess portal) :
         return new RequestCost(work.Nodes.TotalMicroseconds / requests.Sum(), requests.Sum(), failures.Sum());
     }
 
+    /// <summary>Sends requests without measuring them.</summary>
+    /// <returns>How long the nodes' JIT compilers ran during that time.</returns>
+    public async Task<TimeSpan> WarmUpAsync(int requestsPerSecond, TimeSpan duration)
+    {
+        var before = await NodeMetrics.ReadJitTimeAsync(cluster);
+        await MeasureAsync(requestsPerSecond, duration);
+        return await NodeMetrics.ReadJitTimeAsync(cluster) - before;
+    }
+
     public async ValueTask DisposeAsync()
     {
         await portal.DisposeAsync();

@@ -12,7 +12,9 @@ internal sealed record CompareOptions(
     IReadOnlyList<int> Connections,
     int Keys,
     int ValueSizeBytes,
+    int WarmUpSeconds,
     string? Baseline,
+    IReadOnlyList<OptionalSystem> ExcludedSystems,
     bool PrintsJson);
 
 /// <summary>
@@ -64,18 +66,12 @@ internal sealed class CompareRun(CompareOptions options)
             await foreach (var system in new SystemLauncher(options, connections).StartAsync())
             {
                 systems.Add(system);
-                await system.PrepareAsync();
+                await system.PrepareAsync(options.Requests, TimeSpan.FromSeconds(options.WarmUpSeconds));
             }
 
-            for (var round = 0; round < options.Rounds; round++)
+            for (var round = 1; round <= options.Rounds; round++)
             {
-                foreach (var requests in options.Requests)
-                {
-                    foreach (var system in systems)
-                    {
-                        await system.MeasureAsync(requests, TimeSpan.FromSeconds(options.Seconds));
-                    }
-                }
+                await MeasureRoundAsync(systems, round);
             }
 
             return
@@ -96,6 +92,21 @@ internal sealed class CompareRun(CompareOptions options)
         }
     }
 
+    private async Task MeasureRoundAsync(List<ComparedSystem> systems, int round)
+    {
+        foreach (var requests in options.Requests)
+        {
+            foreach (var system in systems)
+            {
+                var description = await system.MeasureAsync(requests, TimeSpan.FromSeconds(options.Seconds));
+                if (description is not null && !options.PrintsJson)
+                {
+                    Console.WriteLine($"round {round}: {description}");
+                }
+            }
+        }
+    }
+
     private static void Print(List<BenchmarkResult> figures)
     {
         var bare = figures.SingleOrDefault(static line => line.System == SystemLauncher.BareEndpointName);
@@ -105,6 +116,11 @@ internal sealed class CompareRun(CompareOptions options)
             foreach (var line in requests)
             {
                 Console.WriteLine(line.ToLine(bare));
+            }
+
+            foreach (var other in requests.Skip(1))
+            {
+                Console.WriteLine(requests.First().ToRatioLine(other));
             }
         }
     }

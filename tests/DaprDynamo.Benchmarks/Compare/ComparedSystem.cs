@@ -1,3 +1,4 @@
+using System.Globalization;
 using DaprDynamo.Benchmarks.Load;
 
 namespace DaprDynamo.Benchmarks.Compare;
@@ -11,51 +12,54 @@ internal sealed class ComparedSystem(
     string name, StoreLoad load, Func<Task<ResourceUsage>> readConsumptionAsync,
     IReadOnlyList<IAsyncDisposable> processes) : IAsyncDisposable
 {
+    private static readonly TimeSpan PrecompiledWarmUp = TimeSpan.FromSeconds(1);
+
     private readonly Dictionary<Workload, WorkloadRounds> _rounds = Enum.GetValues<Workload>()
         .ToDictionary(requests => requests, _ => new WorkloadRounds());
 
     /// <summary>Whether the system supports writes. It is false for the baseline, an HTTP endpoint without storage.</summary>
     public bool SupportsWrites { get; init; } = true;
 
-    /// <summary>The warm-up time that the JIT compiler needs on two cores to optimize the system's code.</summary>
-    public TimeSpan WarmUp { get; init; } = TimeSpan.FromSeconds(12);
+    /// <summary>Whether the system is compiled ahead of time, and so needs hardly any warm-up.</summary>
+    public bool IsPrecompiled { get; init; }
 
-    /// <summary>Creates the keys, then warms up the system with unmeasured requests.</summary>
-    public async Task PrepareAsync()
+    /// <summary>Creates the keys that the workloads need, then warms up the system with unmeasured requests of each workload.</summary>
+    public async Task PrepareAsync(IReadOnlyList<Workload> workloads, TimeSpan warmUp)
     {
-        await (SupportsWrites ? load.PrepareAsync(WarmUp) : load.MeasureGetsAsync(WarmUp));
-        if (Supports(Workload.BatchPuts))
+        var supported = workloads.Where(Supports).ToList();
+        if (SupportsWrites && supported.Exists(static workload => workload != Workload.Creates && !UsesSessionKeys(workload)))
         {
-            await load.MeasureBatchPutsAsync(WarmUp / 2);
-            await load.MeasureBatchGetsAsync(WarmUp / 2);
+            await load.CreateKeysAsync();
         }
 
-        if (Supports(Workload.Conditional))
+        if (supported.Exists(UsesSessionKeys))
         {
-            await load.MeasureUncontendedCasAsync(WarmUp);
+            await load.CreateSessionsAsync();
+        }
+
+        foreach (var workload in supported)
+        {
+            await SendAsync(workload, IsPrecompiled ? PrecompiledWarmUp : warmUp);
         }
     }
 
-    /// <summary>Measures one round of a workload. Does nothing if the system does not support the workload.</summary>
-    public async Task MeasureAsync(Workload requests, TimeSpan duration)
+    /// <summary>Measures one round of a workload.</summary>
+    /// <returns>A description of the round; null if the system does not support the workload.</returns>
+    public async Task<string?> MeasureAsync(Workload requests, TimeSpan duration)
     {
         if (!Supports(requests))
         {
-            return;
+            return null;
         }
 
         var before = await readConsumptionAsync();
-        var tally = await (requests switch
-        {
-            Workload.Puts => load.MeasurePutsAsync(duration),
-            Workload.Gets => load.MeasureGetsAsync(duration),
-            Workload.BatchPuts => load.MeasureBatchPutsAsync(duration),
-            Workload.BatchGets => load.MeasureBatchGetsAsync(duration),
-            Workload.Mixed => load.MeasureReadWriteMixAsync(duration),
-            Workload.Conditional => load.MeasureUncontendedCasAsync(duration),
-            _ => load.MeasureContendedCasAsync(duration),
-        });
-        _rounds[requests].Add(tally, await readConsumptionAsync() - before);
+        var tally = await SendAsync(requests, duration);
+        var used = await readConsumptionAsync() - before;
+        _rounds[requests].Add(tally, used);
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{requests}, {name}: {tally.Requests} requests, {tally.RequestsPerSecond:N0}/s, "
+            + $"{used.ProcessorTime.TotalMicroseconds / tally.Requests:N0} µs CPU, p99 {tally.LatencyMs(0.99):0.0} ms");
     }
 
     /// <summary>Returns the results of a workload, or null if it was not measured.</summary>
@@ -70,8 +74,32 @@ internal sealed class ComparedSystem(
         Workload.Gets => true,
         Workload.Puts or Workload.Mixed => SupportsWrites,
         Workload.BatchPuts or Workload.BatchGets => SupportsWrites && load.BatchSize is not null,
-        _ => SupportsWrites && load.SupportsConditionalWrites,
+        Workload.Conditional or Workload.OneKey => SupportsWrites && load.SupportsConditionalWrites,
+        Workload.Renewals or Workload.HotRenewals => SupportsWrites && load.SupportsRenewals,
+        _ => SupportsWrites && load.SupportsSessions,
     };
+
+    private Task<RequestStatistics> SendAsync(Workload requests, TimeSpan duration) => requests switch
+    {
+        Workload.Creates => load.MeasureSessionsAsync(duration, static client => client.CreateNewKeyAsync()),
+        Workload.Puts => load.MeasurePutsAsync(duration),
+        Workload.Gets => load.MeasureGetsAsync(duration),
+        Workload.BatchPuts => load.MeasureBatchPutsAsync(duration),
+        Workload.BatchGets => load.MeasureBatchGetsAsync(duration),
+        Workload.Mixed => load.MeasureReadWriteMixAsync(duration),
+        Workload.Conditional => load.MeasureUncontendedCasAsync(duration),
+        Workload.OneKey => load.MeasureContendedCasAsync(duration),
+        Workload.Overwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: false)),
+        Workload.StrongGets => load.MeasureSessionsAsync(duration, static client => client.GetStrongAsync(usesSharedKey: false)),
+        Workload.Renewals => load.MeasureSessionsAsync(duration, static client => client.RenewAsync(usesSharedKey: false)),
+        Workload.HotOverwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: true)),
+        Workload.HotStrongGets => load.MeasureSessionsAsync(duration, static client => client.GetStrongAsync(usesSharedKey: true)),
+        Workload.HotRenewals => load.MeasureSessionsAsync(duration, static client => client.RenewAsync(usesSharedKey: true)),
+        _ => throw new ArgumentOutOfRangeException(nameof(requests)),
+    };
+
+    private static bool UsesSessionKeys(Workload requests) => requests is Workload.Overwrites or Workload.StrongGets or Workload.Renewals
+        or Workload.HotOverwrites or Workload.HotStrongGets or Workload.HotRenewals;
 
     private static bool IsBatch(Workload requests) => requests is Workload.BatchPuts or Workload.BatchGets;
 

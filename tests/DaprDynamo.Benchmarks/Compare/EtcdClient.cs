@@ -10,9 +10,10 @@ namespace DaprDynamo.Benchmarks.Compare;
 /// A benchmark client for etcd. It uses etcd's default, linearizable reads. A conditional write is a transaction that compares the key's
 /// version.
 /// </summary>
-internal sealed class EtcdClient(Uri member, int number, int keys, string value) : IConditionalClient
+internal sealed class EtcdClient(Uri member, int number, int keys, string value) : IConditionalClient, ISessionClient
 {
     private static readonly ByteString SharedKey = ByteString.CopyFromUtf8("load/shared");
+    private static readonly ByteString SharedSessionKey = ByteString.CopyFromUtf8("session/shared");
 
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(member);
     private readonly ByteString _value = ByteString.CopyFromUtf8(value);
@@ -22,6 +23,10 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
     private KV.KVClient? _client;
     private long _sharedVersion;
     private int _next;
+    private int _createdCount;
+
+    /// <inheritdoc/>
+    public bool SupportsRenewals => false;
 
     private KV.KVClient Client => _client ??= new KV.KVClient(_channel);
 
@@ -42,11 +47,29 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
     });
 
     /// <inheritdoc/>
-    public Task<int> GetAsync() => TryAsync(async () =>
+    public Task<int> GetAsync() => ReadValueAsync(NameOf(_next++ % keys));
+
+    /// <inheritdoc/>
+    public async Task CreateSessionsAsync()
     {
-        var response = await Client.RangeAsync(new RangeRequest { Key = NameOf(_next++ % keys) });
-        return response.Kvs is [var found] && found.Value.Length == _value.Length ? 200 : RequestStatistics.NoResponseStatus;
-    });
+        await Client.PutAsync(new PutRequest { Key = SharedSessionKey, Value = _value });
+        for (var key = 0; key < keys; key++)
+        {
+            await Client.PutAsync(new PutRequest { Key = NextSessionKey(usesSharedKey: false), Value = _value });
+        }
+    }
+
+    /// <inheritdoc/>
+    public Task<int> CreateNewKeyAsync() => WriteValueAsync(ByteString.CopyFromUtf8($"new/{number}/{_createdCount++}"));
+
+    /// <inheritdoc/>
+    public Task<int> OverwriteAsync(bool usesSharedKey) => WriteValueAsync(NextSessionKey(usesSharedKey));
+
+    /// <inheritdoc/>
+    public Task<int> GetStrongAsync(bool usesSharedKey) => ReadValueAsync(NextSessionKey(usesSharedKey));
+
+    /// <inheritdoc/>
+    public Task<int> RenewAsync(bool usesSharedKey) => throw new NotSupportedException("etcd renews leases separately from reads.");
 
     /// <inheritdoc/>
     public Task<int> CompareAndSwapOwnKeyAsync() => TryAsync(async () =>
@@ -85,6 +108,21 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
             return RequestStatistics.NoResponseStatus;
         }
     }
+
+    private ByteString NextSessionKey(bool usesSharedKey) =>
+        usesSharedKey ? SharedSessionKey : ByteString.CopyFromUtf8($"session/{number}/{_next++ % keys}");
+
+    private Task<int> ReadValueAsync(ByteString key) => TryAsync(async () =>
+    {
+        var response = await Client.RangeAsync(new RangeRequest { Key = key });
+        return response.Kvs is [var found] && found.Value.Length == _value.Length ? 200 : RequestStatistics.NoResponseStatus;
+    });
+
+    private Task<int> WriteValueAsync(ByteString key) => TryAsync(async () =>
+    {
+        await Client.PutAsync(new PutRequest { Key = key, Value = _value });
+        return 200;
+    });
 
     private async Task WriteAsync(int key)
     {

@@ -4,22 +4,31 @@ using DaprDynamo.TestKit.Processes;
 
 namespace DaprDynamo.Benchmarks.Compare;
 
+/// <summary>A system that a comparison can leave out.</summary>
+internal enum OptionalSystem
+{
+    /// <summary>DaprDynamo with links through Dapr sidecars.</summary>
+    Dapr,
+
+    /// <summary>The HTTP endpoint without storage.</summary>
+    Bare,
+
+    Etcd,
+
+    Redis,
+
+    Garnet,
+}
+
 /// <summary>
-/// Starts the systems to compare: always DaprDynamo and a baseline HTTP endpoint without storage, and the other stores if they are
-/// installed.
+/// Starts the systems to compare: DaprDynamo, a baseline HTTP endpoint without storage, and the other stores if they are installed.
 /// </summary>
 internal sealed class SystemLauncher(CompareOptions options, int connections)
 {
     /// <summary>The name, in the result table, of the baseline: an HTTP endpoint without storage.</summary>
     public const string BareEndpointName = "bare endpoint";
 
-    // The .NET runtime's allocation counter, as /metrics names it.
-    private const string AllocatedMetric = "dotnet_gc_heap_total_allocated_bytes_total";
-
     private const int EtcdMembers = 3;
-
-    // The warm-up time for stores that are compiled ahead of time, which need hardly any.
-    private static readonly TimeSpan NativeWarmUp = TimeSpan.FromSeconds(1);
 
     // Node arguments that make heartbeats infrequent, so that an idle cluster takes no CPU time from the one that is being measured.
     private static readonly string[] InfrequentHeartbeats = [NodeClusterOptions.LongHeartbeatTimeout, "--Dynamo:HeartbeatIntervalMs=5000"];
@@ -33,18 +42,22 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
             yield return await StartDynamoAsync("DaprDynamo, baseline", Path.Combine(Path.GetFullPath(baseline), "DaprDynamo.Node.dll"));
         }
 
-        if (Programs.Daprd is not null && Programs.Consul is not null)
+        if (Includes(OptionalSystem.Dapr) && Programs.Daprd is not null && Programs.Consul is not null)
         {
             yield return await StartDynamoAsync("DaprDynamo through Dapr", "DaprDynamo.Node.dll", throughDapr: true);
         }
 
-        yield return await StartBareAsync();
-        if (Programs.Find("etcd") is { } etcd)
+        if (Includes(OptionalSystem.Bare))
+        {
+            yield return await StartBareAsync();
+        }
+
+        if (Includes(OptionalSystem.Etcd) && Programs.Find("etcd") is { } etcd)
         {
             yield return await StartEtcdAsync(etcd);
         }
 
-        if (Programs.Find("redis-server") is { } redis)
+        if (Includes(OptionalSystem.Redis) && Programs.Find("redis-server") is { } redis)
         {
             yield return await StartRespAsync(
                 "Redis, one, fsync",
@@ -52,7 +65,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
                 port => ["--port", port, "--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always", "--save", ""]);
         }
 
-        if (Programs.Find("garnet-server") is { } garnet)
+        if (Includes(OptionalSystem.Garnet) && Programs.Find("garnet-server") is { } garnet)
         {
             yield return await StartRespAsync(
                 "Garnet, one, fsync",
@@ -60,6 +73,8 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
                 port => ["--port", port, "--bind", "127.0.0.1", "--aof", "--aof-commit-wait", "--device-type", "RandomAccess"]);
         }
     }
+
+    private bool Includes(OptionalSystem system) => !options.ExcludedSystems.Contains(system);
 
     private async Task<ComparedSystem> StartDynamoAsync(string name, string program, bool throughDapr = false)
     {
@@ -76,19 +91,12 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
 
     private static async Task<ResourceUsage> ReadConsumptionAsync(NodeCluster cluster)
     {
-        var metrics = await Task.WhenAll(cluster.Nodes.Select(node => cluster.Http.GetStringAsync(new Uri(node.Address, "/metrics"))));
+        var allocatedSizeBytes = await NodeMetrics.ReadAllocatedSizeBytesAsync(cluster);
         return new(
             Sum(cluster.Nodes.Select(node => node.ProcessorTime + (node.Sidecar?.ProcessorTime ?? TimeSpan.Zero))),
-            metrics.Sum(ParseAllocatedBytes));
+            allocatedSizeBytes,
+            cluster.Nodes.Max(node => node.MemorySizeBytes));
     }
-
-    /// <summary>
-    /// Parses the allocation counter from Prometheus text, where a sample is a name with labels, a value and an optional timestamp.
-    /// </summary>
-    private static long ParseAllocatedBytes(string metrics) => metrics.Split('\n')
-        .Where(static line => line.StartsWith(AllocatedMetric, StringComparison.Ordinal))
-        .Sum(static line =>
-            long.Parse(line[(line.IndexOf('}', StringComparison.Ordinal) + 1)..].Trim().Split(' ')[0], CultureInfo.InvariantCulture));
 
     private StoreLoad KeyLoadOf(IReadOnlyList<Uri> addresses) =>
         StoreLoad.OfKeyApi(addresses, connections, options.Keys, options.ValueSizeBytes);
@@ -133,7 +141,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
             new StoreLoad([.. clients]),
             () => ReadConsumptionAsync([.. members]),
             [.. members, new AsyncDisposableFolder(folder)])
-        { WarmUp = NativeWarmUp };
+        { IsPrecompiled = true };
     }
 
     private async Task<ComparedSystem> StartRespAsync(string name, string program, Func<string, string[]> arguments)
@@ -173,8 +181,12 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
         },
         () => server.Output.ToString());
 
-    private static Task<ResourceUsage> ReadConsumptionAsync(params IEnumerable<ChildProcess> processes) =>
-        Task.FromResult(new ResourceUsage(Sum(processes.Select(process => process.Usage.ProcessorTime))));
+    private static Task<ResourceUsage> ReadConsumptionAsync(params IEnumerable<ChildProcess> processes)
+    {
+        var usages = processes.Select(process => process.Usage).ToList();
+        return Task.FromResult(new ResourceUsage(
+            Sum(usages.Select(usage => usage.ProcessorTime)), AllocatedSizeBytes: 0, usages.Max(usage => usage.MemorySizeBytes)));
+    }
 
     private static TimeSpan Sum(IEnumerable<TimeSpan> times) => times.Aggregate(TimeSpan.Zero, static (sum, time) => sum + time);
 

@@ -25,7 +25,11 @@ internal sealed class WorkloadRounds
         Median(static round => round.Consumption.ProcessorTime.TotalMicroseconds / round.Tally.Requests) / operations,
         Median(static round => (double)round.Consumption.AllocatedSizeBytes / round.Tally.Requests) / operations,
         Median(static round => round.Tally.SlowestClientToMeanRatio),
-        _rounds.Sum(static round => round.Tally.Failures));
+        _rounds.Sum(static round => round.Tally.Failures),
+        _rounds.Max(static round => round.Consumption.MemorySizeBytes) / (1024.0 * 1024),
+        _rounds.ConvertAll(round => new RoundResult(
+            round.Tally.RequestsPerSecond * operations,
+            round.Consumption.ProcessorTime.TotalMicroseconds / round.Tally.Requests / operations)));
 
     private double Median(Func<(RequestStatistics Tally, ResourceUsage Consumption), double> metric) =>
         _rounds.Select(metric).Order().ElementAt(_rounds.Count / 2);

@@ -6,15 +6,22 @@ namespace DaprDynamo.Benchmarks.Load;
 /// <summary>
 /// A benchmark client for DaprDynamo's key API. It keeps the latest causal context (clock) and ETag of each key for the next write.
 /// </summary>
-internal sealed class KeyApiClient(KeyClient client, int number, int keys, string value) : IConditionalClient, IBatchClient
+internal sealed class KeyApiClient(KeyClient client, int number, int keys, string value) : IConditionalClient, IBatchClient, ISessionClient
 {
     private const string SharedKey = "load/shared";
+    private const string SharedSessionKey = "session/shared";
+    private const string SessionTtl = "ttl=1200";
 
     private readonly byte[][] _gets = [.. Enumerable.Range(0, keys).Select(key => WireRequest.ForKey("GET", KeyOf(number, key)))];
     private readonly string[] _clocks = new string[keys];
     private readonly string[] _tags = new string[keys];
+    private RoutedKeyClient? _sessionClient;
     private string? _sharedTag;
     private int _next;
+    private int _createdCount;
+
+    /// <inheritdoc/>
+    public bool SupportsRenewals => true;
 
     /// <inheritdoc/>
     public async Task CreateKeysAsync()
@@ -71,13 +78,34 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     }
 
     /// <inheritdoc/>
-    public async Task<int> GetAsync()
+    public Task<int> GetAsync() => ReadValueAsync(client, _gets[_next++ % keys]);
+
+    /// <inheritdoc/>
+    public async Task CreateSessionsAsync()
     {
-        var reply = await client.SendAsync(_gets[_next++ % keys]);
-        return reply is { Status: 200, Body.Length: var length } && length < value.Length
-            ? RequestStatistics.NoResponseStatus
-            : reply?.Status ?? RequestStatistics.NoResponseStatus;
+        _sessionClient = await RoutedKeyClient.CreateAsync(client.Node);
+        foreach (var key in Enumerable.Range(0, keys).Select(SessionKeyOf).Prepend(SharedSessionKey))
+        {
+            await _sessionClient.For(key).RequireSuccessAsync(OverwriteOf(key));
+        }
     }
+
+    /// <inheritdoc/>
+    public Task<int> CreateNewKeyAsync() =>
+        SendAsync(client, WireRequest.ForKey("POST", $"new/{number}/{_createdCount++}", $$"""{"value":{{value}}}"""));
+
+    /// <inheritdoc/>
+    public Task<int> OverwriteAsync(bool usesSharedKey)
+    {
+        var key = NextSessionKey(usesSharedKey);
+        return SendAsync(_sessionClient!.For(key), OverwriteOf(key));
+    }
+
+    /// <inheritdoc/>
+    public Task<int> GetStrongAsync(bool usesSharedKey) => ReadSessionAsync(NextSessionKey(usesSharedKey), "?consistency=strong");
+
+    /// <inheritdoc/>
+    public Task<int> RenewAsync(bool usesSharedKey) => ReadSessionAsync(NextSessionKey(usesSharedKey), $"?{SessionTtl}");
 
     /// <inheritdoc/>
     public int BatchSize { get; } = Math.Min(keys, 100);
@@ -125,7 +153,33 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     }
 
     /// <inheritdoc/>
-    public void Dispose() => client.Dispose();
+    public void Dispose()
+    {
+        client.Dispose();
+        _sessionClient?.Dispose();
+    }
+
+    private string SessionKeyOf(int key) => $"session/{number}/{key}";
+
+    private string NextSessionKey(bool usesSharedKey) => usesSharedKey ? SharedSessionKey : SessionKeyOf(_next++ % keys);
+
+    private byte[] OverwriteOf(string key) =>
+        WireRequest.ForKey("PUT", key, $$"""{"value":{{value}}}""", query: $"?overwrite=true&{SessionTtl}");
+
+    private Task<int> ReadSessionAsync(string key, string query) =>
+        ReadValueAsync(_sessionClient!.For(key), WireRequest.ForKey("GET", key, query: query));
+
+    private static async Task<int> SendAsync(KeyClient connection, byte[] request) =>
+        (await connection.SendAsync(request))?.Status ?? RequestStatistics.NoResponseStatus;
+
+    /// <summary>Sends a read. A response that lacks the value counts as no response.</summary>
+    private async Task<int> ReadValueAsync(KeyClient connection, byte[] request)
+    {
+        var reply = await connection.SendAsync(request);
+        return reply is { Status: 200, Body.Length: var length } && length < value.Length
+            ? RequestStatistics.NoResponseStatus
+            : reply?.Status ?? RequestStatistics.NoResponseStatus;
+    }
 
     private int NextBatch()
     {

@@ -14,6 +14,9 @@ internal sealed class KeyClient(IReadOnlyList<Uri> nodes, int number) : IDisposa
     private int _node = number % nodes.Count;
     private WireConnection? _connection;
 
+    /// <summary>The node that receives the next request.</summary>
+    public Uri Node => nodes[_node];
+
     /// <summary>Sends a request and reads the response.</summary>
     /// <returns>The response, or null after a connection failure or timeout. The next request then goes to the next node.</returns>
     public async Task<WireReply?> SendAsync(byte[] request)

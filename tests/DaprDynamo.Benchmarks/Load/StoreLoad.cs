@@ -13,6 +13,12 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     /// <summary>Whether the clients support conditional writes.</summary>
     public bool SupportsConditionalWrites { get; } = clients.All(static client => client is IConditionalClient);
 
+    /// <summary>Whether the clients support creates of new keys, overwrites and strong reads.</summary>
+    public bool SupportsSessions { get; } = clients.All(static client => client is ISessionClient);
+
+    /// <summary>Whether the clients support renewals.</summary>
+    public bool SupportsRenewals { get; } = clients.All(static client => client is ISessionClient { SupportsRenewals: true });
+
     /// <summary>The number of keys in each batch, or null if the clients do not support batches.</summary>
     public int? BatchSize { get; } = (clients[0] as IBatchClient)?.BatchSize;
 
@@ -32,6 +38,9 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
 
     /// <summary>Creates the keys. This must precede every other workload.</summary>
     public Task CreateKeysAsync() => Task.WhenAll(clients.Select(client => client.CreateKeysAsync()));
+
+    /// <summary>Creates the session keys. This must precede the workloads that use them.</summary>
+    public Task CreateSessionsAsync() => Task.WhenAll(clients.Cast<ISessionClient>().Select(client => client.CreateSessionsAsync()));
 
     /// <summary>
     /// Creates the keys, then runs writes and reads for <paramref name="warmUp"/> each, so that the JIT compiler optimizes the store.
@@ -75,6 +84,10 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public Task<RequestStatistics> MeasureContendedCasAsync(TimeSpan duration) =>
         MeasureAsync(
             duration, rate: null, static (client, _) => ((IConditionalClient)client).CompareAndSwapSharedKeyAsync(), MaxContendingClients);
+
+    /// <summary>Measures one kind of request of <see cref="ISessionClient"/>.</summary>
+    public Task<RequestStatistics> MeasureSessionsAsync(TimeSpan duration, Func<ISessionClient, Task<int>> sendAsync) =>
+        MeasureAsync(duration, rate: null, (client, _) => sendAsync((ISessionClient)client));
 
     /// <inheritdoc/>
     public void Dispose()

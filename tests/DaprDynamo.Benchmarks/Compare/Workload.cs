@@ -1,0 +1,47 @@
+namespace DaprDynamo.Benchmarks.Compare;
+
+/// <summary>The kind of requests that the clients send in a measurement.</summary>
+internal enum Workload
+{
+    /// <summary>Writes of keys that do not exist yet.</summary>
+    Creates,
+
+    /// <summary>Unconditional writes of single keys.</summary>
+    Puts,
+
+    /// <summary>Reads of single keys.</summary>
+    Gets,
+
+    /// <summary>Batches of 100 writes.</summary>
+    BatchPuts,
+
+    /// <summary>Batches of 100 reads.</summary>
+    BatchGets,
+
+    /// <summary>Four reads for every write.</summary>
+    Mixed,
+
+    /// <summary>Conditional writes (compare-and-swap) without contention, so every condition holds.</summary>
+    Conditional,
+
+    /// <summary>Conditional writes of several clients to one key. The first succeeds, and the others retry.</summary>
+    OneKey,
+
+    /// <summary>Linearizable writes with a TTL and an idempotency key, as the typed client sends them. For etcd, they are puts.</summary>
+    Overwrites,
+
+    /// <summary>Linearizable reads.</summary>
+    StrongGets,
+
+    /// <summary>Reads that extend the expiry of the value.</summary>
+    Renewals,
+
+    /// <summary>Like <see cref="Overwrites"/>, but all clients use the same key.</summary>
+    HotOverwrites,
+
+    /// <summary>Like <see cref="StrongGets"/>, but all clients use the same key.</summary>
+    HotStrongGets,
+
+    /// <summary>Like <see cref="Renewals"/>, but all clients use the same key.</summary>
+    HotRenewals,
+}
