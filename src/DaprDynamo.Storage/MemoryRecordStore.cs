@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
+using DaprDynamo.Storage.Listing;
 using DaprDynamo.Storage.Memory;
 
 namespace DaprDynamo.Storage;
@@ -22,6 +23,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private readonly long _maxSizeBytes;
     private readonly OrderedTable<Key, StoredRecord>?[] _partitions;
     private readonly OrderedTable<Key, StoredRegister>?[] _registers;
+    private readonly SortedKeys _liveKeys = new();
     private readonly Dictionary<string, MemoryHints> _hints = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _metadata = new(StringComparer.Ordinal);
     private RecordCounts _recordCounts = RecordCounts.None;
@@ -117,10 +119,12 @@ public sealed partial class MemoryRecordStore : IRecordStore
         RunLocked(() => false, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken)
+    public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
-        ValidatePageArguments(partition, limit);
-        return RunLocked(() => ScanKeys(partition, after, limit), cancellationToken);
+        KeyScanner.Validate(query, _space);
+        return RunLocked(
+            () => KeyScanner.Scan(query, _space, _liveKeys.EnumerateFrom(KeyScanner.FirstKeyOf(query)).Select(ToListedKey)),
+            cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -187,6 +191,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
         {
             _disposed = true;
             Array.Clear(_partitions);
+            _liveKeys.Clear();
             _hints.Clear();
             _metadata.Clear();
         }
@@ -204,14 +209,10 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private static List<KeyValuePair<Key, T>> ReadPage<T>(OrderedTable<Key, T>? table, Key? after, int limit)
         where T : class => (after is null ? table?.FirstPage(limit) : table?.PageAfter(after, limit)) ?? [];
 
-    private KeyScan ScanKeys(int partition, Key? after, int limit)
+    private ListedKey ToListedKey(Key key)
     {
-        var page = ReadPage(_partitions[partition], after, limit);
-        var live = page.Where(pair => pair.Value.Versions.IsLive);
-        return new KeyScan(
-            [.. live.Select(pair => ListedKey.Of(pair.Key, pair.Value.Versions, pair.Value.ChangedAtMs))],
-            page.Count(pair => pair.Value.Versions.IsTombstone),
-            page.Count < limit ? null : page[^1].Key);
+        var record = _partitions[_space.PartitionOf(key)]!.Find(key)!;
+        return ListedKey.Of(key, record.Versions, record.ChangedAtMs);
     }
 
     private StoredKey ApplyRegisterChange(Key key, RegisterChange change)
@@ -226,6 +227,13 @@ public sealed partial class MemoryRecordStore : IRecordStore
         _receipts.Add(receipts);
         Put(ref _partitions[partition], key, before.Record, after.Record);
         Put(ref _registers[partition], key, before.Register, after.Register);
+        var isLive = after.Record is { Versions.IsLive: true };
+        var wasLive = before.Record is { Versions.IsLive: true };
+        if (isLive != wasLive)
+        {
+            _liveKeys.Set(key, isLive);
+        }
+
         _recordCounts = _recordCounts.WithRecordChange(before.Record, after.Record);
         return after;
     }

@@ -19,12 +19,16 @@ internal sealed class RecordSession(
     // The estimated size of a receipt (stored outcome of an idempotent write), used only to limit the size of a transaction.
     private const int ReceiptSizeBytes = 64;
 
+    // The estimated size of a record in the database, without its key and values.
+    private const int RowOverheadSizeBytes = 64;
+
     // The records and Paxos registers that the current transaction has changed, by key. They are kept here until the commit, because the
     // cache and the write-ahead log hold only committed data.
     private readonly Dictionary<Key, CachedKeyState> _uncommittedKeys = [];
     private readonly List<StoredReceipt> _uncommittedReceipts = [];
     private RecordCounts _uncommittedCounts = counts;
     private RecordCounts _committedCounts = counts;
+    private long _uncommittedGrowthSizeBytes;
 
     /// <summary>The record counts as of the last commit.</summary>
     public RecordCounts CommittedCounts => Volatile.Read(ref _committedCounts);
@@ -40,6 +44,7 @@ internal sealed class RecordSession(
         _uncommittedKeys.Clear();
         _uncommittedReceipts.Clear();
         _uncommittedCounts = _committedCounts;
+        _uncommittedGrowthSizeBytes = 0;
         WrittenSizeBytes = 0;
     }
 
@@ -51,7 +56,10 @@ internal sealed class RecordSession(
             return;
         }
 
-        log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts));
+        log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts)
+        {
+            GrowthSizeBytes = _uncommittedGrowthSizeBytes,
+        });
         Volatile.Write(ref _committedCounts, _uncommittedCounts);
         foreach (var (key, changed) in _uncommittedKeys)
         {
@@ -83,7 +91,7 @@ internal sealed class RecordSession(
         var after = change(before);
         if (!ReferenceEquals(before, after))
         {
-            Put(key, CachedKeyState.Of(after), _uncommittedCounts.WithRecordChange(before, after));
+            PutRecord(key, before, after);
         }
 
         return after;
@@ -96,7 +104,7 @@ internal sealed class RecordSession(
         var after = change(before);
         if (!ReferenceEquals(before.Record, after.Record))
         {
-            Put(key, CachedKeyState.Of(after.Record), _uncommittedCounts.WithRecordChange(before.Record, after.Record));
+            PutRecord(key, before.Record, after.Record);
         }
 
         if (!ReferenceEquals(before.Register, after.Register))
@@ -133,10 +141,22 @@ internal sealed class RecordSession(
         }
     }
 
+    /// <inheritdoc cref="WriteAheadLog.StartFlushOfDeletes"/>
+    public void StartFlushOfDeletes() => log.StartFlushOfDeletes();
+
     public void Dispose()
     {
         log.Close();
         database.Dispose();
+    }
+
+    private static long StoredSizeBytesOf(Key key, StoredRecord? record) =>
+        record is null ? 0 : RowOverheadSizeBytes + key.Utf8.Length + record.Versions.ValuesSizeBytes;
+
+    private void PutRecord(Key key, StoredRecord? before, StoredRecord? after)
+    {
+        Put(key, CachedKeyState.Of(after), _uncommittedCounts.WithRecordChange(before, after));
+        _uncommittedGrowthSizeBytes += StoredSizeBytesOf(key, after) - StoredSizeBytesOf(key, before);
     }
 
     private void Put(Key key, CachedKeyState changed, RecordCounts counts)

@@ -1,8 +1,8 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Configuration;
-using DaprDynamo.Storage.Disk;
 using DaprDynamo.Storage.Database;
+using DaprDynamo.Storage.Listing;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Storage;
@@ -21,6 +21,7 @@ public sealed class SqliteRecordStore : IRecordStore
 {
     private readonly PartitionSpace _space;
     private readonly StoreComponents _components;
+    private readonly StoredKeyScanner _keyScanner;
     private readonly Lazy<Task> _closeTask;
     private ulong _generation;
 
@@ -29,6 +30,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _space = space;
         _generation = generation;
         _components = parts;
+        _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.DatabaseWriter);
         _closeTask = new(CloseAsync);
         Receipts = new SqliteReceiptStore(parts);
     }
@@ -51,12 +53,17 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <inheritdoc/>
     public long CompletedMaintenanceStepCount => _components.Log.FlushedChunkCount;
 
+    /// <summary>
+    /// Describes the progress of the background migration of a data directory from an earlier release; null if there is none. The store is
+    /// fully usable during the migration, but lists keys more slowly.
+    /// </summary>
+    public string? MigrationStatus => _components.Maintenance.Migration.Status;
+
     /// <summary>Returns a sample of the times that the last minute's commits of records took to become durable, shortest first.</summary>
     public IReadOnlyList<TimeSpan> ReadFsyncDurations() => _components.Log.FsyncDurations.ReadSorted();
 
     /// <summary>Returns the available and the total space of the store's volume; null if the system does not report them.</summary>
-    public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() =>
-        DiskSpace.Read(Path.GetDirectoryName(_components.File.ExceptionFactory.DatabasePath)!);
+    public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() => _components.File.ReadVolumeSpace();
 
     /// <summary>Opens the store in a data directory, or creates it if there is none.</summary>
     /// <param name="options">The store's location and limits.</param>
@@ -159,14 +166,10 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken)
+    public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
-        ValidatePageArguments(partition, limit);
-        return _components.Readers.ReadAsync(
-            session =>
-                session.Records.ScanKeys(
-                    partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), cancellationToken),
-            cancellationToken);
+        KeyScanner.Validate(query, _space);
+        return _components.Readers.ReadAsync(session => _keyScanner.Scan(session, query), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -280,6 +283,7 @@ public sealed class SqliteRecordStore : IRecordStore
 
     private async Task CloseAsync()
     {
+        await _components.Maintenance.DisposeAsync().ConfigureAwait(false);
         await _components.RecordWriter.DisposeAsync().ConfigureAwait(false);
         await _components.Readers.DisposeAsync().ConfigureAwait(false);
         await _components.DatabaseWriter.DisposeAsync().ConfigureAwait(false);

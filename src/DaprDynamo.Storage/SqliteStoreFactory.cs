@@ -5,6 +5,7 @@ using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Disk;
 using DaprDynamo.Storage.Log;
+using DaprDynamo.Storage.Maintenance;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 
@@ -13,12 +14,16 @@ namespace DaprDynamo.Storage;
 /// <summary>Opens a data directory and assembles the store. If a step fails, everything opened so far is closed.</summary>
 internal static class SqliteStoreFactory
 {
-    /// <summary>Opens a store. Tests pass <paramref name="openLog"/> to inject disk failures.</summary>
+    /// <summary>
+    /// Opens a store. Tests pass <paramref name="openLog"/> to inject disk failures, and <paramref name="readVolumeSpace"/> to simulate a
+    /// small disk.
+    /// </summary>
     public static SqliteRecordStore Open(
-        SqliteStoreOptions options, PartitionSpace space, TimeProvider time, ILogger logger, Func<string, ILogFile>? openLog = null)
+        SqliteStoreOptions options, PartitionSpace space, TimeProvider time, ILogger logger, Func<string, ILogFile>? openLog = null,
+        Func<string, (long FreeBytes, long TotalBytes)?>? readVolumeSpace = null)
     {
         var folder = Path.GetFullPath(options.Folder);
-        var file = new SqliteFile(options);
+        var file = new SqliteFile(options, readVolumeSpace);
         var opened = new Stack<IDisposable>();
         try
         {
@@ -34,6 +39,7 @@ internal static class SqliteStoreFactory
             var generation = SqliteSchema.ReadGeneration(connection, file.ExceptionFactory);
             var inDatabase = SqliteSchema.ReadRecordCounts(connection, file.ExceptionFactory);
             var hints = SqliteSchema.ReadHintCounts(connection, file.ExceptionFactory);
+            var migrationPosition = new MigrationTable(connection, space, file.ExceptionFactory).ReadPosition();
             openLog ??= LogFile.Open;
             var logs = TrackForDisposal(
                 opened, new LogFiles(folder, options.MaxLogSizeBytes, GenerationSource.Generate(), openLog, file.ExceptionFactory, time));
@@ -55,14 +61,20 @@ internal static class SqliteStoreFactory
             var changes = new GroupCommitWriter<RecordSession>(
                 folder, new RecordSession(readers[0], log, cache, file.ExceptionFactory, records), options, time, logger);
             var readPool = new ReadPool(readers[1..], file.ExceptionFactory);
-            var store =
-                new SqliteRecordStore(space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool));
+            var maintenance = new BackgroundMaintenance(
+                new LayoutMigration(migrationPosition, records.LiveKeys, space, file, database, time, logger),
+                new SpaceReclaimer(
+                    () => changes.WriteAsync(static writer => writer.StartFlushOfDeletes(), CancellationToken.None),
+                    database, time, logger));
+            var store = new SqliteRecordStore(
+                space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));
             database.Start("database writer");
             changes.Start("record writer");
             logger.LogInformation(
                 "Opened {File}: {LiveKeys} keys, {Tombstones} tombstones, {Hints} hints, generation {Generation:x}",
                 file.ExceptionFactory.DatabasePath, records.LiveKeys, records.Tombstones, hints.Total, generation);
             opened.Clear();
+            maintenance.Start();
             return store;
         }
         catch (SqliteException error)
@@ -147,7 +159,7 @@ internal static class SqliteStoreFactory
             if (SqliteSchema.NeedsUpgrade(connection))
             {
                 logger.LogInformation("Upgrading {File} to the current format", file.ExceptionFactory.DatabasePath);
-                SqliteSchema.Upgrade(connection);
+                UpgradeSchema(connection, file, folderLock);
             }
 
             EnableIncrementalVacuum(connection, options, file, logger);
@@ -158,6 +170,17 @@ internal static class SqliteStoreFactory
         }
 
         folderLock.WriteMarkerAndReserveSpace();
+    }
+
+    // Upgrades the schema. That takes a few pages of disk space, for which a full disk gives up the reserve in the lock file.
+    private static void UpgradeSchema(SqliteConnection connection, SqliteFile file, FolderLock folderLock)
+    {
+        if (file.FreeSizeBytes < LayoutMigration.MinFreeSizeBytes)
+        {
+            folderLock.ReleaseReservedSpace();
+        }
+
+        SqliteSchema.Upgrade(connection);
     }
 
     private static void EnableIncrementalVacuum(SqliteConnection connection, SqliteStoreOptions options, SqliteFile file, ILogger logger)

@@ -1,6 +1,7 @@
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Log;
+using DaprDynamo.Storage.Maintenance;
 
 namespace DaprDynamo.Storage;
 
@@ -12,6 +13,7 @@ namespace DaprDynamo.Storage;
 /// <param name="Cache">Caches recently used records and registers.</param>
 /// <param name="DatabaseWriter">Commits hints, metadata and flushed records to the database.</param>
 /// <param name="Readers">The pool of read connections.</param>
+/// <param name="Maintenance">Migrates and shrinks the database in the background.</param>
 internal sealed record StoreComponents(
     FolderLock FolderLock,
     SqliteFile File,
@@ -19,4 +21,5 @@ internal sealed record StoreComponents(
     WriteAheadLog Log,
     RecordCache Cache,
     GroupCommitWriter<WriteSession> DatabaseWriter,
-    ReadPool Readers);
+    ReadPool Readers,
+    BackgroundMaintenance Maintenance);

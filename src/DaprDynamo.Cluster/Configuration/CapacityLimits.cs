@@ -134,11 +134,12 @@ public sealed record CapacityLimits
     /// </summary>
     public int MaxDeduplicationValuesSizeBytes { get; init; } = 128;
 
-    /// <summary>How many keys a listing scans in one read of a partition. The rest follow in further reads.</summary>
-    public int MaxKeysPerListScan { get; init; } = 512;
+    /// <summary>How many keys a listing scans in one read of the store. The rest follow in further reads.</summary>
+    public int MaxKeysPerListScan { get; init; } = 4096;
 
     /// <summary>
-    /// The maximum number of tombstones that a key listing skips while it fills one page. At the limit, it returns a short page.
+    /// The maximum number of keys that a key listing skips while it fills one page, because they are deleted, have expired, or belong to
+    /// partitions that were not requested. At the limit, it returns a short page.
     /// </summary>
     public int MaxTombstonesSkippedPerPage { get; init; } = 20_000;
 

@@ -14,6 +14,8 @@ namespace DaprDynamo.Cluster.Listing;
 /// </summary>
 internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, FailureDetector detector, KeyLister localLister)
 {
+    private const int MinKeysPerRequest = 16;
+
     /// <summary>
     /// Asks members for their keys, in rounds, until enough replicas have listed every ring partition, no member is left to ask, or the
     /// deadline has passed.
@@ -28,7 +30,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     internal async Task<KeyPageMerger> QueryAsync(
         ClusterView view, ListKeys query, bool isThorough, Deadline deadline, CancellationToken cancellationToken)
     {
-        var pages = new KeyPageMerger(view.Settings.Space, query.Limit);
+        var pages = new KeyPageMerger(view.Settings.Space);
         var failed = new HashSet<string>(StringComparer.Ordinal);
         while (!deadline.HasPassed(node.Time))
         {
@@ -42,12 +44,12 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
 
             var roundDeadline = Deadline.After(deadline.Remaining(node.Time) / 2, node.Time);
             var responses = await Task.WhenAll(cover.Select(part =>
-                QueryAsync(view, part.Key, query with { Partitions = part.Value }, roundDeadline, cancellationToken)));
-            foreach (var (nodeId, memberResponse) in responses)
+                QueryAsync(view, part.Key, RequestFor(query, part.Value, view.Settings.Space), roundDeadline, cancellationToken)));
+            foreach (var (nodeId, request, memberResponse) in responses)
             {
                 if (memberResponse is KeysListed listed)
                 {
-                    pages.Add(nodeId, cover[nodeId], listed);
+                    pages.Add(nodeId, request, listed);
                 }
                 else
                 {
@@ -62,6 +64,18 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// <summary>How many replicas must list a partition: the read quorum R, or all of its replicas if it has fewer.</summary>
     internal static int RequiredReplicas(ClusterView view, int partition) =>
         Math.Max(1, Math.Min(view.Settings.Quorum.ReadQuorum, view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length));
+
+    /// <summary>
+    /// Creates the request for a member that lists some of the partitions. Keys are hashed, so those partitions hold a proportional share
+    /// of the page, and asking every member for a whole page would multiply the cost by the size of the cluster. The limit has a margin of
+    /// more than four standard deviations. If a member still has more keys, the page is short but complete.
+    /// </summary>
+    internal static ListKeys RequestFor(ListKeys query, ImmutableArray<int> partitions, PartitionSpace space)
+    {
+        var expectedKeys = (double)query.Limit * partitions.Length / space.Count;
+        var limit = (int)(expectedKeys + (4 * Math.Sqrt(expectedKeys))) + MinKeysPerRequest;
+        return query with { Partitions = partitions, Limit = Math.Min(limit, query.Limit) };
+    }
 
     /// <summary>
     /// Chooses which members to ask next for the partitions that too few replicas have listed. Members that are suspected to be down are
@@ -113,15 +127,15 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         return chosen;
     }
 
-    private async Task<(string NodeId, PeerResponse Response)> QueryAsync(
+    private async Task<(string NodeId, ListKeys Request, PeerResponse Response)> QueryAsync(
         ClusterView view, string nodeId, ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
         if (nodeId == node.SelfId)
         {
-            return (nodeId, await localLister.ListAsync(request, deadline, cancellationToken));
+            return (nodeId, request, await localLister.ListAsync(request, deadline, cancellationToken));
         }
 
         var response = replicas.RequestAsync(view, nodeId, request, deadline, cancellationToken);
-        return (nodeId, await replicas.WaitUntilSuspectAsync(nodeId, response, minWait: detector.MaxHedgeDelay));
+        return (nodeId, request, await replicas.WaitUntilSuspectAsync(nodeId, response, minWait: detector.MaxHedgeDelay));
     }
 }

@@ -10,8 +10,7 @@ namespace DaprDynamo.Cluster.Listing;
 /// the replicas disagree. It does no I/O.
 /// </summary>
 /// <param name="space">The partitions.</param>
-/// <param name="limit">How many keys each member was asked for.</param>
-internal sealed class KeyPageMerger(PartitionSpace space, int limit)
+internal sealed class KeyPageMerger(PartitionSpace space)
 {
     private readonly Dictionary<Key, KeyReports> _keys = [];
     private readonly ImmutableArray<string>[] _listingMembersByPartition =
@@ -25,11 +24,11 @@ internal sealed class KeyPageMerger(PartitionSpace space, int limit)
 
     /// <summary>Merges a member's page.</summary>
     /// <param name="nodeId">The member.</param>
-    /// <param name="partitions">The partitions that it was asked to list.</param>
+    /// <param name="request">The request that it received.</param>
     /// <param name="page">Its response.</param>
-    internal void Add(string nodeId, ImmutableArray<int> partitions, KeysListed page)
+    internal void Add(string nodeId, ListKeys request, KeysListed page)
     {
-        foreach (var partition in partitions)
+        foreach (var partition in request.Partitions)
         {
             _listingMembersByPartition[partition] = _listingMembersByPartition[partition].Add(nodeId);
         }
@@ -42,7 +41,7 @@ internal sealed class KeyPageMerger(PartitionSpace space, int limit)
 
         // Find the key up to which this member's page is complete. The merged result must end at the lowest such key of all members,
         // because later keys of this member would be missing from it.
-        var upTo = page.ScannedUpTo ?? (page.Keys.Length >= limit ? page.Keys[^1].Key : null);
+        var upTo = page.ScannedUpTo ?? (page.Keys.Length >= request.Limit ? page.Keys[^1].Key : null);
         if (upTo is not null && (LastKeyCoveredByAllPages is null || upTo < LastKeyCoveredByAllPages))
         {
             LastKeyCoveredByAllPages = upTo;

@@ -99,16 +99,12 @@ public interface IRecordStore : IAsyncDisposable
     ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Scans the next records of a partition in key order, and returns the keys that have a value. Values are not read, so the cost does
-    /// not depend on their size. The sizes and counts in the result are informational.
+    /// Returns the next keys that have a value, in the order of their bytes across partitions. Values are not read, so the cost does not
+    /// depend on their size. The sizes and counts in the result are informational.
     /// </summary>
-    /// <param name="partition">The partition, 0 to Q - 1.</param>
-    /// <param name="after">The last key of the previous scan; null to start at the beginning.</param>
-    /// <param name="limit">
-    /// The maximum number of records to scan, 1 or more. Tombstones count too, which bounds the duration of the call.
-    /// </param>
+    /// <param name="query">The key range and the limits.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken);
+    ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken);
 
     /// <summary>
     /// Updates a hint atomically, as <see cref="ChangeAsync"/> updates a record. A corrupt hint is treated as missing, and is removed or

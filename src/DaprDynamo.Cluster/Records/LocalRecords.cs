@@ -116,23 +116,10 @@ internal sealed class LocalRecords(
     /// Like <see cref="IRecordStore.ScanKeysAsync"/>, but expired keys count as deleted. If this node does not know the cluster time, it
     /// returns such keys with their expiry times, and the node that coordinates the listing decides whether they have expired.
     /// </summary>
-    internal async ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken)
+    internal ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
-        var found = await store.ScanKeysAsync(partition, after, limit, cancellationToken);
-        var live = found.Keys.Where(key => !clusterTime.HasPassed(key.ExpiresAtMs)).ToList();
-        return live.Count == found.Keys.Count ? found : new(live, found.TombstoneCount + found.Keys.Count - live.Count, found.ScannedUpTo);
-    }
-
-    /// <summary>Returns the entry that represents a key in a key listing; null if the key has no value, or has certainly expired.</summary>
-    internal async ValueTask<ListedKey?> FindKeyAsync(Key key, CancellationToken cancellationToken)
-    {
-        var record = await ReadAsync(key, cancellationToken);
-        if (record is not { Versions.IsLive: true } || clusterTime.HasPassed(record.Versions.ExpiresAtMs))
-        {
-            return null;
-        }
-
-        return ListedKey.Of(key, record.Versions, record.ChangedAtMs);
+        var now = clusterTime.Read();
+        return store.ScanKeysAsync(query with { ExpiredUpToMs = now.IsKnown ? now.UnixTimeMs : 0 }, cancellationToken);
     }
 
     /// <summary>

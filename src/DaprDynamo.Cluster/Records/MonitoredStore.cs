@@ -60,8 +60,8 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null) =>
         TrackDiskHealth(store.ReadPageAsync(partition, after, limit, cancellationToken, onCorrupt), disk.ReadActivity);
 
-    public ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken) =>
-        TrackDiskHealth(store.ScanKeysAsync(partition, after, limit, cancellationToken), disk.ReadActivity);
+    public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken) =>
+        TrackDiskHealth(store.ScanKeysAsync(query, cancellationToken), disk.ReadActivity);
 
     public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadHintAsync(ownerId, key, cancellationToken), disk.ReadActivity);

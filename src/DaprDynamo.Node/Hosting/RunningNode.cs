@@ -8,6 +8,7 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.Storage;
 
 namespace DaprDynamo.Node.Hosting;
 
@@ -51,6 +52,9 @@ internal sealed class RunningNode(
     /// is open.
     /// </summary>
     internal ulong StorageGeneration { get; private set; }
+
+    /// <inheritdoc cref="SqliteRecordStore.MigrationStatus"/>
+    internal string? MigrationStatus => (_store as SqliteRecordStore)?.MigrationStatus;
 
     internal bool IsRunning => _node is not null;
 

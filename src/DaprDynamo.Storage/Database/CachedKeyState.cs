@@ -1,4 +1,6 @@
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Storage.Database;
@@ -32,6 +34,9 @@ internal readonly record struct CachedKeyState
     /// </summary>
     public StoredRecord? Record => ReferenceEquals(_record, AbsentRecordSentinel) ? null : _record;
 
+    /// <summary>Whether this entry has a record with at least one value.</summary>
+    public bool HasValue => _record is { Versions.IsLive: true };
+
     /// <summary>
     /// Whether this entry says what the key's Paxos register is, or that the key has none. If false, look in the next storage layer.
     /// </summary>
@@ -48,6 +53,10 @@ internal readonly record struct CachedKeyState
     public static CachedKeyState Of(StoredRecord? record) => new(record ?? AbsentRecordSentinel, register: null);
 
     public static CachedKeyState Of(StoredRegister? register) => new(record: null, register ?? AbsentRegisterSentinel);
+
+    /// <summary>Summarizes this entry's record for a listing. The result has no siblings if the key has no value.</summary>
+    public ListedKey ToListedKey(Key key) =>
+        ListedKey.Of(key, _record?.Versions ?? DottedVersionVectorSet.Empty, _record?.ChangedAtMs ?? 0);
 
     /// <summary>
     /// Combines this entry with an older one for the same key. The stored record and the Paxos state each come from this entry if it knows

@@ -8,15 +8,14 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>Accesses the table of hints, the records held for other members, through one connection. Not thread-safe.</summary>
 internal sealed class HintTable(SqliteConnection connection, StoreExceptionFactory exceptions) : IDisposable
 {
-    private readonly SqliteStatement _find = new(
-        connection, "SELECT sequence, key, epoch, changed_at_ms, seal, versions FROM hints WHERE owner = ?1 AND key = ?2");
+    private static readonly string SelectSql =
+        $"SELECT sequence, key, epoch, changed_at_ms, seal, {LargeValueTable.ValueSql("hints", "owner", "versions")} FROM hints";
 
-    private readonly SqliteStatement _selectPage = new(
-        connection,
-        """
-        SELECT sequence, key, epoch, changed_at_ms, seal, versions FROM hints
-        WHERE owner = ?1 AND sequence > ?2 ORDER BY sequence LIMIT ?3
-        """);
+    private readonly LargeValueTable _largeValues = new(connection, "hints", "owner");
+    private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE owner = ?1 AND key = ?2");
+
+    private readonly SqliteStatement _selectPage =
+        new(connection, $"{SelectSql} WHERE owner = ?1 AND sequence > ?2 ORDER BY sequence LIMIT ?3");
 
     // Inserts a new hint. It is deliberately not an upsert, so that a duplicate sequence number fails instead of overwriting another hint.
     private readonly SqliteStatement _add = new(
@@ -25,9 +24,7 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
     private readonly SqliteStatement _replace = new(
         connection, "UPDATE hints SET epoch = ?4, changed_at_ms = ?5, seal = ?6, versions = ?7 WHERE owner = ?1 AND sequence = ?2");
 
-    private readonly SqliteStatement _remove = new(connection, "DELETE FROM hints WHERE owner = ?1 AND sequence = ?2");
-
-    private readonly SqliteStatement _removeByKey = new(connection, "DELETE FROM hints WHERE owner = ?1 AND key = ?2");
+    private readonly SqliteStatement _remove = new(connection, "DELETE FROM hints WHERE owner = ?1 AND key = ?2");
 
     public Hint? Find(string ownerId, Key key)
     {
@@ -56,15 +53,18 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
         var epoch = hint.Record.ActorEpoch;
         var changedAtMs = hint.Record.ChangedAtMs;
         var checksum = RowChecksum.OfRecord(ownerId, hint.Key.Utf8.Span, epoch, changedAtMs, versions.Span);
+        var inline = _largeValues.Put(ownerId, hint.Key.Utf8, versions);
         var statement = isNew ? _add : _replace;
-        statement.Run(ownerId, hint.Sequence, hint.Key.Utf8, unchecked((long)epoch), changedAtMs, checksum, versions);
+        statement.Run(ownerId, hint.Sequence, hint.Key.Utf8, unchecked((long)epoch), changedAtMs, checksum, inline);
         return hint.Key.Utf8.Length + versions.Length;
     }
 
-    public void Remove(string ownerId, long sequence) => _remove.Run(ownerId, sequence);
-
-    /// <summary>Removes a corrupt hint by its key, without reading it.</summary>
-    public void Remove(string ownerId, Key key) => _removeByKey.Run(ownerId, key.Utf8);
+    /// <summary>Removes a hint, even if it is corrupt.</summary>
+    public void Remove(string ownerId, Key key)
+    {
+        _largeValues.Remove(ownerId, key.Utf8);
+        _remove.Run(ownerId, key.Utf8);
+    }
 
     public void Dispose()
     {
@@ -73,7 +73,7 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
         _add.Dispose();
         _replace.Dispose();
         _remove.Dispose();
-        _removeByKey.Dispose();
+        _largeValues.Dispose();
     }
 
     private Hint Read(SqliteRows row, string ownerId)

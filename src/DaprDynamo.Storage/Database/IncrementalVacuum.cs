@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
@@ -6,31 +7,42 @@ namespace DaprDynamo.Storage.Database;
 /// Shrinks the database file by returning free pages to the file system. Some free pages are retained for new records, because a file that
 /// constantly grows and shrinks wears out the disk. Not thread-safe.
 /// </summary>
-internal sealed class IncrementalVacuum(SqliteConnection connection) : IDisposable
+internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile file) : IDisposable
 {
     /// <summary>
     /// The fraction of the database file's pages that may be free without triggering a vacuum. The file is shrunk only while its free pages
-    /// exceed both this fraction and <see cref="MaxFreePages"/> (4 MiB).
+    /// exceed both this fraction and <see cref="MaxFreePages"/> (4 MiB). On a nearly full disk, only the latter applies.
     /// </summary>
     private const double MaxFreeFraction = 0.25;
     private const long MaxFreePages = 1024;
+    private const long NearlyFullFreeSizeBytes = 256L * 1024 * 1024;
 
-    // Release 1 MiB at a time, which blocks other writes for only a few milliseconds.
-    private readonly SqliteStatement _releaseFreePages = new(connection, "PRAGMA incremental_vacuum(256)");
+    // A step releases at most 1 MiB, which blocks other writes for only a few milliseconds. It releases less if the disk is so full that
+    // SQLite's write-ahead log could not hold the moved pages, and the pages that refer to them.
+    private const long MaxPagesPerStep = 256;
+    private const long RequiredFreeBytesPerPage = 16 * 1024;
+
     private readonly SqliteStatement _freePageCount = new(connection, "PRAGMA freelist_count");
     private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
+
+    /// <summary>Whether the disk is so full that all released space should be returned to the file system immediately.</summary>
+    public bool IsDiskNearlyFull => file.FreeSizeBytes < NearlyFullFreeSizeBytes;
 
     /// <summary>Releases one batch of free pages if there are too many. Returns false if it released none.</summary>
     /// <exception cref="SqliteException">The disk is full or failed.</exception>
     public bool TryReleaseFreePages()
     {
         var before = QueryCount(_freePageCount);
-        if (!HasTooManyFreePages(before, QueryCount(_pageCount)))
+        if (before <= MaxFreePages || !(IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount))))
         {
             return false;
         }
 
-        _releaseFreePages.Run();
+        var freeBytes = file.ReadVolumeSpace()?.FreeBytes ?? long.MaxValue;
+        var pages = Math.Clamp(freeBytes / RequiredFreeBytesPerPage, 1, MaxPagesPerStep);
+        using var release =
+            new SqliteStatement(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA incremental_vacuum({pages})"));
+        release.Run();
 
         // Report success only if the number of free pages fell. In a file from an earlier release, auto-vacuum is disabled and the
         // statement does nothing.
@@ -58,7 +70,6 @@ internal sealed class IncrementalVacuum(SqliteConnection connection) : IDisposab
 
     public void Dispose()
     {
-        _releaseFreePages.Dispose();
         _freePageCount.Dispose();
         _pageCount.Dispose();
     }

@@ -8,6 +8,10 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 {
     public RecordTable Records { get; } = new(connection, space, exceptions);
 
+    public LiveKeyTable LiveKeys { get; } = new(connection, space, exceptions);
+
+    public RecordKeyMerger RecordKeys { get; } = new(connection, space);
+
     public RegisterTable Registers { get; } = new(connection, space);
 
     public ReceiptTable Receipts { get; } = new(connection);
@@ -19,6 +23,8 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
     public void Dispose()
     {
         Records.Dispose();
+        LiveKeys.Dispose();
+        RecordKeys.Dispose();
         Registers.Dispose();
         Receipts.Dispose();
         Hints.Dispose();

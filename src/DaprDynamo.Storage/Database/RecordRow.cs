@@ -16,7 +16,7 @@ internal static class RecordRow
     {
         // Read the columns without checking their types. If corruption changed a type, SQLite converts the value, and the checksum then
         // fails.
-        var utf8 = row.Bytes(column);
+        var utf8 = row.BorrowBytes(column);
         Key.TryFromUtf8(utf8, out var key);
         var epoch = unchecked((ulong)row.Integer(column + 1));
         var changedAtMs = row.Integer(column + 2);

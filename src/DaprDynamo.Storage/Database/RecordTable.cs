@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -9,20 +8,12 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>Accesses the table of the node's own records through one connection. Not thread-safe.</summary>
 internal sealed class RecordTable(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
 {
-    private readonly SqliteStatement _find = new(
-        connection, "SELECT key, epoch, changed_at_ms, seal, versions FROM records WHERE partition = ?1 AND key = ?2");
+    private static readonly string SelectSql =
+        $"SELECT key, epoch, changed_at_ms, seal, {LargeValueTable.ValueSql("records", "partition", "versions")} FROM records";
 
-    private readonly SqliteStatement _selectPage = new(
-        connection, "SELECT key, epoch, changed_at_ms, seal, versions FROM records WHERE partition = ?1 AND key > ?2 ORDER BY key");
-
-    // Lists keys and their metadata, starting in a given partition. The caller stops at the partition's end. The query omits "partition =
-    // ?1", because SQLite would test that condition by reading each whole row, including its values.
-    private readonly SqliteStatement _scanKeys = new(
-        connection,
-        """
-        SELECT key, changed_at_ms, siblings, values_size_bytes, expires_at_ms, partition FROM records
-        WHERE (partition, key) > (?1, ?2) ORDER BY partition, key LIMIT ?3
-        """);
+    private readonly LargeValueTable _largeValues = new(connection, "records", "partition");
+    private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE partition = ?1 AND key = ?2");
+    private readonly SqliteStatement _selectPage = new(connection, $"{SelectSql} WHERE partition = ?1 AND key > ?2 ORDER BY key");
 
     private readonly SqliteStatement _put = new(
         connection,
@@ -84,38 +75,7 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
             }
         }
 
-        return MergeMemTableEntries(page, newer, limit, pair => pair.Key, (key, record) => new(key, record));
-    }
-
-    /// <summary>
-    /// Lists one page of a partition's keys without reading their values, for <see cref="IRecordStore.ScanKeysAsync"/>. The memtable
-    /// entries in <paramref name="newer"/> override the table's rows.
-    /// </summary>
-    public KeyScan ScanKeys(
-        int partition, Key? after, int limit, IReadOnlyDictionary<Key, CachedKeyState> newer, CancellationToken cancellationToken)
-    {
-        var found = new List<ListedKey>();
-        // Read extra rows, because rows that the memtable overrides do not count toward the limit.
-        using var row = _scanKeys.Read(partition, after?.Utf8 ?? default, (long)limit + newer.Count);
-        while (found.Count < limit && row.Read() && row.Integer(5) == partition)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            if (!Key.TryFromUtf8(row.Bytes(0), out var key))
-            {
-                throw exceptions.Corrupt($"a row of partition {partition} has no valid key");
-            }
-
-            RequireKeyInPartition(partition, key);
-            if (!newer.GetValueOrDefault(key).IsRecordCached)
-            {
-                found.Add(new ListedKey(key, (int)row.Integer(2), row.Integer(3), row.Integer(1)) { ExpiresAtMs = row.Integer(4) });
-            }
-        }
-
-        found = MergeMemTableEntries(
-            found, newer, limit, listed => listed.Key, (key, record) => ListedKey.Of(key, record.Versions, record.ChangedAtMs));
-        var live = found.FindAll(listed => listed.SiblingCount > 0);
-        return new KeyScan(live, found.Count - live.Count, found.Count < limit ? null : found[^1].Key);
+        return MergeMemTableEntries(page, newer, limit);
     }
 
     /// <summary>Writes a record.</summary>
@@ -123,6 +83,7 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     public int Put(Key key, StoredRecord record)
     {
         var versions = RecordCodec.Encode(record.Versions);
+        var inline = _largeValues.Put(space.PartitionOf(key), key.Utf8, versions);
         _put.Run(
             space.PartitionOf(key),
             key.Utf8,
@@ -132,12 +93,16 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
             record.Versions.Siblings.Length,
             record.Versions.ValuesSizeBytes,
             record.Versions.ExpiresAtMs,
-            versions);
+            inline);
         return key.Utf8.Length + versions.Length;
     }
 
     /// <summary>Removes a record, even if it is corrupt.</summary>
-    public void Remove(Key key) => _remove.Run(space.PartitionOf(key), key.Utf8);
+    public void Remove(Key key)
+    {
+        _largeValues.Remove(space.PartitionOf(key), key.Utf8);
+        _remove.Run(space.PartitionOf(key), key.Utf8);
+    }
 
     /// <summary>Returns a record's number of siblings, even if the record is corrupt; null if there is no row.</summary>
     public long? SiblingCountOf(Key key)
@@ -150,23 +115,24 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     {
         _find.Dispose();
         _selectPage.Dispose();
-        _scanKeys.Dispose();
+        _largeValues.Dispose();
         _put.Dispose();
         _remove.Dispose();
         _selectSiblingCount.Dispose();
     }
 
     /// <summary>Merges the memtable's records into a page of rows, in key order.</summary>
-    private static List<T> MergeMemTableEntries<T>(
-        List<T> page, IReadOnlyDictionary<Key, CachedKeyState> newer, int limit, Func<T, Key> keyOf, Func<Key, StoredRecord, T> make)
+    private static List<KeyValuePair<Key, StoredRecord>> MergeMemTableEntries(
+        List<KeyValuePair<Key, StoredRecord>> page, IReadOnlyDictionary<Key, CachedKeyState> newer, int limit)
     {
         if (newer.Count == 0)
         {
             return page;
         }
 
-        var fromMemTable = newer.Where(pair => pair.Value.Record is not null).Select(pair => make(pair.Key, pair.Value.Record!));
-        return [.. page.Concat(fromMemTable).OrderBy(keyOf).Take(limit)];
+        var fromMemTable = newer.Where(pair => pair.Value.Record is not null)
+            .Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Record!));
+        return [.. page.Concat(fromMemTable).OrderBy(pair => pair.Key).Take(limit)];
     }
 
     private void RequireKeyInPartition(int partition, Key key)

@@ -7,10 +7,12 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>Accesses the table of Paxos registers through one connection. Not thread-safe.</summary>
 internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace space) : IDisposable
 {
-    private readonly SqliteStatement _find = new(connection, "SELECT key, seal, register FROM registers WHERE partition = ?1 AND key = ?2");
+    private static readonly string SelectSql =
+        $"SELECT key, seal, {LargeValueTable.ValueSql("registers", "partition", "register")} FROM registers";
 
-    private readonly SqliteStatement _selectPage =
-        new(connection, "SELECT key, seal, register FROM registers WHERE partition = ?1 AND key > ?2 ORDER BY key");
+    private readonly LargeValueTable _largeValues = new(connection, "registers", "partition");
+    private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE partition = ?1 AND key = ?2");
+    private readonly SqliteStatement _selectPage = new(connection, $"{SelectSql} WHERE partition = ?1 AND key > ?2 ORDER BY key");
 
     private readonly SqliteStatement _put = new(
         connection,
@@ -59,14 +61,20 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
     /// <returns>The number of bytes written.</returns>
     public int Put(Key key, StoredRegister register)
     {
-        _put.Run(space.PartitionOf(key), key.Utf8, RowChecksum.OfRegister(key.Utf8.Span, register.Bytes.Span), register.Bytes);
+        var inline = _largeValues.Put(space.PartitionOf(key), key.Utf8, register.Bytes);
+        _put.Run(space.PartitionOf(key), key.Utf8, RowChecksum.OfRegister(key.Utf8.Span, register.Bytes.Span), inline);
         return key.Utf8.Length + register.Bytes.Length;
     }
 
-    public void Remove(Key key) => _remove.Run(space.PartitionOf(key), key.Utf8);
+    public void Remove(Key key)
+    {
+        _largeValues.Remove(space.PartitionOf(key), key.Utf8);
+        _remove.Run(space.PartitionOf(key), key.Utf8);
+    }
 
     public void Dispose()
     {
+        _largeValues.Dispose();
         _find.Dispose();
         _selectPage.Dispose();
         _put.Dispose();

@@ -17,9 +17,12 @@ internal sealed class SqliteFile
     private readonly SqliteStoreOptions _options;
     private readonly string _folder;
     private readonly string _path;
+    private readonly Func<string, (long FreeBytes, long TotalBytes)?> _readVolumeSpace;
 
-    public SqliteFile(SqliteStoreOptions options)
+    /// <summary>Locates the database. Tests pass <paramref name="readVolumeSpace"/> to simulate a small disk.</summary>
+    public SqliteFile(SqliteStoreOptions options, Func<string, (long FreeBytes, long TotalBytes)?>? readVolumeSpace = null)
     {
+        _readVolumeSpace = readVolumeSpace ?? DiskSpace.Read;
         _options = options;
         _folder = Path.GetFullPath(options.Folder);
         _path = Path.Combine(_folder, "store.db");
@@ -32,8 +35,11 @@ internal sealed class SqliteFile
 
     public long DatabaseSizeBytes => SizeBytesOf(_path);
 
-    /// <summary>The number of bytes by which the database can still grow; 0 if the free disk space is unknown.</summary>
-    public long FreeSizeBytes => Math.Min(_options.MaxSizeBytes - DatabaseSizeBytes, DiskSpace.FreeSizeBytes(_folder) ?? 0);
+    /// <summary>The configured maximum size of the database file, in bytes.</summary>
+    public long MaxSizeBytes => _options.MaxSizeBytes;
+
+    /// <summary>The number of bytes by which the database can still grow; null if the free disk space is unknown.</summary>
+    public long? FreeSizeBytes => ReadVolumeSpace() is { } space ? Math.Min(MaxSizeBytes - DatabaseSizeBytes, space.FreeBytes) : null;
 
     /// <summary>
     /// The size, in bytes, above which SQLite's write-ahead log is truncated, even if the truncation has to wait for running reads.
@@ -41,6 +47,9 @@ internal sealed class SqliteFile
     public long MaxWalSizeBytes => _options.MaxWalSizeBytes;
 
     public long WalSizeBytes => SizeBytesOf(_path + "-wal");
+
+    /// <summary>Returns the available and the total space of the database's volume; null if the system does not report them.</summary>
+    public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() => _readVolumeSpace(_folder);
 
     /// <summary>
     /// Flushes the database files to disk. A killed process may have left writes in the page cache only. SQLite would serve them, and a
@@ -77,13 +86,7 @@ internal sealed class SqliteFile
                 PRAGMA wal_autocheckpoint = {AutoCheckpointPageCount};
                 PRAGMA journal_size_limit = {_options.MaxWalSizeBytes};
                 """));
-            if (_options.MaxSizeBytes != long.MaxValue)
-            {
-                var pageSizeBytes = (long)ExecuteScalar(connection, "PRAGMA page_size")!;
-                var maxPages = Math.Clamp(_options.MaxSizeBytes / pageSizeBytes, 1, uint.MaxValue - 1);
-                Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {maxPages}"));
-            }
-
+            GrowthLimit.Apply(connection, MaxSizeBytes);
             return connection;
         }
         catch

@@ -18,7 +18,10 @@ internal readonly struct SqliteRows(SqliteConnection connection, sqlite3_stmt st
     public long Integer(int column) => raw.sqlite3_column_int64(statement, column);
 
     /// <summary>Returns a copy of a blob column; empty if the column is NULL.</summary>
-    public byte[] Bytes(int column) => raw.sqlite3_column_blob(statement, column).ToArray();
+    public byte[] Bytes(int column) => BorrowBytes(column).ToArray();
+
+    /// <summary>Returns a blob column without copying it. The bytes are valid only until the cursor advances.</summary>
+    public ReadOnlySpan<byte> BorrowBytes(int column) => raw.sqlite3_column_blob(statement, column);
 
     /// <summary>Resets the statement for its next execution, and releases its parameter values.</summary>
     public void Dispose()

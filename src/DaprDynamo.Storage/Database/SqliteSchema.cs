@@ -20,7 +20,8 @@ internal static class SqliteSchema
     private const string OldestUnflushedLogRowName = "first_log";
 
     // The current schema version. Increment it with every schema change, and add an upgrade step from the last released version.
-    private const long Version = 6;
+    private const long Version = 7;
+    private const long VersionBeforeKeyIndex = 6;
     private const long VersionBeforeReceipts = 5;
     private const long VersionBeforeRegisters = 4;
     private const long OldestSupportedVersion = 2;
@@ -29,8 +30,7 @@ internal static class SqliteSchema
     private const long ApplicationId = 0x4444796E;
 
     // The SQL that creates all tables. The column that holds a record's values comes last, so that SQLite can read the other columns
-    // without following a large value's overflow pages. The fields that key listings need (siblings, values_size_bytes, expires_at_ms) have
-    // their own columns, so that a listing never reads the values.
+    // without following the overflow pages of a large value that an earlier release stored in the row.
     private const string CreateTablesSql = $"""
         CREATE TABLE records (
             partition INTEGER NOT NULL, key BLOB NOT NULL,
@@ -47,6 +47,19 @@ internal static class SqliteSchema
         CREATE TABLE hint_owners (owner TEXT NOT NULL PRIMARY KEY, hints INTEGER NOT NULL) WITHOUT ROWID, STRICT;
         {CreateRegistersTableSql}
         {CreateReceiptsTableSql}
+        {CreateKeyIndexAndLargeValueTablesSql}
+        """;
+
+    // The tables that LiveKeyTable, LargeValueTable and MigrationTable describe. The table "migration" has one row while a database from an
+    // earlier release is being migrated, and is otherwise empty.
+    private const string CreateKeyIndexAndLargeValueTablesSql = """
+        CREATE TABLE live_keys (
+            key BLOB NOT NULL PRIMARY KEY, partition INTEGER NOT NULL, siblings INTEGER NOT NULL, values_size_bytes INTEGER NOT NULL,
+            changed_at_ms INTEGER NOT NULL, expires_at_ms INTEGER NOT NULL) WITHOUT ROWID, STRICT;
+        CREATE TABLE large_records (partition INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, UNIQUE (partition, key)) STRICT;
+        CREATE TABLE large_registers (partition INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, UNIQUE (partition, key)) STRICT;
+        CREATE TABLE large_hints (owner TEXT NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, UNIQUE (owner, key)) STRICT;
+        CREATE TABLE migration (stage INTEGER NOT NULL, next_key BLOB NOT NULL, indexed_keys INTEGER NOT NULL) STRICT;
         """;
 
     // The SQL that upgrades the oldest supported schema. It adds two rows to "facts", the table that stores numbers by name: the count of
@@ -125,7 +138,7 @@ internal static class SqliteSchema
         }
 
         var version = ReadVersion(connection);
-        if (version is not (OldestSupportedVersion or VersionBeforeRegisters or VersionBeforeReceipts or Version))
+        if (version is not (OldestSupportedVersion or VersionBeforeRegisters or VersionBeforeReceipts or VersionBeforeKeyIndex or Version))
         {
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
@@ -149,13 +162,16 @@ internal static class SqliteSchema
 
     /// <summary>
     /// Upgrades an older schema in one transaction, without rewriting records. It adds a column by editing the stored schema, because
-    /// <c>ALTER TABLE</c> would first scan every row.
+    /// <c>ALTER TABLE</c> would first scan every row. Earlier releases reject the database from then on. <see cref="MigrationTable"/>
+    /// fills the new tables later.
     /// </summary>
     public static void Upgrade(SqliteConnection connection) => SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"""
         BEGIN IMMEDIATE;
         {(ReadVersion(connection) == OldestSupportedVersion ? UpgradeOldestVersionSql : "")}
         {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegistersSql : "")}
-        {CreateReceiptsTableSql}
+        {(ReadVersion(connection) <= VersionBeforeReceipts ? CreateReceiptsTableSql : "")}
+        {CreateKeyIndexAndLargeValueTablesSql}
+        INSERT INTO migration (stage, next_key, indexed_keys) VALUES ({(int)MigrationStage.MoveRecordValues}, x'', 0);
         PRAGMA user_version = {Version};
         COMMIT;
         """));

@@ -18,6 +18,9 @@ internal sealed class WriteSession : IWriteSession
     private readonly SqliteFile _file;
     private readonly ILogger _logger;
     private readonly RecordTable _records;
+    private readonly LiveKeyTable _liveKeys;
+    private readonly MigrationTable _migration;
+    private readonly GrowthLimit _growthLimit;
     private readonly RegisterTable _registers;
     private readonly ReceiptTable _receipts;
     private readonly HintTable _hints;
@@ -42,6 +45,9 @@ internal sealed class WriteSession : IWriteSession
         _recordCounts = _committedRecordCounts = records;
         _hintCounts = _committedHintCounts = hints;
         _records = new(connection, space, file.ExceptionFactory);
+        _liveKeys = new(connection, space, file.ExceptionFactory);
+        _migration = new(connection, space, file.ExceptionFactory);
+        _growthLimit = new(connection, file);
         _registers = new(connection, space);
         _receipts = new(connection);
         _hints = new(connection, file.ExceptionFactory);
@@ -51,7 +57,7 @@ internal sealed class WriteSession : IWriteSession
         _begin = new(connection, "BEGIN DEFERRED");
         _commit = new(connection, "COMMIT");
         _rollback = new(connection, "ROLLBACK");
-        _vacuum = new(connection);
+        _vacuum = new(connection, file);
     }
 
     /// <summary>The hint counts as of the last commit.</summary>
@@ -73,6 +79,7 @@ internal sealed class WriteSession : IWriteSession
         HasWritten = false;
         _recordCounts = _committedRecordCounts;
         _hintCounts = _committedHintCounts;
+        _growthLimit.ReleaseReserve();
         _begin.Run();
     }
 
@@ -108,14 +115,14 @@ internal sealed class WriteSession : IWriteSession
     /// <summary>
     /// Checkpoints and truncates SQLite's write-ahead log in three cases. (1) The log is too large: SQLite's automatic checkpoints restart
     /// it only while no read is active, so overlapping reads let it grow. (2) The disk is full: truncating frees space, so that overwrites
-    /// can continue. (3) A vacuum has finished: the database file shrinks only at a checkpoint.
+    /// can continue. (3) A vacuum has finished, or has run a step on a nearly full disk: the file shrinks only at a checkpoint.
     /// </summary>
     public void RunMaintenance(Exception? failure)
     {
         try
         {
             var isTooLarge = HasWritten && _file.WalSizeBytes > _file.MaxWalSizeBytes;
-            var isShrunk = _isVacuumInProgress && !HasWritten;
+            var isShrunk = _isVacuumInProgress && (!HasWritten || _vacuum.IsDiskNearlyFull);
             if (isShrunk)
             {
                 _isVacuumInProgress = false;
@@ -135,7 +142,8 @@ internal sealed class WriteSession : IWriteSession
     }
 
     /// <summary>
-    /// Writes or removes the stored values (records) and Paxos state (registers) of the given keys, and sets the record counts.
+    /// Writes or removes the stored values (records) and Paxos state (registers) of the given keys, and sets the record counts. The caller
+    /// must pass the same keys to <see cref="WriteKeyIndex"/> afterwards.
     /// </summary>
     public void WriteRecordsAndRegisters(IEnumerable<KeyValuePair<Key, CachedKeyState>> keys, RecordCounts counts)
     {
@@ -163,6 +171,26 @@ internal sealed class WriteSession : IWriteSession
         }
 
         _recordCounts = counts;
+    }
+
+    /// <summary>Updates the key index for those of the given entries that have or remove a record.</summary>
+    public void WriteKeyIndex(IEnumerable<KeyValuePair<Key, CachedKeyState>> keys)
+    {
+        foreach (var (key, state) in keys.Where(static pair => pair.Value.IsRecordCached))
+        {
+            _liveKeys.Set(state.ToListedKey(key));
+            TrackWrittenBytes(key.Utf8.Length);
+        }
+    }
+
+    /// <inheritdoc cref="GrowthLimit.ProtectReserve"/>
+    public void ProtectDiskReserve(bool storesValues) => _growthLimit.ProtectReserve(storesValues);
+
+    /// <inheritdoc cref="MigrationTable.RunStep"/>
+    public MigrationPosition? RunMigrationStep(MigrationPosition current)
+    {
+        TrackWrittenBytes(0);
+        return _migration.RunStep(current);
     }
 
     public void PutReceipts(IEnumerable<StoredReceipt> receipts)
@@ -199,9 +227,10 @@ internal sealed class WriteSession : IWriteSession
             return after;
         }
 
+        ProtectDiskReserve(storesValues: after is { Versions.IsLive: true });
         if (after is null)
         {
-            _hints.Remove(ownerId, hint!.Sequence);
+            _hints.Remove(ownerId, key);
             _hintCounts = _hintCounts.WithHintRemoved(ownerId);
             TrackWrittenBytes(0);
         }
@@ -270,6 +299,7 @@ internal sealed class WriteSession : IWriteSession
         }
 
         _records.Dispose();
+        _liveKeys.Dispose();
         _registers.Dispose();
         _receipts.Dispose();
         _hints.Dispose();

@@ -12,10 +12,16 @@ namespace DaprDynamo.Storage.Log;
 internal readonly record struct LogChanges(
     IReadOnlyDictionary<Key, CachedKeyState> Keys, IReadOnlyList<StoredReceipt> Receipts, RecordCounts Counts)
 {
+    /// <summary>The estimated number of bytes by which the changed records enlarge the database; negative if they free space.</summary>
+    public long GrowthSizeBytes { get; init; }
+
     /// <summary>Writes this commit's changes directly to the SQLite database, bypassing the store's write-ahead log.</summary>
     public void WriteTo(WriteSession session)
     {
+        session.ProtectDiskReserve(
+            storesValues: Keys.Values.Any(static state => state.HasValue || state.SizeBytes > LargeValueTable.MaxInlineSizeBytes));
         session.WriteRecordsAndRegisters(Keys, Counts);
+        session.WriteKeyIndex(Keys);
         session.PutReceipts(Receipts);
     }
 }

@@ -17,6 +17,7 @@ internal sealed class MemTable(PartitionSpace space)
     private readonly Lock _lock = new();
     private readonly Dictionary<Key, CachedKeyState>?[] _partitions = new Dictionary<Key, CachedKeyState>?[space.Count];
     private readonly ReceiptIndex _receipts = new();
+    private readonly LazySortedKeys _liveKeys = new();
 
     /// <summary>The record counts of the whole store after the latest commit in this memtable; null if the memtable is empty.</summary>
     public RecordCounts? StoreRecordCounts { get; private set; }
@@ -31,6 +32,11 @@ internal sealed class MemTable(PartitionSpace space)
             foreach (var (key, changed) in keys)
             {
                 ref var state = ref CollectionsMarshal.GetValueRefOrAddDefault(_partitions[space.PartitionOf(key)] ??= [], key, out _);
+                if (changed.IsRecordCached && changed.HasValue != state.HasValue)
+                {
+                    _liveKeys.Set(key, changed.HasValue);
+                }
+
                 state = changed.OverlayOn(state);
             }
 
@@ -46,6 +52,9 @@ internal sealed class MemTable(PartitionSpace space)
             return _partitions[space.PartitionOf(key)]?.GetValueOrDefault(key) ?? default;
         }
     }
+
+    /// <summary>Enumerates the keys that have a value in this memtable; see <see cref="LazySortedKeys.EnumerateFrom"/>.</summary>
+    public IEnumerable<Key> EnumerateLiveKeysFrom(Key? first) => _liveKeys.EnumerateFrom(first);
 
     /// <summary>
     /// Copies this memtable's entries for a partition into <paramref name="keys"/>, where they override older entries. Copies only keys
@@ -104,6 +113,17 @@ internal sealed class MemTable(PartitionSpace space)
         {
             yield return chunk;
         }
+    }
+
+    /// <summary>
+    /// Returns the entries that have or remove a record, in the order of the key index. Must not run concurrently with <see cref="Put"/>.
+    /// </summary>
+    public List<KeyValuePair<Key, CachedKeyState>> ListRecordsInKeyOrder()
+    {
+        var records = new List<KeyValuePair<Key, CachedKeyState>>(KeyCount);
+        records.AddRange(_partitions.SelectMany(static partition => partition ?? []).Where(static pair => pair.Value.IsRecordCached));
+        records.Sort(static (one, other) => one.Key.CompareTo(other.Key));
+        return records;
     }
 
     private IEnumerable<KeyValuePair<Key, CachedKeyState>> EnumerateInDatabaseOrder() =>

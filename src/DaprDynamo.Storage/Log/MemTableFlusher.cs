@@ -1,18 +1,21 @@
-using DaprDynamo.Cluster.Records;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Database;
-using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Storage.Log;
 
-/// <summary>Writes the memtables of <see cref="WriteAheadLog"/> to the database in throttled chunks, and vacuums it.</summary>
-internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSession> databaseWriter, TimeProvider time, ILogger logger)
+/// <summary>Writes the memtables of <see cref="WriteAheadLog"/> to the database in throttled chunks.</summary>
+internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSession> databaseWriter, TimeProvider time)
 {
     // The maximum number of keys in one chunk of a memtable flush. Flushes pause between chunks, because all replicas of a key fill their
     // logs at the same time. Without pauses, the flushes would saturate the CPUs of all those replicas together, and delay every request.
     private const int MaxKeysPerFlushChunk = 128;
+    private const int MaxKeysPerIndexChunk = 512;
     private const int MaxReceiptsPerFlushChunk = 1024;
     private const int MaxFlushChunkSizeBytes = 256 * 1024;
+
+    // The used fractions of the current log at which a flush aims to have written all records, and then also the key index.
+    private const double RecordsDueAtFraction = 0.7;
+    private const double IndexDueAtFraction = 0.9;
     private static readonly TimeSpan ThrottleDelay = TimeSpan.FromMilliseconds(15);
 
     private long _flushedChunkCount;
@@ -25,51 +28,48 @@ internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSes
     /// <param name="stopThrottling">Completes when a commit is waiting for the flush, which then continues without pauses.</param>
     public async Task FlushAsync(MemTable full, Task stopThrottling)
     {
+        var keyCount = full.KeyCount;
         var flushed = 0;
         foreach (var keys in full.EnumerateInChunks(MaxKeysPerFlushChunk, MaxFlushChunkSizeBytes))
         {
-            await databaseWriter.WriteAsync(session =>
-                session.WriteRecordsAndRegisters(keys, full.StoreRecordCounts!), CancellationToken.None).ConfigureAwait(false);
+            await WriteChunkAsync(session => session.WriteRecordsAndRegisters(keys, full.StoreRecordCounts!)).ConfigureAwait(false);
             flushed += keys.Count;
-            Interlocked.Increment(ref _flushedChunkCount);
-            // Pause only while the flush is ahead of new writes: the flushed fraction of the old memtable exceeds the used fraction of the
-            // current log. This pacing lets the flush finish before the current log is full.
-            if (flushed > files.UsedFraction * full.KeyCount)
-            {
-                await stopThrottling.WaitAsync(ThrottleDelay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            await PauseIfEarlyAsync(RecordsDueAtFraction * flushed / keyCount, stopThrottling).ConfigureAwait(false);
+        }
+
+        // Write the key index after all records, because a migration that is in progress copies records to the index. In the opposite
+        // order, it could overwrite a new index entry with an old record.
+        var indexed = 0;
+        foreach (var keys in full.ListRecordsInKeyOrder().Chunk(MaxKeysPerIndexChunk))
+        {
+            await WriteChunkAsync(session => session.WriteKeyIndex(keys)).ConfigureAwait(false);
+            indexed += keys.Length;
+            var dueAtFraction = double.Lerp(RecordsDueAtFraction, IndexDueAtFraction, (double)indexed / keyCount);
+            await PauseIfEarlyAsync(dueAtFraction, stopThrottling).ConfigureAwait(false);
         }
 
         foreach (var receipts in full.ReadReceiptPage(after: default, ulong.MaxValue, int.MaxValue).Chunk(MaxReceiptsPerFlushChunk))
         {
-            await databaseWriter.WriteAsync(session => session.PutReceipts(receipts), CancellationToken.None).ConfigureAwait(false);
-            Interlocked.Increment(ref _flushedChunkCount);
+            await WriteChunkAsync(session => session.PutReceipts(receipts)).ConfigureAwait(false);
         }
 
         await databaseWriter.WriteAsync(session => session.WriteOldestUnflushedLogNumber(files.CurrentLogNumber), CancellationToken.None)
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Vacuums the database in small steps. Stops when few free pages remain, or when <paramref name="stopThrottling"/> signals that a
-    /// commit is waiting for the flush to end.
-    /// </summary>
-    public async Task VacuumDatabaseAsync(Task stopThrottling)
+    private async Task WriteChunkAsync(Action<WriteSession> write)
     {
-        try
+        await databaseWriter.WriteAsync(write, CancellationToken.None).ConfigureAwait(false);
+        Interlocked.Increment(ref _flushedChunkCount);
+    }
+
+    // Pauses only while the flush is ahead of new writes, which means that the current log has not yet reached the given used fraction.
+    // This pacing lets the flush finish before the current log is full.
+    private async Task PauseIfEarlyAsync(double dueAtFraction, Task stopThrottling)
+    {
+        if (files.UsedFraction < dueAtFraction)
         {
-            var isShrinking = true;
-            while (isShrinking && !stopThrottling.IsCompleted)
-            {
-                isShrinking = await databaseWriter.WriteAsync(static session => session.TryRunVacuumStep(), CancellationToken.None)
-                    .ConfigureAwait(false);
-                await stopThrottling.WaitAsync(ThrottleDelay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-        catch (StoreException failure)
-        {
-            // Only warn about the failed vacuum. No data is lost, and the next flush retries it.
-            logger.LogWarning("Failed to shrink the database file: {Reason}", failure.Message);
+            await stopThrottling.WaitAsync(ThrottleDelay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

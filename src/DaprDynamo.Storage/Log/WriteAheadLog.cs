@@ -19,8 +19,7 @@ namespace DaprDynamo.Storage.Log;
 /// <list type="number">
 /// <item>A commit appends a batch to the current log and applies it to the current memtable.</item>
 /// <item>When the log is full, the next one starts, and the full memtable is flushed to the database in throttled chunks.</item>
-/// <item>After the flush, the database stores the next log's number, which frees the old log's file. The database is then vacuumed if it
-/// has many free pages.</item>
+/// <item>After the flush, the database stores the next log's number, which frees the old log's file.</item>
 /// <item>If the next log fills up before the flush has finished, commits wait, and the flush continues unthrottled.</item>
 /// <item>After a crash, the logs are replayed into a memtable, which is flushed as in steps 2 and 3.</item>
 /// </list>
@@ -29,6 +28,9 @@ namespace DaprDynamo.Storage.Log;
 /// </remarks>
 internal sealed class WriteAheadLog
 {
+    // The space that the current memtable's deletes must free in the database for it to be flushed before its log is full.
+    private const long MinFreedSizeBytesForEarlyFlush = 1024 * 1024;
+
     private readonly LogFiles _files;
     private readonly GroupCommitWriter<WriteSession> _databaseWriter;
     private readonly FreeSpaceCheck _freeSpace;
@@ -39,6 +41,7 @@ internal sealed class WriteAheadLog
     private Task _flushTask = Task.CompletedTask;
     private TaskCompletionSource _stopFlushThrottlingSignal = new();
     private bool _mustFlushRecoveredLogs;
+    private long _currentLogGrowthSizeBytes;
 
     /// <summary>Creates the log, starting from any batches that were recovered after a crash.</summary>
     /// <param name="files">The log files.</param>
@@ -47,7 +50,7 @@ internal sealed class WriteAheadLog
     /// <param name="freeSpace">Checks that the database has space for a flush.</param>
     /// <param name="space">The partition space.</param>
     /// <param name="time">Measures the pauses of a flush.</param>
-    /// <param name="logger">Receives failures to flush the logs at shutdown or to shrink the database.</param>
+    /// <param name="logger">Receives failures to flush the logs at shutdown.</param>
     public WriteAheadLog(
         LogFiles files,
         IReadOnlyList<LogBatch> recovered,
@@ -61,7 +64,7 @@ internal sealed class WriteAheadLog
         _databaseWriter = database;
         _freeSpace = freeSpace;
         _space = space;
-        _flusher = new MemTableFlusher(files, database, time, logger);
+        _flusher = new MemTableFlusher(files, database, time);
         _logger = logger;
         _mustFlushRecoveredLogs = files.CurrentLogNumber != 0;
         _memTables = new(new MemTable(space), BeingFlushed: _mustFlushRecoveredLogs ? Replay(recovered) : null);
@@ -122,6 +125,28 @@ internal sealed class WriteAheadLog
         {
             FlushAll();
             Wait(_databaseWriter.WriteAsync(changes.WriteTo, CancellationToken.None));
+        }
+    }
+
+    /// <summary>
+    /// Starts a flush in the background if the logs hold deletes that would free space in the database. Does nothing while a flush is
+    /// running, or after one has failed.
+    /// </summary>
+    public void StartFlushOfDeletes()
+    {
+        if (!_flushTask.IsCompletedSuccessfully || FsyncFailure is not null)
+        {
+            return;
+        }
+
+        if (_memTables.BeingFlushed is not null)
+        {
+            // The memtable was recovered after a crash, so it is unknown how much space it frees.
+            StartThrottledFlush();
+        }
+        else if (_currentLogGrowthSizeBytes <= -MinFreedSizeBytesForEarlyFlush)
+        {
+            Rotate();
         }
     }
 
@@ -197,6 +222,7 @@ internal sealed class WriteAheadLog
         }
 
         _memTables.Current.Put(changes.Keys, changes.Receipts, changes.Counts);
+        _currentLogGrowthSizeBytes += changes.GrowthSizeBytes;
         return true;
     }
 
@@ -242,6 +268,12 @@ internal sealed class WriteAheadLog
         FinishFlush();
         _files.StartLog(_files.CurrentLogNumber + 1);
         Volatile.Write(ref _memTables, new(new MemTable(_space), BeingFlushed: _memTables.Current));
+        _currentLogGrowthSizeBytes = 0;
+        StartThrottledFlush();
+    }
+
+    private void StartThrottledFlush()
+    {
         _stopFlushThrottlingSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
         _flushTask = FlushAsync(_stopFlushThrottlingSignal.Task);
     }
@@ -270,7 +302,6 @@ internal sealed class WriteAheadLog
 
         await _flusher.FlushAsync(full, stopThrottling).ConfigureAwait(false);
         Volatile.Write(ref _memTables, _memTables with { BeingFlushed = null });
-        await _flusher.VacuumDatabaseAsync(stopThrottling).ConfigureAwait(false);
     }
 
     // Blocks until a database write completes. Blocking is acceptable, because the caller runs on the record writer's dedicated thread.

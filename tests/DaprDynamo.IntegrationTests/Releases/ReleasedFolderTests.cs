@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using DaprDynamo.Client;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -44,6 +45,8 @@ public sealed class ReleasedFolderTests
         folder.Unpack(PathOf(release));
         var copies = new List<(string Key, string Values)>();
         var hints = 0;
+        var registerKeys = new List<string>();
+        var expiringKeys = new List<string>();
         foreach (var node in Nodes)
         {
             await using var store = await SqliteRecordStore.OpenAsync(
@@ -52,12 +55,23 @@ public sealed class ReleasedFolderTests
                 TimeProvider.System,
                 NullLogger.Instance,
                 CancellationToken.None);
+            await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+            var earlierCopyCount = copies.Count;
             for (var partition = 0; partition < 16; partition++)
             {
+                var registers = await store.ReadRegistersAsync(partition, null, 100, CancellationToken.None);
+                Assert.DoesNotContain(registers, pair => pair.Value == StoredRegister.Corrupt);
+                registerKeys.AddRange(registers.Select(pair => pair.Key.ToString()));
                 copies.AddRange(
                     (await store.ReadPageAsync(partition, null, 100, CancellationToken.None))
                         .Select(pair => Copy(pair.Key, pair.Value.Versions)));
             }
+
+            var listed = (await store.ScanKeysAsync(new([.. Enumerable.Range(0, 16)], null, null, 500), CancellationToken.None)).Keys;
+            Assert.Equal(
+                copies.Skip(earlierCopyCount).Where(copy => copy.Values != "").Select(copy => copy.Key).Order(StringComparer.Ordinal),
+                listed.Select(key => key.Key.ToString()));
+            expiringKeys.AddRange(listed.Where(key => key.ExpiresAtMs > 0).Select(key => key.Key.ToString()));
 
             var storedHints = await store.ReadHintsAsync("node-3", 0, 100, CancellationToken.None);
             copies.AddRange(storedHints.Select(hint => Copy(hint.Key, hint.Record.Versions)));
@@ -70,6 +84,9 @@ public sealed class ReleasedFolderTests
             copies.Where(copy => !copy.Key.StartsWith(NewerKeys, StringComparison.Ordinal))
                 .OrderBy(copy => copy.Key, StringComparer.Ordinal));
         Assert.Equal(13, hints);
+        var newerCopyCount = release is "80e1483" or "1b46091" ? 0 : 2;
+        Assert.Equal(newerCopyCount, registerKeys.Count(key => key == NewerKeys + "conditional"));
+        Assert.Equal(Enumerable.Repeat(NewerKeys + "expiring", newerCopyCount), expiringKeys);
 
         static (string Key, string Values) Copy(Key key, DottedVersionVectorSet versions) =>
             (

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.CrashWriter;
@@ -55,15 +56,19 @@ internal sealed class AcknowledgedWrites
             none);
         Assert.True(_generation == 0 || _generation == store.StorageGeneration, "The generation changed.");
         _generation = store.StorageGeneration;
-        var records = 0;
+        await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+        var records = new List<ListedKey>();
         for (var partition = 0; partition < CrashRecords.Space.Count; partition++)
         {
             foreach (var (key, record) in await store.ReadPageAsync(partition, null, int.MaxValue, none))
             {
                 Check((false, key), record);
-                records++;
+                records.Add(ListedKey.Of(key, record.Versions, record.ChangedAtMs));
             }
         }
+
+        var listed = await store.ScanKeysAsync(new([.. Enumerable.Range(0, CrashRecords.Space.Count)], null, null, int.MaxValue), none);
+        Assert.Equal(records.OrderBy(record => record.Key), listed.Keys);
 
         var hints = await store.ReadHintsAsync(CrashRecords.HintOwner, 0, int.MaxValue, none);
         foreach (var hint in hints)
@@ -73,9 +78,9 @@ internal sealed class AcknowledgedWrites
 
         // Compare the number of tracked keys with the number of stored records and hints. Check() has added every stored one to _counters,
         // so equal counts mean that no acknowledged write is missing.
-        Assert.Equal(_counters.Count, records + hints.Count);
+        Assert.Equal(_counters.Count, records.Count + hints.Count);
         var statistics = await store.ReadStatisticsAsync(none);
-        Assert.Equal((records, hints.Count), (statistics.LiveKeys, statistics.Hints));
+        Assert.Equal((records.Count, hints.Count), (statistics.LiveKeys, statistics.Hints));
     }
 
     // Checks that a stored record is at least as new as its last acknowledged write. If the record holds a newer write that was never

@@ -13,6 +13,18 @@ internal sealed class RecordedDisk(string folder)
     private readonly Dictionary<string, RecordedFile> _directoryEntries = [];
     private Dictionary<string, RecordedFile> _durableDirectoryEntries = [];
 
+    /// <summary>Adds the files that are in the real folder to the model, as durable files.</summary>
+    public void AddExistingFiles()
+    {
+        foreach (var path in Directory.GetFiles(folder).Where(IsTracked))
+        {
+            _directoryEntries[path] = new();
+            _directoryEntries[path].OnDisk.Write(File.ReadAllBytes(path));
+        }
+
+        _durableDirectoryEntries = new(_directoryEntries);
+    }
+
     /// <summary>Applies a recorded system call to the model.</summary>
     public void Apply(DiskCall call)
     {

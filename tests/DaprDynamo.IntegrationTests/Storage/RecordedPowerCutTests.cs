@@ -1,6 +1,12 @@
 using System.Globalization;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.CrashWriter;
+using DaprDynamo.Storage;
+using DaprDynamo.Storage.Configuration;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -14,12 +20,14 @@ namespace DaprDynamo.IntegrationTests.Storage;
 [Trait("Speed", "Slow")]
 public sealed class RecordedPowerCutTests(ITestOutputHelper output)
 {
-    [Fact]
-    public async Task Acknowledged_writes_and_recovered_records_survive_a_power_failure()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Acknowledged_writes_and_recovered_records_survive_a_power_failure(bool isMigrating)
     {
         Strace.Require();
         var seed = Setting("DYNAMO_TEST_SEED", 1);
-        var cuts = Setting("DYNAMO_TEST_POWER_CUTS", 45);
+        var cuts = Setting("DYNAMO_TEST_POWER_CUTS", isMigrating ? 24 : 45);
         var runs = 3 + (cuts / 100);
         output.WriteLine($"Seed {seed}");
         var random = new Random(seed);
@@ -27,6 +35,12 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
         var folder = Path.Combine(work.Path, "data");
         var disk = new RecordedDisk(folder);
         var acknowledged = new AcknowledgedWrites();
+        if (isMigrating)
+        {
+            await CreateEarlierFormatAsync(folder, acknowledged);
+            disk.AddExistingFiles();
+        }
+
         for (var run = 0; run < runs; run++)
         {
             // Kill the writer at an fdatasync in even runs and at an fsync in odd runs, because the write-ahead log uses the former and
@@ -55,6 +69,31 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
             disk.EndProcess();
             output.WriteLine($"Run {run + 1}: {calls.Count} calls, {failurePoints.Count} power cuts, {acknowledged.KeyCount} keys");
         }
+    }
+
+    /// <summary>Creates a store in the format of release 0.2.0, with enough large values for several steps of the migration.</summary>
+    private static async Task CreateEarlierFormatAsync(string folder, AcknowledgedWrites acknowledged)
+    {
+        var none = CancellationToken.None;
+        await using (var store = await SqliteRecordStore.OpenAsync(
+            new SqliteStoreOptions { Folder = folder }, CrashRecords.Space, TimeProvider.System, NullLogger.Instance, none))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 800).Select(number => Key.FromText($"key/{number}")).Select(key =>
+            {
+                var record = CrashRecords.NextWrite(key, store.StorageGeneration)(null)!;
+                var stored = CrashRecords.HasRegister(key) ? CrashRecords.WithRegister(record) : new(record, null);
+                return store.ChangeRegisterAsync(key, _ => stored, none).AsTask();
+            }));
+        }
+
+        await acknowledged.CheckAsync(folder);
+        await using var connection = new SqliteConnection($"Data Source={Path.Combine(folder, "store.db")};Pooling=False");
+        await connection.OpenAsync();
+        await using var command = connection.CreateCommand();
+#pragma warning disable CA2100 // The statements are constants of the tests.
+        command.CommandText = EarlierStoreFormats.RevertSql(5);
+#pragma warning restore CA2100
+        await command.ExecuteNonQueryAsync();
     }
 
     private static async Task VerifyAfterPowerFailureAsync(RecordedDisk disk, AcknowledgedWrites acknowledged, Random? random)

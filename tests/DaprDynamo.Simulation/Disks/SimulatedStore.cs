@@ -122,8 +122,8 @@ internal sealed partial class SimulatedStore(
         },
         cancellationToken);
 
-    public ValueTask<KeyScan> ScanKeysAsync(int partition, Key? after, int limit, CancellationToken cancellationToken) =>
-        Read(() => disk.DurableStore.ScanKeysAsync(partition, after, limit, CancellationToken.None), cancellationToken);
+    public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken) =>
+        Read(() => disk.DurableStore.ScanKeysAsync(query, CancellationToken.None), cancellationToken);
 
     public ValueTask<StoredRecord?> ChangeHintAsync(
         string ownerId, Key key, RecordChange change, CancellationToken cancellationToken) => Change(

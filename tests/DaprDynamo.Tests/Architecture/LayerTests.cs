@@ -25,7 +25,7 @@ public partial class LayerTests
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
             "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Watches", "Operations",
         ],
-        ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log"],
+        ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
         ["DaprDynamo.Contracts"] = ["PublicApi", "Admin", "Telemetry", "Hub"],
         [Client] =

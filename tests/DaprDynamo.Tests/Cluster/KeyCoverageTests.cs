@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
@@ -8,6 +9,14 @@ namespace DaprDynamo.Tests.Cluster;
 
 public class KeyCoverageTests
 {
+    [Theory]
+    [InlineData(500, 256, 500)]
+    [InlineData(500, 64, 185)]
+    [InlineData(500, 1, 23)]
+    [InlineData(10, 1, 10)]
+    public void Member_is_asked_for_its_share_of_the_page_plus_a_margin(int limit, int partitions, int expected) => Assert.Equal(
+        expected, KeyCoverage.RequestFor(new([], null, null, limit), [.. Enumerable.Range(0, partitions)], new PartitionSpace(256)).Limit);
+
     [Fact]
     public async Task Listing_skips_no_key_when_peers_return_truncated_pages()
     {

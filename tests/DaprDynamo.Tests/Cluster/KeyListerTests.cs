@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
+using DaprDynamo.Tests.Storage;
 using Xunit;
 using static DaprDynamo.Tests.Storage.StoreSamples;
 
@@ -46,20 +47,36 @@ public sealed class KeyListerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Page_ends_early_after_skipping_the_maximum_number_of_tombstones()
+    public async Task Page_ends_early_after_skipping_the_maximum_number_of_keys()
     {
-        for (var number = 0; number < 4000; number++)
-        {
-            await _store.ChangeAsync(Key($"{number:0000}"), _ => Tombstone(), CancellationToken.None);
-        }
-
+        var otherKeys = StoreKeys.Numbered("", 8000).Where(key => Space.PartitionOf(key) != Space.PartitionOf(Key("last")));
+        await _store.ChangeAllAsync(otherKeys, Write("v"));
         await _store.ChangeAsync(Key("last"), Write("v"), CancellationToken.None);
-        var page = Assert.IsType<KeysListed>(await (await CreateListerAsync(maxDeleted: 1000)).ListAsync(
-            new ListKeys([0, 1, 2, 3], null, null, 10), Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
+        var lister = await CreateListerAsync(maxDeleted: 1000);
+        var request = new ListKeys([Space.PartitionOf(Key("last"))], null, null, 10);
+        var deadline = Deadline.After(TimeSpan.FromSeconds(1), _time);
 
-        Assert.Empty(page.Keys);
-        Assert.NotNull(page.ScannedUpTo);
-        Assert.Equal(["last"], await ListAllAsync(null, 10, 1000));
+        var first = Assert.IsType<KeysListed>(await lister.ListAsync(request, deadline, CancellationToken.None));
+        var second = Assert.IsType<KeysListed>(
+            await lister.ListAsync(request with { After = first.ScannedUpTo }, deadline, CancellationToken.None));
+
+        Assert.Empty(first.Keys);
+        Assert.NotNull(first.ScannedUpTo);
+        Assert.Equal((Key("last"), null), (Assert.Single(second.Keys).Key, second.ScannedUpTo));
+    }
+
+    [Fact]
+    public async Task Full_page_behind_tombstones_takes_one_scan_of_the_store()
+    {
+        await _store.ChangeAllAsync(StoreKeys.Numbered("a", 5000), _ => Tombstone());
+        await _store.ChangeAllAsync(StoreKeys.Numbered("b", 600), Write("v"));
+        var lister = await CreateListerAsync(maxDeleted: 0);
+
+        // A lister that may skip no key stops after its first scan.
+        var page = Assert.IsType<KeysListed>(await lister.ListAsync(
+            new ListKeys([0, 1, 2, 3], null, null, 500), Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
+
+        Assert.Equal(StoreKeys.Numbered("b", 500), page.Keys.Select(listed => listed.Key));
     }
 
     [Fact]

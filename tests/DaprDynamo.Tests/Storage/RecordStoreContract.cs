@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using Xunit;
+using static DaprDynamo.Tests.Storage.StoreKeys;
 using static DaprDynamo.Tests.Storage.StoreSamples;
 
 namespace DaprDynamo.Tests.Storage;
@@ -209,17 +210,18 @@ public abstract class RecordStoreContract : IAsyncLifetime
         var twoSiblings = Record("12").Versions.Write(VersionVector.Empty, new Actor("node-2", 7, 1), Encoding.UTF8.GetBytes("345"), out _);
         await store.ChangeAsync(Key("d"), _ => new(twoSiblings, 1, 78), None);
 
-        var scan = await store.ScanKeysAsync(0, null, 10, None);
+        var scan = await store.ScanKeysAsync(Query(OnePartition, 10), None);
 
         Assert.Equal(
             [(Key("b"), 1, 4L, 77L), (Key("d"), 2, 5L, 78L)],
             scan.Keys.Select(key => (key.Key, key.SiblingCount, key.SizeBytes, key.ChangedAtMs)));
-        Assert.Equal((1, null), (scan.TombstoneCount, scan.ScannedUpTo));
-        Assert.Empty((await store.ScanKeysAsync(0, Key("d"), 10, None)).Keys);
+        Assert.Equal((0, null), (scan.SkippedCount, scan.ScannedUpTo));
+        Assert.Empty((await store.ScanKeysAsync(Query(OnePartition, 10) with { After = Key("d") }, None)).Keys);
 
         await store.ChangeAsync(Key("b"), _ => Record("1", changedAtMs: 79), None);
         await store.ChangeAsync(Key("d"), _ => Tombstone(), None);
-        Assert.Equal([(Key("b"), 1L)], (await store.ScanKeysAsync(0, null, 10, None)).Keys.Select(key => (key.Key, key.SizeBytes)));
+        Assert.Equal(
+            [(Key("b"), 1L)], (await store.ScanKeysAsync(Query(OnePartition, 10), None)).Keys.Select(key => (key.Key, key.SizeBytes)));
     }
 
     [Fact]
@@ -231,25 +233,46 @@ public abstract class RecordStoreContract : IAsyncLifetime
         await store.ChangeAsync(Key("c"), _ => RecordWithExpiries(5_000), None);
         await store.ChangeAsync(Key("c"), Write("stays"), None);
 
-        Assert.Equal([7_000L, 0L, 0L], (await store.ScanKeysAsync(0, null, 10, None)).Keys.Select(key => key.ExpiresAtMs));
+        Assert.Equal([7_000L, 0L, 0L], (await store.ScanKeysAsync(Query(OnePartition, 10), None)).Keys.Select(key => key.ExpiresAtMs));
     }
 
     [Fact]
-    public async Task Scan_stops_at_its_limit_even_if_it_finds_only_tombstones()
+    public async Task Scan_stops_at_its_limit_even_if_it_finds_only_expired_keys()
     {
         await using var store = await OpenAsync(OnePartition);
-        foreach (var text in new[] { "a", "b", "c", "d" })
-        {
-            await store.ChangeAsync(Key(text), _ => Tombstone(), None);
-        }
+        await store.ChangeAllAsync([Key("a"), Key("b"), Key("c"), Key("d")], _ => RecordWithExpiries(5_000));
+        await store.ChangeAsync(Key("e"), _ => RecordWithExpiries(5_001), None);
+        var query = Query(OnePartition, 10) with { MaxScannedKeys = 3, ExpiredUpToMs = 5_000 };
 
-        await store.ChangeAsync(Key("e"), Write("v"), None);
-
-        var first = await store.ScanKeysAsync(0, null, 3, None);
-        Assert.Equal((0, 3, Key("c")), (first.Keys.Count, first.TombstoneCount, first.ScannedUpTo));
-        var second = await store.ScanKeysAsync(0, first.ScannedUpTo, 3, None);
+        var first = await store.ScanKeysAsync(query, None);
+        Assert.Equal((0, 3, Key("c")), (first.Keys.Count, first.SkippedCount, first.ScannedUpTo));
+        var second = await store.ScanKeysAsync(query with { After = first.ScannedUpTo }, None);
         Assert.Equal(Key("e"), Assert.Single(second.Keys).Key);
-        Assert.Equal((1, null), (second.TombstoneCount, second.ScannedUpTo));
+        Assert.Equal((1, null), (second.SkippedCount, second.ScannedUpTo));
+    }
+
+    [Fact]
+    public async Task Scans_agree_with_the_records_after_random_changes()
+    {
+        var space = new PartitionSpace(4);
+        await using var store = await OpenAsync(space);
+        var random = new Random(1);
+        RecordChange[] changes = [Write("v"), Write("longer"), Write(new string('x', 1000)), _ => Tombstone(), _ => null];
+        for (var round = 0; round < 20; round++)
+        {
+            await Task.WhenAll(Enumerable.Range(0, 30).Select(_ =>
+                store.ChangeAsync(Key($"{random.Next(200)}"), changes[random.Next(changes.Length)], None).AsTask()));
+            var prefix = round % 2 == 0 ? null : "1";
+            var query = new KeyScanQuery([0, 2, 3], prefix is null ? null : Key(prefix), After: null, Limit: random.Next(1, 100))
+            {
+                MaxScannedKeys = random.Next(1, 100),
+            };
+
+            Assert.Equal(
+                (await store.ListFromRecordsAsync(space)).Where(listed =>
+                    space.PartitionOf(listed.Key) != 1 && listed.Key.ToString().StartsWith(prefix ?? "", StringComparison.Ordinal)),
+                await store.ScanAllAsync(query));
+        }
     }
 
     [Fact]
@@ -303,8 +326,8 @@ public abstract class RecordStoreContract : IAsyncLifetime
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadPageAsync(8, null, 1, None).AsTask());
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadPageAsync(-1, null, 1, None).AsTask());
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadPageAsync(0, null, 0, None).AsTask());
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(8, null, 1, None).AsTask());
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(0, null, 0, None).AsTask());
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(new([8], null, null, 1), None).AsTask());
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(new([0], null, null, 0), None).AsTask());
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadHintsAsync("n", 0, 0, None).AsTask());
     }
 

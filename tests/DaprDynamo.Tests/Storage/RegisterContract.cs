@@ -50,7 +50,7 @@ public abstract class RegisterContract : RecordStoreContract
 
         Assert.Null(await store.ReadAsync(Key("k"), None));
         Assert.Empty(await store.ReadPageAsync(0, null, 10, None));
-        Assert.Null((await store.ScanKeysAsync(0, null, 10, None)).ScannedUpTo);
+        Assert.Empty(await store.ScanAllAsync(StoreKeys.Query(OnePartition, 10)));
         var statistics = await store.ReadStatisticsAsync(None);
         Assert.Equal((0, 0), (statistics.LiveKeys, statistics.Tombstones));
     }

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.Tests.Storage.StoreSamples;
@@ -162,9 +163,9 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        _folder.Execute("PRAGMA user_version = 7");
+        _folder.Execute("PRAGMA user_version = 8");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 7", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 8", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -176,17 +177,14 @@ public sealed class SqliteDurabilityTests : IDisposable
         }
 
         // Revert the schema to format 4, and add a conflicting table that makes the upgrade fail partway.
-        _folder.Execute(
-            "DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; "
-            + "PRAGMA user_version = 4; CREATE TABLE registers (a)");
+        _folder.Execute(EarlierStoreFormats.RevertSql(4) + "CREATE TABLE registers (a)");
         await Assert.ThrowsAsync<StoreCorruptException>(() => OpenAsync());
         _folder.Execute("DROP TABLE registers");
 
         await using var upgraded = await OpenAsync();
 
         Assert.Equal("v", Value(await upgraded.ReadAsync(Key("k"), None)));
-        Assert.Equal(
-            0, Assert.Single((await upgraded.ScanKeysAsync(new PartitionSpace(8).PartitionOf(Key("k")), null, 1, None)).Keys).ExpiresAtMs);
+        Assert.Equal(0, Assert.Single(await upgraded.ScanAllAsync(StoreKeys.Query(new PartitionSpace(8), 1))).ExpiresAtMs);
         var changed = await upgraded.ChangeRegisterAsync(Key("k"), held => held with { Register = Register("1") }, None);
         Assert.Equal(("v", "1"), (Value(changed.Record), Text(changed.Register)));
     }
@@ -197,7 +195,7 @@ public sealed class SqliteDurabilityTests : IDisposable
         await using var store = await OpenAsync();
         await store.ChangeAsync(Key("k"), Write("v"), None);
         using var killed = _folder.CopyAfterKill();
-        killed.Execute("DROP TABLE receipts; DROP TABLE registers; ALTER TABLE records DROP COLUMN expires_at_ms; PRAGMA user_version = 4");
+        killed.Execute(EarlierStoreFormats.RevertSql(4));
 
         await using var upgraded = await OpenAsync(new SqliteStoreOptions { Folder = killed.FullPath });
 

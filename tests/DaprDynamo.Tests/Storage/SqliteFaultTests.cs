@@ -256,6 +256,23 @@ public sealed class SqliteFaultTests : IDisposable
         await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadAsync(Key("k42"), None).AsTask());
     }
 
+    [Theory]
+    [InlineData("DELETE FROM large_records WHERE key = CAST('k00001' AS BLOB)")]
+    [InlineData("UPDATE large_records SET value = (SELECT value FROM large_records WHERE key = CAST('other' AS BLOB))")]
+    public async Task Record_whose_large_value_is_missing_or_wrong_is_reported_as_corrupt(string sql)
+    {
+        await using (var filled = await OpenAsync(new() { Folder = _folder.FullPath }))
+        {
+            await filled.ChangeAsync(Key("k00001"), Write(new string('x', 2000)), None);
+            await filled.ChangeAsync(Key("other"), Write(new string('y', 2000)), None);
+        }
+
+        _folder.Execute(sql);
+        await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
+        var error = await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadAsync(Key("k00001"), None).AsTask());
+        Assert.Equal(Key("k00001"), error.Key);
+    }
+
     [Fact]
     public async Task Externally_modified_metadata_is_reported_as_corrupt()
     {
@@ -301,11 +318,16 @@ public sealed class SqliteFaultTests : IDisposable
         Assert.Contains("copies its data from those replicas", error.Message, StringComparison.Ordinal);
     }
 
+    // Overwrites the database pages that contain one of the records.
     private static void Overwrite(string path)
     {
-        using var file = File.OpenWrite(path);
-        file.Position = file.Length / 2;
-        file.Write(Enumerable.Repeat((byte)0xA5, 16 * 1024).ToArray());
+        var pages = File.ReadAllBytes(path).Chunk(4096).ToList();
+        foreach (var page in pages.Where(page => page.AsSpan().IndexOf("value-k50-"u8) >= 0))
+        {
+            Array.Fill(page, (byte)0xA5);
+        }
+
+        File.WriteAllBytes(path, pages.SelectMany(page => page).ToArray());
     }
 
     // Flips one bit in every occurrence of the text in the file.

@@ -3,6 +3,7 @@ using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.Tests.Storage.ReceiptContract;
@@ -88,7 +89,7 @@ public sealed class SqliteReceiptTests : IDisposable
             await old.ChangeRegisterAsync(Key("k"), held => held with { Register = Register("1") }, None);
         }
 
-        _folder.Execute("DROP TABLE receipts; PRAGMA user_version = 5");
+        _folder.Execute(EarlierStoreFormats.RevertSql(5));
         await StoreAndCloseAsync(ReceiptAt(Key("k").RingPosition, 7));
         await using var store = await OpenAsync(_folder);
 

@@ -1,8 +1,11 @@
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.Storage.Maintenance;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static DaprDynamo.Tests.Storage.StoreSamples;
 
@@ -15,27 +18,86 @@ public sealed class StoreSizeTests : IDisposable
     private const long LargeSizeBytes = 16L * 1024 * 1024;
     private const long SmallSizeBytes = 8L * 1024 * 1024;
 
+    private static readonly string LargeValue = new('x', 64 * 1024);
+    private static readonly Key[] LargeKeys = [.. StoreKeys.Numbered("large-", Records)];
+
     private readonly StoreFolder _folder = new();
+    private readonly FakeTimeProvider _time = new();
 
     private long FileSizeBytes => new FileInfo(_folder.DatabasePath).Length;
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
-    public async Task Open_store_shrinks_its_file_after_most_records_are_removed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Idle_store_shrinks_its_file_after_deletes(bool isKilledAfterDeletes)
     {
-        await using var store = await OpenAsync();
-        await FillAsync(store);
-        await ChangeUntilAsync(store, () => FileSizeBytes > LargeSizeBytes);
-        await RemoveAsync(store);
-        await ChangeUntilAsync(store, () => FileSizeBytes < SmallSizeBytes);
-        Assert.Equal("stays", Value(await store.ReadAsync(Key("small"), CancellationToken.None)));
+        await using (var filled = Open(_folder))
+        {
+            await FillAsync(filled);
+        }
+
+        Assert.True(FileSizeBytes > LargeSizeBytes);
+        await using var store = Open(_folder);
+        await store.ChangeAllAsync(LargeKeys, _ => Tombstone());
+        if (!isKilledAfterDeletes)
+        {
+            await WaitUntilSmallAsync(store, _folder);
+            return;
+        }
+
+        using var killed = _folder.CopyAfterKill();
+        await using var recovered = Open(killed);
+        await WaitUntilSmallAsync(recovered, killed);
+    }
+
+    [Fact]
+    public async Task Full_disk_keeps_a_reserve_with_which_deletes_free_space()
+    {
+        const long mebibyte = 1024 * 1024;
+        await using var store = SqliteStoreFactory.Open(
+            new SqliteStoreOptions { Folder = _folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance,
+            readVolumeSpace: _ => ((30 * mebibyte) - FileSizeBytes - new FileInfo(_folder.DatabasePath + "-wal").Length, 500 * mebibyte));
+
+        await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(store));
+        await Assert.ThrowsAsync<StoreFullException>(
+            () => store.ChangeHintAsync("node-2", Key("k"), Write(LargeValue), CancellationToken.None).AsTask());
+        Assert.InRange(FileSizeBytes, 13 * mebibyte, 14 * mebibyte);
+
+        await store.ChangeAllAsync(LargeKeys, _ => Tombstone());
+        await WaitUntilSmallAsync(store, _folder);
+        await store.ChangeAsync(Key("again"), Write(LargeValue), CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task Large_values_that_are_replaced_or_removed_leave_nothing_behind()
+    {
+        Key[] keys = [Key("replaced"), Key("removed")];
+        await using (var store = Open(_folder))
+        {
+            foreach (var key in keys)
+            {
+                await store.ChangeRegisterAsync(key, _ => new(Record(LargeValue), Register(LargeValue)), CancellationToken.None);
+                await store.ChangeHintAsync("node-2", key, Write(LargeValue), CancellationToken.None);
+            }
+        }
+
+        await using (var store = Open(_folder))
+        {
+            await store.ChangeRegisterAsync(keys[0], _ => new(Record("v"), Register("v")), CancellationToken.None);
+            await store.ChangeHintAsync("node-2", keys[0], Write("v"), CancellationToken.None);
+            await store.ChangeRegisterAsync(keys[1], _ => new(null, null), CancellationToken.None);
+            await store.ChangeHintAsync("node-2", keys[1], _ => null, CancellationToken.None);
+        }
+
+        Assert.Equal(0, _folder.Execute("DELETE FROM large_records; DELETE FROM large_registers; DELETE FROM large_hints"));
     }
 
     [Fact]
     public async Task Store_of_an_earlier_release_shrinks_its_file_when_opened()
     {
-        await using (var store = await OpenAsync())
+        await using (var store = Open(_folder))
         {
             await FillAsync(store);
         }
@@ -49,13 +111,13 @@ public sealed class StoreSizeTests : IDisposable
             command.ExecuteNonQuery();
         }
 
-        await using (var store = await OpenAsync())
+        await using (var store = Open(_folder))
         {
-            await RemoveAsync(store);
+            await store.ChangeAllAsync(LargeKeys, static _ => null);
         }
 
         Assert.True(FileSizeBytes > LargeSizeBytes);
-        await using (var store = await OpenAsync())
+        await using (var store = Open(_folder))
         {
             Assert.Equal("stays", Value(await store.ReadAsync(Key("small"), CancellationToken.None)));
         }
@@ -63,38 +125,28 @@ public sealed class StoreSizeTests : IDisposable
         Assert.True(FileSizeBytes < SmallSizeBytes);
     }
 
-    private async Task<SqliteRecordStore> OpenAsync() => await SqliteRecordStore.OpenAsync(
-        new SqliteStoreOptions { Folder = _folder.FullPath, MaxLogSizeBytes = 1024 * 1024 },
-        new PartitionSpace(8),
-        TimeProvider.System,
-        NullLogger.Instance,
-        CancellationToken.None);
-
     private static async Task FillAsync(SqliteRecordStore store)
     {
         await store.ChangeAsync(Key("small"), Write("stays"), CancellationToken.None);
-        for (var i = 0; i < Records; i++)
+        foreach (var key in LargeKeys)
         {
-            await store.ChangeAsync(Key($"large-{i}"), Write(new string('x', 64 * 1024)), CancellationToken.None);
+            await store.ChangeAsync(key, Write(LargeValue), CancellationToken.None);
         }
     }
 
-    private static async Task RemoveAsync(SqliteRecordStore store)
+    private SqliteRecordStore Open(StoreFolder folder) =>
+        SqliteStoreFactory.Open(new SqliteStoreOptions { Folder = folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance);
+
+    /// <summary>Advances the time, without writing, until the file is small.</summary>
+    private async Task WaitUntilSmallAsync(SqliteRecordStore store, StoreFolder folder)
     {
-        for (var i = 0; i < Records; i++)
-        {
-            await store.ChangeAsync(Key($"large-{i}"), static _ => null, CancellationToken.None);
-        }
+        await Poll.UntilAsync(
+            () =>
+            {
+                _time.Advance(SpaceReclaimer.CheckInterval);
+                return new FileInfo(folder.DatabasePath).Length < SmallSizeBytes;
+            },
+            () => $"The file has {new FileInfo(folder.DatabasePath).Length} bytes.");
+        Assert.Equal("stays", Value(await store.ReadAsync(Key("small"), CancellationToken.None)));
     }
-
-    /// <summary>
-    /// Writes until the condition holds. The writes are needed because changes reach the database file only when the log is full.
-    /// </summary>
-    private Task ChangeUntilAsync(SqliteRecordStore store, Func<bool> condition) => Poll.UntilAsync(
-        async () =>
-        {
-            await store.ChangeAsync(Key("other"), Write(new string('y', 64 * 1024)), CancellationToken.None);
-            return condition();
-        },
-        () => $"The file has {FileSizeBytes} bytes.");
 }

@@ -1,0 +1,21 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>Selects the keys that <see cref="IRecordStore.ScanKeysAsync"/> returns.</summary>
+/// <param name="Partitions">The partitions whose keys to return, each 0 to Q - 1 and named once.</param>
+/// <param name="Prefix">The keys' prefix; null for all keys.</param>
+/// <param name="After">Only keys after this one; null to start at the beginning.</param>
+/// <param name="Limit">The maximum number of keys to return, 1 or more.</param>
+public sealed record KeyScanQuery(ImmutableArray<int> Partitions, Key? Prefix, Key? After, int Limit)
+{
+    /// <summary>
+    /// The maximum number of keys to scan, 1 or more, which bounds the duration of the call. Skipped keys count too: those of other
+    /// partitions, expired ones, and deleted ones that the store has not yet removed from its index.
+    /// </summary>
+    public int MaxScannedKeys { get; init; } = int.MaxValue;
+
+    /// <summary>Keys whose values have all expired by this time, in Unix milliseconds, are skipped; 0 skips none.</summary>
+    public long ExpiredUpToMs { get; init; }
+}

@@ -1,0 +1,61 @@
+using Microsoft.Data.Sqlite;
+
+namespace DaprDynamo.Storage.Database;
+
+/// <summary>
+/// Stores the large values of the records, registers or hints table in a companion table, through one connection. Not thread-safe.
+/// <para>
+/// Those tables are B-trees of whole rows (<c>WITHOUT ROWID</c>), and SQLite reads all of a row to compare it with the key that it seeks. A
+/// large value in its row would therefore slow down every lookup of a neighbouring key. The row holds an empty blob instead. Its checksum
+/// still covers the value, so a missing or wrong companion row makes the row read as corrupt. A large value that an earlier release stored
+/// in the row itself remains readable.
+/// </para>
+/// </summary>
+/// <param name="connection">The open connection.</param>
+/// <param name="table">The name of the main table.</param>
+/// <param name="scopeColumn">The main table's column that identifies a row together with <c>key</c>.</param>
+internal sealed class LargeValueTable(SqliteConnection connection, string table, string scopeColumn) : IDisposable
+{
+    /// <summary>
+    /// The size of the largest value that stays in its row, in bytes. SQLite keeps a row of up to 1,002 bytes within its B-tree page.
+    /// </summary>
+    public const int MaxInlineSizeBytes = 768;
+
+    private readonly SqliteStatement _put = new(
+        connection,
+        $"""
+        INSERT INTO large_{table} ({scopeColumn}, key, value) VALUES (?1, ?2, ?3)
+        ON CONFLICT ({scopeColumn}, key) DO UPDATE SET value = excluded.value
+        """);
+
+    private readonly SqliteStatement _remove = new(connection, $"DELETE FROM large_{table} WHERE {scopeColumn} = ?1 AND key = ?2");
+
+    /// <summary>Returns the SQL expression that reads a value of the main table, whether or not it is stored in its row.</summary>
+    public static string ValueSql(string table, string scopeColumn, string valueColumn) => $"""
+        CASE WHEN length({valueColumn}) > 0 THEN {valueColumn} ELSE (
+            SELECT value FROM large_{table} AS large WHERE large.{scopeColumn} = {table}.{scopeColumn} AND large.key = {table}.key) END
+        """;
+
+    /// <summary>Stores a row's new value if it is large, and otherwise removes the row's previous large value.</summary>
+    /// <returns>The bytes to store in the main table's row, in the same transaction.</returns>
+    public ReadOnlyMemory<byte> Put(SqliteValue scope, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    {
+        if (value.Length <= MaxInlineSizeBytes)
+        {
+            Remove(scope, key);
+            return value;
+        }
+
+        _put.Run(scope, key, value);
+        return ReadOnlyMemory<byte>.Empty;
+    }
+
+    /// <summary>Removes a row's large value, if it has one.</summary>
+    public void Remove(SqliteValue scope, ReadOnlyMemory<byte> key) => _remove.Run(scope, key);
+
+    public void Dispose()
+    {
+        _put.Dispose();
+        _remove.Dispose();
+    }
+}

@@ -1,0 +1,71 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Storage.Listing;
+
+/// <summary>Applies a <see cref="KeyScanQuery"/> to an ordered sequence of keys, in the same way for every kind of store.</summary>
+internal static class KeyScanner
+{
+    /// <summary>Checks a query's arguments.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">A partition does not exist, or a limit is below 1.</exception>
+    public static void Validate(KeyScanQuery query, PartitionSpace space)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        ArgumentOutOfRangeException.ThrowIfLessThan(query.Limit, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(query.MaxScannedKeys, 1);
+        foreach (var partition in query.Partitions)
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(partition);
+            ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(partition, space.Count);
+        }
+    }
+
+    /// <summary>Returns the key at which the sequence for a query must start; null for the lowest key.</summary>
+    public static Key? FirstKeyOf(KeyScanQuery query) => query.After > query.Prefix ? query.After : query.Prefix;
+
+    /// <summary>Reads as much of a sequence as the query needs.</summary>
+    /// <param name="query">The query.</param>
+    /// <param name="space">The partition space.</param>
+    /// <param name="candidates">The keys in byte order, from <see cref="FirstKeyOf"/> on. Keys without a value are skipped.</param>
+    public static KeyScan Scan(KeyScanQuery query, PartitionSpace space, IEnumerable<ListedKey> candidates)
+    {
+        var isRequested = new bool[space.Count];
+        foreach (var partition in query.Partitions)
+        {
+            isRequested[partition] = true;
+        }
+
+        var keys = new List<ListedKey>();
+        var skipped = 0;
+        foreach (var listed in candidates)
+        {
+            if (listed.Key <= query.After)
+            {
+                continue;
+            }
+
+            if (query.Prefix is { } prefix && !listed.Key.Utf8.Span.StartsWith(prefix.Utf8.Span))
+            {
+                break;
+            }
+
+            var hasExpired = listed.ExpiresAtMs != 0 && listed.ExpiresAtMs <= query.ExpiredUpToMs;
+            if (listed.SiblingCount > 0 && !hasExpired && isRequested[space.PartitionOf(listed.Key)])
+            {
+                keys.Add(listed);
+            }
+            else
+            {
+                skipped++;
+            }
+
+            if (keys.Count == query.Limit || keys.Count + skipped == query.MaxScannedKeys)
+            {
+                return new KeyScan(keys, skipped, listed.Key);
+            }
+        }
+
+        return new KeyScan(keys, skipped, ScannedUpTo: null);
+    }
+}

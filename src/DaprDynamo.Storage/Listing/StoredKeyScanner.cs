@@ -1,0 +1,109 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Commits;
+using DaprDynamo.Storage.Database;
+using DaprDynamo.Storage.Log;
+using DaprDynamo.Storage.Maintenance;
+
+namespace DaprDynamo.Storage.Listing;
+
+/// <summary>
+/// Lists the keys of the SQLite store by merging the memtables with one range query on the key index. Thread-safe.
+/// <para>
+/// A deleted key stays in the index until its memtable is flushed, so listings would skip it again and again, for example at the head of a
+/// queue. A scan that skips many such keys therefore has them removed from the index early.
+/// </para>
+/// </summary>
+internal sealed class StoredKeyScanner(
+    PartitionSpace space, WriteAheadLog log, LayoutMigration migration, GroupCommitWriter<WriteSession> databaseWriter)
+{
+    private const int MinDeletedKeysPerRemoval = 256;
+    private const int MaxQueuedRemovals = 16;
+
+    private int _queuedRemovalCount;
+
+    /// <summary>Implements <see cref="IRecordStore.ScanKeysAsync"/> on a read connection.</summary>
+    public KeyScan Scan(ReadSession session, KeyScanQuery query)
+    {
+        // Get the memtables before the database is read, or a concurrent flush could hide a key.
+        var newestFirst = log.MemTables;
+        var first = KeyScanner.FirstKeyOf(query);
+        var isIndexed = migration.IsComplete;
+        var candidates = isIndexed
+            ? session.LiveKeys.EnumerateFrom(first)
+            : session.RecordKeys.EnumerateFrom(query.Partitions, first, query.Limit);
+        var deleted = new List<Key>();
+        for (var i = newestFirst.Length - 1; i >= 0; i--)
+        {
+            candidates = Overlay(newestFirst[i], candidates, first, deleted);
+        }
+
+        var scan = KeyScanner.Scan(query, space, candidates);
+        if (isIndexed && deleted.Count >= MinDeletedKeysPerRemoval)
+        {
+            _ = RemoveFromIndexAsync(deleted);
+        }
+
+        return scan;
+    }
+
+    /// <summary>
+    /// Merges a memtable's keys into an ordered sequence of older keys. An older key that the memtable has deleted is returned without
+    /// siblings, so that it counts toward the scan's limit, and is added to <paramref name="deleted"/>.
+    /// </summary>
+    private static IEnumerable<ListedKey> Overlay(MemTable table, IEnumerable<ListedKey> older, Key? first, List<Key> deleted)
+    {
+        using var newer = table.EnumerateLiveKeysFrom(first).GetEnumerator();
+        var hasNewer = newer.MoveNext();
+        foreach (var listed in older)
+        {
+            for (; hasNewer && newer.Current <= listed.Key; hasNewer = newer.MoveNext())
+            {
+                if (newer.Current != listed.Key)
+                {
+                    yield return table.Find(newer.Current).ToListedKey(newer.Current);
+                }
+            }
+
+            var state = table.Find(listed.Key);
+            if (state is { IsRecordCached: true, HasValue: false })
+            {
+                deleted.Add(listed.Key);
+            }
+
+            yield return state.IsRecordCached ? state.ToListedKey(listed.Key) : listed;
+        }
+
+        for (; hasNewer; hasNewer = newer.MoveNext())
+        {
+            yield return table.Find(newer.Current).ToListedKey(newer.Current);
+        }
+    }
+
+    private async Task RemoveFromIndexAsync(List<Key> keys)
+    {
+        var queued = Interlocked.Increment(ref _queuedRemovalCount);
+        try
+        {
+            if (queued <= MaxQueuedRemovals)
+            {
+                await databaseWriter.WriteAsync(session => session.WriteKeyIndex(StillDeleted(keys)), CancellationToken.None)
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (Exception error) when (error is StoreException or ObjectDisposedException)
+        {
+            // Ignore the failure, because the memtable's flush removes these keys anyway.
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _queuedRemovalCount);
+        }
+    }
+
+    // Selects the keys that a memtable still reports as deleted. This must run on the database's writer thread: a key that is created again
+    // afterwards then reaches the index after its removal, and not before.
+    private IEnumerable<KeyValuePair<Key, CachedKeyState>> StillDeleted(List<Key> keys) =>
+        keys.Select(key => KeyValuePair.Create(key, log.Find(key))).Where(static pair => !pair.Value.HasValue);
+}
