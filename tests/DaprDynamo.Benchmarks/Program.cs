@@ -101,16 +101,29 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(json))).RunAsync());
 
 Option<int> manyKeys = new("--keys") { Description = "How many keys the cluster grows to", DefaultValueFactory = _ => 1_000_000 };
-Command growth = new("growth", "Measure throughput, memory and restart time with many keys; takes ten minutes")
+Option<string?> cache = new("--cache") { Description = "A folder in which loaded data directories are kept for later runs" };
+Command growth = new("growth", "Compare the throughput with many keys and with few, and measure memory and restart time")
 {
-    threeNodes, manyKeys, seconds, connections, valueSize,
+    threeNodes, manyKeys, roundSeconds, rounds, connections, valueSize, cache,
 };
-growth.SetAction((parsed, _) => new GrowthRun(new GrowthOptions(
-    parsed.GetValue(threeNodes),
-    parsed.GetValue(manyKeys),
-    parsed.GetValue(seconds),
-    parsed.GetValue(connections),
-    parsed.GetValue(valueSize))).RunAsync());
+growth.SetAction((parsed, _) => new GrowthRun(LoadedClusterOf(parsed), parsed.GetValue(roundSeconds), parsed.GetValue(rounds)).RunAsync());
+
+Argument<string> earlierRelease = new("folder") { Description = "The folder that holds an earlier release, in the subfolder 'node'" };
+Command listing = new("listing", "List many keys with an earlier release, upgrade its nodes, and list the keys again")
+{
+    earlierRelease, threeNodes, manyKeys, connections, valueSize, cache,
+};
+listing.SetAction((parsed, _) => new ListingRun(LoadedClusterOf(parsed), parsed.GetValue(earlierRelease)!).RunAsync());
+
+Command neighbours = new("neighbours", "Measure a short page of keys and a get of an absent key beside large values and tombstones")
+{
+    rounds,
+};
+neighbours.SetAction((parsed, _) => NeighboursRun.RunAsync(parsed.GetValue(rounds)));
+
+LoadedClusterOptions LoadedClusterOf(ParseResult parsed) => new(
+    parsed.GetValue(threeNodes), parsed.GetValue(manyKeys), parsed.GetValue(connections), parsed.GetValue(valueSize),
+    parsed.GetValue(cache));
 
 Option<int[]> sizes = new("--nodes")
 {
@@ -276,6 +289,6 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
-    codecs, bare,
+    listing, neighbours, codecs, bare,
 };
 return await root.Parse(args).InvokeAsync();

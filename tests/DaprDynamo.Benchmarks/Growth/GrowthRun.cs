@@ -1,88 +1,76 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Text.Json;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
-using DaprDynamo.TestKit.Wire;
+using static System.FormattableString;
+using static DaprDynamo.Benchmarks.Growth.LoadedCluster;
 
 namespace DaprDynamo.Benchmarks.Growth;
 
-/// <summary>The options of the <c>growth</c> benchmark.</summary>
-internal sealed record GrowthOptions(int Nodes, int Keys, int Seconds, int Connections, int ValueSizeBytes);
-
 /// <summary>
-/// Measures throughput and memory usage with few keys and with many, and the time that a node with many keys needs to restart.
+/// Compares the throughput of a cluster with many keys with that of a cluster with few, in interleaved rounds. It also measures the memory
+/// usage with many keys, and the time that a node needs to restart.
 /// </summary>
-internal sealed class GrowthRun(GrowthOptions options)
+internal sealed class GrowthRun(LoadedClusterOptions options, int seconds, int rounds)
 {
     private const int FewKeys = 10_000;
 
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(8);
 
-    /// <summary>Runs the benchmark. Always returns exit code 0.</summary>
+    /// <summary>Runs the benchmark. Returns exit code 0 if every measured request succeeded.</summary>
     public async Task<int> RunAsync()
     {
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = options.Nodes });
-        using var few = LoadOf(cluster, FewKeys, firstClient: 0);
-        await few.PrepareAsync(WarmUp);
-        await MeasureAsync(cluster, few, FewKeys);
+        var program = NodeClusterOptions.CurrentNodeProgram[0];
+        var fewOptions = options with { Keys = FewKeys };
+        await using var many = await StartAsync(options, program);
+        await using var few = await StartAsync(fewOptions, program);
+        using var manyLoad = await PrepareAsync(many, options);
+        using var fewLoad = await PrepareAsync(few, fewOptions);
+        var failures = await CompareAsync("gets", (few, fewLoad), (many, manyLoad), static (load, time) => load.MeasureGetsAsync(time));
+        failures += await CompareAsync("puts", (few, fewLoad), (many, manyLoad), static (load, time) => load.MeasurePutsAsync(time));
+        Console.WriteLine($"memory of the nodes: {string.Join(", ", many.Nodes.Select(node => $"{node.MemorySizeBytes >> 20} MiB"))}");
 
-        using var many = LoadOf(cluster, options.Keys, firstClient: options.Connections);
+        await many.Nodes[0].KillAsync();
         var started = Stopwatch.GetTimestamp();
-        await many.CreateKeysAsync();
-        Console.WriteLine($"{options.Keys:N0} keys created in {Stopwatch.GetElapsedTime(started).TotalSeconds:N0} s");
-        await MeasureAsync(cluster, many, options.Keys);
-        await ListAsync(cluster);
-
-        var node = cluster.Nodes[0];
-        await node.KillAsync();
-        started = Stopwatch.GetTimestamp();
-        await node.RestartAsync();
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"a killed node is ready again after {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s and "
-            + $"{node.ProcessorTime.TotalSeconds:0.0} s of a processor"));
-        return 0;
+        await many.Nodes[0].RestartAsync();
+        Console.WriteLine(Invariant($"a killed node is ready again after {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s"));
+        return failures == 0 ? 0 : 1;
     }
 
-    private StoreLoad LoadOf(NodeCluster cluster, int keys, int firstClient) =>
-        StoreLoad.OfKeyApi([.. cluster.Nodes.Select(node => node.Address)], options.Connections, keys, options.ValueSizeBytes, firstClient);
-
-    /// <summary>Lists all keys, page by page.</summary>
-    private static async Task ListAsync(NodeCluster cluster)
+    private static async Task<StoreLoad> PrepareAsync(NodeCluster cluster, LoadedClusterOptions options)
     {
-        using var client = new KeyClient([cluster.Nodes[0].Address], 0);
-        var count = 0;
-        var started = Stopwatch.GetTimestamp();
-        var took = ProcessorTimeOf(cluster);
-        var memory = MemoryOf(cluster);
-        for (var next = ""; next is not null;)
+        var clients = ClientsOf(cluster, options);
+        await Parallel.ForEachAsync(clients, async (client, _) => await client.ReadClocksAsync());
+        await WaitUntilIdleAsync(cluster);
+        return new(clients);
+    }
+
+    /// <summary>Measures one workload on both clusters, and prints the ratios.</summary>
+    /// <returns>The number of failed requests.</returns>
+    private async Task<long> CompareAsync(
+        string workload, (NodeCluster Cluster, StoreLoad Load) few, (NodeCluster Cluster, StoreLoad Load) many,
+        Func<StoreLoad, TimeSpan, Task<RequestStatistics>> sendAsync)
+    {
+        await sendAsync(few.Load, WarmUp);
+        await sendAsync(many.Load, WarmUp);
+        var sides = new[] { few, many };
+        var requests = new long[sides.Length];
+        var usedBefore = Array.ConvertAll(sides, side => ProcessorTimeOf(side.Cluster));
+        var failures = 0L;
+        for (var turn = 0; turn < rounds * sides.Length; turn++)
         {
-            var reply = await client.RequireSuccessAsync(WireRequest.ForList($"?limit=1000&after={Uri.EscapeDataString(next)}"));
-            using var page = JsonDocument.Parse(reply.Body);
-            count += page.RootElement.GetProperty("keys").GetArrayLength();
-            next = page.RootElement.GetProperty("next").GetString();
+            var statistics = await sendAsync(sides[turn % sides.Length].Load, TimeSpan.FromSeconds(seconds));
+            requests[turn % sides.Length] += statistics.Requests;
+            failures += statistics.Failures;
         }
 
-        var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{count:N0} keys listed in {seconds:0.0} s, {count / seconds:N0} a second, "
-            + $"{(ProcessorTimeOf(cluster) - took).TotalMicroseconds / count:0.0} µs of a processor each; "
-            + $"memory of the nodes {memory} before, {MemoryOf(cluster)} after"));
-    }
+        var costs = sides.Select((side, i) => (ProcessorTimeOf(side.Cluster) - usedBefore[i]).TotalMicroseconds / requests[i]).ToList();
+        foreach (var (i, keys) in new[] { FewKeys, options.Keys }.Index())
+        {
+            Console.WriteLine(
+                Invariant($"{workload}, {keys:N0} keys: {requests[i] / (rounds * seconds):N0}/s, {costs[i]:0} µs of CPU each"));
+        }
 
-    private static TimeSpan ProcessorTimeOf(NodeCluster cluster) =>
-        cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime);
-
-    private static string MemoryOf(NodeCluster cluster) =>
-        string.Join(", ", cluster.Nodes.Select(node => $"{node.MemorySizeBytes >> 20} MiB"));
-
-    private async Task MeasureAsync(NodeCluster cluster, StoreLoad load, int keys)
-    {
-        var duration = TimeSpan.FromSeconds(options.Seconds);
-        Console.WriteLine($"{keys:N0} keys, puts: {await load.MeasurePutsAsync(duration)}");
-        Console.WriteLine($"{keys:N0} keys, gets: {await load.MeasureGetsAsync(duration)}");
-        Console.WriteLine($"memory of the nodes: {MemoryOf(cluster)}");
+        Console.WriteLine(Invariant($"{workload} keep {(double)requests[1] / requests[0]:0.00} of their rate; {failures} failed"));
+        return failures;
     }
 }
