@@ -159,7 +159,7 @@ internal static class SqliteStoreFactory
             if (SqliteSchema.NeedsUpgrade(connection))
             {
                 logger.LogInformation("Upgrading {File} to the current format", file.ExceptionFactory.DatabasePath);
-                UpgradeSchema(connection, file, folderLock);
+                SqliteSchema.Upgrade(connection, file.ExceptionFactory);
             }
 
             EnableIncrementalVacuum(connection, options, file, logger);
@@ -170,17 +170,6 @@ internal static class SqliteStoreFactory
         }
 
         folderLock.WriteMarkerAndReserveSpace();
-    }
-
-    // Upgrades the schema. That takes a few pages of disk space, for which a full disk gives up the reserve in the lock file.
-    private static void UpgradeSchema(SqliteConnection connection, SqliteFile file, FolderLock folderLock)
-    {
-        if (file.FreeSizeBytes < LayoutMigration.MinFreeSizeBytes)
-        {
-            folderLock.ReleaseReservedSpace();
-        }
-
-        SqliteSchema.Upgrade(connection);
     }
 
     private static void EnableIncrementalVacuum(SqliteConnection connection, SqliteStoreOptions options, SqliteFile file, ILogger logger)

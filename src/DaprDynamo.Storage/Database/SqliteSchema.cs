@@ -165,16 +165,21 @@ internal static class SqliteSchema
     /// <c>ALTER TABLE</c> would first scan every row. Earlier releases reject the database from then on. <see cref="MigrationTable"/>
     /// fills the new tables later.
     /// </summary>
-    public static void Upgrade(SqliteConnection connection) => SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"""
-        BEGIN IMMEDIATE;
-        {(ReadVersion(connection) == OldestSupportedVersion ? UpgradeOldestVersionSql : "")}
-        {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegistersSql : "")}
-        {(ReadVersion(connection) <= VersionBeforeReceipts ? CreateReceiptsTableSql : "")}
-        {CreateKeyIndexAndLargeValueTablesSql}
-        INSERT INTO migration (stage, next_key, indexed_keys) VALUES ({(int)MigrationStage.MoveRecordValues}, x'', 0);
-        PRAGMA user_version = {Version};
-        COMMIT;
-        """));
+    /// <exception cref="StoreFullException">The disk has no space for the new, empty tables. The database is unchanged.</exception>
+    public static void Upgrade(SqliteConnection connection, StoreExceptionFactory exceptions)
+    {
+        try
+        {
+            SqliteFile.Run(connection, UpgradeSqlFor(connection));
+        }
+        catch (SqliteException error) when (exceptions.FromSqlite(error) is StoreFullException)
+        {
+            throw new StoreFullException(
+                $"Cannot upgrade the database '{exceptions.DatabasePath}', because the disk is full. Free 1 MiB of disk space, then start "
+                + "the node again. The database is unchanged, so the earlier release can still open it.",
+                error);
+        }
+    }
 
     /// <summary>Runs SQLite's integrity check on the whole file.</summary>
     /// <exception cref="StoreCorruptException">The file is corrupt.</exception>
@@ -213,6 +218,17 @@ internal static class SqliteSchema
 
         return new HintCounts(ReadNamedNumber(connection, LastHintSequenceRowName, exceptions), hints.ToImmutable());
     }
+
+    private static string UpgradeSqlFor(SqliteConnection connection) => string.Create(CultureInfo.InvariantCulture, $"""
+        BEGIN IMMEDIATE;
+        {(ReadVersion(connection) == OldestSupportedVersion ? UpgradeOldestVersionSql : "")}
+        {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegistersSql : "")}
+        {(ReadVersion(connection) <= VersionBeforeReceipts ? CreateReceiptsTableSql : "")}
+        {CreateKeyIndexAndLargeValueTablesSql}
+        INSERT INTO migration (stage, next_key, indexed_keys) VALUES ({(int)MigrationStage.MoveRecordValues}, x'', 0);
+        PRAGMA user_version = {Version};
+        COMMIT;
+        """);
 
     private static long ReadVersion(SqliteConnection connection) =>
         SqliteFile.ExecuteScalar(connection, "PRAGMA user_version") is long version ? version : 0;

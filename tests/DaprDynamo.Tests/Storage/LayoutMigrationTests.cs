@@ -123,6 +123,20 @@ public sealed class LayoutMigrationTests : IDisposable
     }
 
     [Fact]
+    public async Task Upgrade_without_any_free_space_names_the_remedy_and_loses_nothing()
+    {
+        await CreateAsync(5, store => store.ChangeAllAsync(Numbered("k/", 10), Write(Large)));
+        var options = new SqliteStoreOptions { Folder = _folder.FullPath, MaxSizeBytes = new FileInfo(_folder.DatabasePath).Length };
+
+        var error = Assert.Throws<StoreFullException>(
+            () => SqliteStoreFactory.Open(options, Space, TimeProvider.System, NullLogger.Instance));
+
+        Assert.Contains("Free 1 MiB of disk space", error.Message, StringComparison.Ordinal);
+        await using var migrated = await OpenAndMigrateAsync(_folder);
+        await AssertContentsAsync(migrated, Numbered("k/", 10).ToDictionary(key => key, _ => Large));
+    }
+
+    [Fact]
     public async Task Corrupt_rows_neither_block_the_migration_nor_become_valid()
     {
         await CreateAsync(5, store => Task.WhenAll(Numbered("k/", 100).Select(key =>
