@@ -123,13 +123,16 @@ internal sealed class ClusterTime
     /// <param name="peers">The other members of the cluster.</param>
     internal void Update(IReadOnlyCollection<string> peers)
     {
+        // Search the peers in a set. This runs after every heartbeat response, so a linear search for each sample would make a node's idle
+        // work grow with the cube of the cluster's size.
+        var peerIds = peers.ToHashSet(StringComparer.Ordinal);
         lock (_lock)
         {
             _peers = peers;
             var now = TrackWallClockDrift().Timestamp;
             foreach (var (nodeId, sample) in _samples)
             {
-                if (!peers.Contains(nodeId) || _time.GetElapsedTime(sample.ReceivedAt, now) > MaxSampleAge)
+                if (!peerIds.Contains(nodeId) || _time.GetElapsedTime(sample.ReceivedAt, now) > MaxSampleAge)
                 {
                     _samples.Remove(nodeId);
                 }

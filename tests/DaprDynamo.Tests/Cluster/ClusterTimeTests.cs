@@ -1,3 +1,4 @@
+using System.Collections;
 using DaprDynamo.Cluster.Scheduling;
 using Xunit;
 
@@ -173,6 +174,17 @@ public class ClusterTimeTests
         Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
     }
 
+    [Fact]
+    public void Update_visits_each_of_200_peers_at_most_three_times()
+    {
+        var peers = new CountingPeers([.. Enumerable.Range(0, 200).Select(static i => $"peer-{i}")]);
+        Heartbeat([.. Enumerable.Repeat<long?>(WallMs, peers.Count)]);
+
+        _time.Update(peers);
+
+        Assert.InRange(peers.VisitCount, peers.Count, 3 * peers.Count);
+    }
+
     /// <summary>
     /// Simulates one round of heartbeats. Each argument is the wall clock that a peer reports, or null if the peer does not respond.
     /// </summary>
@@ -185,5 +197,24 @@ public class ClusterTimeTests
         }
 
         _time.Update(peers);
+    }
+
+    /// <summary>A list of peers that counts how many of its items are enumerated.</summary>
+    private sealed class CountingPeers(string[] nodeIds) : IReadOnlyCollection<string>
+    {
+        public int Count => nodeIds.Length;
+
+        internal int VisitCount { get; private set; }
+
+        public IEnumerator<string> GetEnumerator()
+        {
+            foreach (var nodeId in nodeIds)
+            {
+                VisitCount++;
+                yield return nodeId;
+            }
+        }
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }
