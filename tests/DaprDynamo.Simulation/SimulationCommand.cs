@@ -33,7 +33,7 @@ internal static class SimulationCommand
         repeatEvery.Validators.Add(result => RequireAtLeast(result, repeatEvery, 0));
         var command = new RootCommand("Runs one cluster per seed on simulated time, network and disks, and checks its invariants.")
         {
-            seeds, first, threads, repeatEvery, seed, trace, bug, CreateNightly(), HuntCommand.Create(),
+            seeds, first, threads, repeatEvery, seed, trace, bug, CreateNightly(), HuntCommand.Create(), ScaleCommand.Create(),
         };
         command.SetAction((parsed, cancellationToken) => Task.FromResult(parsed.GetValue(seed) is { } one
             ? RunOne(RunOptionsGenerator.Of(one, parsed.GetValue(bug)), parsed.GetValue(trace))

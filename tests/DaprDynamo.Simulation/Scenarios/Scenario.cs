@@ -70,6 +70,14 @@ internal sealed class Scenario : IDisposable
     internal static Scenario CreateWithoutBootstrap(StorageNodeOptions engine, params IReadOnlyList<IDiscovery> seedLists) =>
         new(OptionsOf(engine, seedLists.Count, InjectedBug.None, new QuorumSettings(3, 2, 2)) with { SeedLists = seedLists });
 
+    /// <summary>Creates the machines of a formed ring of any size, without starting them. The number of events is unlimited.</summary>
+    internal static Scenario CreateLarge(int nodes, int partitions) => new(
+        OptionsOf(new StorageNodeOptions(), nodes, InjectedBug.None, new QuorumSettings(3, 2, 2)) with
+        {
+            Partitions = partitions,
+            MaxEvents = long.MaxValue,
+        });
+
     internal SimulatedNode NodeOf(string nodeId) => Cluster.Nodes.Single(node => node.NodeId == nodeId);
 
     /// <summary>Advances simulated time.</summary>
