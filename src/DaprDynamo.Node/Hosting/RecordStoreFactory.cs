@@ -7,20 +7,20 @@ using DaprDynamo.Storage.Configuration;
 
 namespace DaprDynamo.Node.Hosting;
 
-/// <summary>Opens the configured record store: SQLite or in-memory.</summary>
-internal sealed class RecordStoreFactory(
+/// <summary>Opens the configured record store: SQLite or in-memory. Tests override it to measure disk access.</summary>
+internal class RecordStoreFactory(
     NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
 {
     private const double CacheMemoryFraction = 1 / 8.0;
     private const double RecordsMemoryFraction = 1 / 2.0;
 
-    internal async Task<IRecordStore> OpenAsync(CancellationToken cancellationToken) =>
+    internal virtual async Task<IRecordStore> OpenAsync(CancellationToken cancellationToken) =>
         options.Storage == StorageKind.Memory
             ? new MemoryRecordStore(
                 settings.Space, maxSizeBytes: ProcessLimits.ShareOfMemory(RecordsMemoryFraction, MemoryRecordStore.DefaultMaxSizeBytes))
             : await SqliteRecordStore.OpenAsync(CreateSqliteOptions(), settings.Space, time, logger, cancellationToken);
 
-    private SqliteStoreOptions CreateSqliteOptions()
+    protected SqliteStoreOptions CreateSqliteOptions()
     {
         var defaults = new SqliteStoreOptions { Folder = options.EffectiveDataDirectory, RenewGeneration = options.RenewGeneration };
         return defaults with { MaxCacheSizeBytes = ProcessLimits.ShareOfMemory(CacheMemoryFraction, defaults.MaxCacheSizeBytes) };
