@@ -68,23 +68,21 @@ internal static class SignInCookie
         var signIns = signingIn.HttpContext.RequestServices.GetRequiredService<SignInRegistry>();
         await signIns.EndAsync(signingIn.HttpContext.User);
         signingIn.Principal!.AddIdentity(new ClaimsIdentity([new Claim(SignInRegistry.SignInIdClaimType, Guid.NewGuid().ToString("N"))]));
-        signIns.RegisterSignIn(signingIn.Principal, signingIn.Properties.ExpiresUtc!.Value);
+        await signIns.RegisterSignInAsync(signingIn.Principal, signingIn.Properties.ExpiresUtc!.Value);
     }
 
     /// <summary>
     /// Extends the server-side sign-in whenever sliding expiration renews its cookie. The sign-in must last as long as the renewed cookie,
     /// even if no further request arrives before the old expiry.
     /// </summary>
-    private static Task ExtendIfRenewedAsync(CookieSlidingExpirationContext cookie)
+    private static async Task ExtendIfRenewedAsync(CookieSlidingExpirationContext cookie)
     {
         cookie.ShouldRenew = cookie.ShouldRenew && IsValid(cookie.Principal, cookie.HttpContext);
         if (cookie.ShouldRenew)
         {
             var expiry = cookie.Properties.ExpiresUtc!.Value + cookie.ElapsedTime;
-            cookie.HttpContext.RequestServices.GetRequiredService<SignInRegistry>().Extend(cookie.Principal!, expiry);
+            await cookie.HttpContext.RequestServices.GetRequiredService<SignInRegistry>().ExtendAsync(cookie.Principal!, expiry);
         }
-
-        return Task.CompletedTask;
     }
 
     /// <summary>

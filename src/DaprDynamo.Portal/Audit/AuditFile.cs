@@ -22,7 +22,7 @@ internal sealed class AuditFile(string folder, string name, long maxSizeBytes = 
     /// <summary>Appends an entry, after rotating the file if it is too large.</summary>
     /// <exception cref="IOException">The write failed.</exception>
     /// <exception cref="UnauthorizedAccessException">The directory or file is not writable.</exception>
-    internal Task AppendAsync(AuditEntry entry)
+    internal void Append(AuditEntry entry)
     {
         Directory.CreateDirectory(folder);
         if (new FileInfo(_currentPath) is { Exists: true } file && file.Length > maxSizeBytes)
@@ -30,17 +30,17 @@ internal sealed class AuditFile(string folder, string name, long maxSizeBytes = 
             File.Move(_currentPath, _rotatedPath, overwrite: true);
         }
 
-        return File.AppendAllTextAsync(_currentPath, JsonSerializer.Serialize(entry, JsonOptions) + "\n");
+        File.AppendAllText(_currentPath, JsonSerializer.Serialize(entry, JsonOptions) + "\n");
     }
 
     /// <summary>
     /// Reads all entries, oldest first. If several lines have the same ID, the last one is returned, at the position of the first.
     /// </summary>
-    internal async Task<List<AuditEntry>> ReadAsync()
+    internal List<AuditEntry> Read()
     {
         var entries = new List<AuditEntry>();
         var indexById = new Dictionary<string, int>(StringComparer.Ordinal);
-        foreach (var entry in (IEnumerable<AuditEntry>)[.. await ReadAsync(_rotatedPath), .. await ReadAsync(_currentPath)])
+        foreach (var entry in (IEnumerable<AuditEntry>)[.. Read(_rotatedPath), .. Read(_currentPath)])
         {
             if (entry.Id is { } existingId && indexById.TryGetValue(existingId, out var index))
             {
@@ -59,8 +59,8 @@ internal sealed class AuditFile(string folder, string name, long maxSizeBytes = 
         return entries;
     }
 
-    private static async Task<IEnumerable<AuditEntry>> ReadAsync(string path) =>
-        File.Exists(path) ? (await File.ReadAllLinesAsync(path)).Select(Parse).OfType<AuditEntry>() : [];
+    private static IEnumerable<AuditEntry> Read(string path) =>
+        File.Exists(path) ? File.ReadAllLines(path).Select(Parse).OfType<AuditEntry>() : [];
 
     private static AuditEntry? Parse(string line)
     {

@@ -8,7 +8,7 @@ namespace DaprDynamo.Portal.Audit;
 /// The persistent log of user actions (<c>audit.jsonl</c>). A long-running action is written twice: at its start and with its outcome.
 /// Failed authentications and TTL renewals have separate files, so that they cannot rotate users' actions out of the log. Thread-safe.
 /// </summary>
-public sealed class AuditLog : IChangeSource, IDisposable
+public sealed class AuditLog : IChangeSource
 {
     /// <summary>The user name that is recorded for an unauthenticated caller.</summary>
     internal const string UnauthenticatedUser = "unknown";
@@ -17,7 +17,7 @@ public sealed class AuditLog : IChangeSource, IDisposable
     private const int MaxUnauthenticatedEntries = 100;
     private const long MaxRenewalsFileSizeBytes = 1024 * 1024;
 
-    private readonly SemaphoreSlim _lock = new(1, 1);
+    private readonly DiskGate _disk;
     private readonly AuditFile _userActionsFile;
     private readonly AuditFile _failedAuthenticationsFile;
     private readonly AuditFile _ttlRenewalsFile;
@@ -35,6 +35,7 @@ public sealed class AuditLog : IChangeSource, IDisposable
         _failedAuthenticationsFile = new AuditFile(folder, "audit.strangers");
         _time = time;
         _logger = logger;
+        _disk = new DiskGate("The audit log", time, logger);
         _ttlRenewalsFile = new AuditFile(folder, "audit.renewals", MaxRenewalsFileSizeBytes);
     }
 
@@ -44,7 +45,7 @@ public sealed class AuditLog : IChangeSource, IDisposable
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
-    /// <summary>Records a user's action. A disk error is logged instead of thrown.</summary>
+    /// <summary>Records a user's action. If the disk fails or hangs, the entry goes to the portal's log instead.</summary>
     /// <param name="user">The principal of the request or page.</param>
     /// <param name="what">A description of the action, such as <c>leave node-2</c>.</param>
     /// <param name="outcome">A description of the result.</param>
@@ -87,16 +88,41 @@ public sealed class AuditLog : IChangeSource, IDisposable
         return WriteAsync(started with { Outcome = outcome, EndedAt = _time.GetUtcNow() });
     }
 
-    /// <summary>Reads the most recent entries, newest first.</summary>
+    /// <summary>Reads the most recent entries, newest first. It waits for a hanging disk, because an empty result would be wrong.</summary>
     /// <param name="count">The maximum number of entries.</param>
-    public async Task<IReadOnlyList<AuditEntry>> ReadLatestAsync(int count)
+    public Task<IReadOnlyList<AuditEntry>> ReadLatestAsync(int count) => _disk.RunAsync(() => ReadLatest(count), usesDisk: true);
+
+    /// <summary>Truncates a long key for use in an entry.</summary>
+    internal static string TruncateKey(string key) => key.Length <= MaxShownKeyLength ? key : key[..MaxShownKeyLength] + "…";
+
+    internal async Task WriteAsync(AuditEntry entry)
     {
-        await _lock.WaitAsync();
+        // Sign-ins and writes to the key API wait for their entries, so a hanging disk would otherwise block them all.
+        var isAttempted = await _disk.RunUnlessStalledAsync(Attempt, usesDisk: true, CancellationToken.None);
+        if (isAttempted)
+        {
+            _subscribers.Notify();
+        }
+        else
+        {
+            LogUnwritten(entry, "The disk is not responding.");
+        }
+
+        bool Attempt()
+        {
+            Append(entry);
+            _lastWritten = entry;
+            return true;
+        }
+    }
+
+    private IReadOnlyList<AuditEntry> ReadLatest(int count)
+    {
         try
         {
-            var entries = (await _userActionsFile.ReadAsync())
-                .Concat((await _failedAuthenticationsFile.ReadAsync()).TakeLast(MaxUnauthenticatedEntries))
-                .Concat((await _ttlRenewalsFile.ReadAsync()).Select(entry => entry with { IsRenewal = true }));
+            var entries = _userActionsFile.Read()
+                .Concat(_failedAuthenticationsFile.Read().TakeLast(MaxUnauthenticatedEntries))
+                .Concat(_ttlRenewalsFile.Read().Select(entry => entry with { IsRenewal = true }));
             return [.. entries.Reverse().OrderByDescending(entry => entry.At).Take(count)];
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -104,46 +130,30 @@ public sealed class AuditLog : IChangeSource, IDisposable
             _logger.LogWarning("Failed to read the audit log: {Failure}", failure.Message);
             return [];
         }
-        finally
-        {
-            _lock.Release();
-        }
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _lock.Dispose();
-
-    /// <summary>Truncates a long key for use in an entry.</summary>
-    internal static string TruncateKey(string key) => key.Length <= MaxShownKeyLength ? key : key[..MaxShownKeyLength] + "…";
-
-    internal async Task WriteAsync(AuditEntry entry)
+    private void Append(AuditEntry entry)
     {
-        await _lock.WaitAsync();
+        var file = entry switch
+        {
+            { IsRenewal: true } => _ttlRenewalsFile,
+            { Who: UnauthenticatedUser } => _failedAuthenticationsFile,
+            _ => _userActionsFile,
+        };
         try
         {
-            var file = entry switch
-            {
-                { IsRenewal: true } => _ttlRenewalsFile,
-                { Who: UnauthenticatedUser } => _failedAuthenticationsFile,
-                _ => _userActionsFile,
-            };
-            await file.AppendAsync(entry);
+            file.Append(entry);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            _logger.LogWarning(
-                "Failed to write an audit log entry (user {Who}, action '{What}', outcome {Outcome}): {Failure}",
-                entry.Who,
-                entry.What,
-                entry.Outcome,
-                failure.Message);
+            LogUnwritten(entry, failure.Message);
         }
-        finally
-        {
-            _lastWritten = entry;
-            _lock.Release();
-        }
-
-        _subscribers.Notify();
     }
+
+    private void LogUnwritten(AuditEntry entry, string failure) => _logger.LogWarning(
+        "Failed to write an audit log entry (user {Who}, action '{What}', outcome {Outcome}): {Failure}",
+        entry.Who,
+        entry.What,
+        entry.Outcome,
+        failure);
 }

@@ -21,7 +21,7 @@ internal sealed class HistoryDatabase : IDisposable
     private static readonly TimeSpan TrimInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RecoveryDelay = TimeSpan.FromSeconds(30);
 
-    private readonly DatabaseGate _gate;
+    private readonly DiskGate _gate;
     private readonly TimeSpan _duration;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -43,7 +43,7 @@ internal sealed class HistoryDatabase : IDisposable
         _duration = options.HistoryDuration;
         _time = time;
         _logger = logger;
-        _gate = new DatabaseGate(time, logger);
+        _gate = new DiskGate("History", time, logger);
         _isOnDisk = options.HistoryHours != 0;
 
         // If the disk hangs, the portal starts without history, and the database opens as soon as the disk responds.

@@ -1,7 +1,10 @@
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Audit;
@@ -13,14 +16,12 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Entries_survive_a_restart_and_are_read_newest_first()
     {
-        using (var log = Open())
-        {
-            await log.WriteAsync("operator", "node-2 leaves", "begun", from: null);
-            await log.WriteAsync("operator", "put key ü\"\n", "done", from: null);
-            Assert.Equal((await log.ReadLatestAsync(1))[0], log.LastWritten);
-        }
+        var log = Open();
+        await log.WriteAsync("operator", "node-2 leaves", "begun", from: null);
+        await log.WriteAsync("operator", "put key ü\"\n", "done", from: null);
+        Assert.Equal((await log.ReadLatestAsync(1))[0], log.LastWritten);
 
-        using var reopened = Open();
+        var reopened = Open();
         Assert.Equal(
             [("put key ü\"\n", "done"), ("node-2 leaves", "begun")],
             (await reopened.ReadLatestAsync(10)).Select(entry => (entry.What, entry.Outcome)));
@@ -30,15 +31,12 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Outcome_recorded_after_a_restart_is_added_to_the_earlier_audit_entry()
     {
-        AuditEntry started;
-        using (var log = Open())
-        {
-            started = await log.BeginAsync("operator", "let node-2 leave", "10.0.0.9", "change=leave&node=node-2");
-            await log.WriteAsync("operator", "put key", "done", from: null);
-            Assert.True((await log.ReadLatestAsync(10))[1].IsPending);
-        }
+        var log = Open();
+        var started = await log.BeginAsync("operator", "let node-2 leave", "10.0.0.9", "change=leave&node=node-2");
+        await log.WriteAsync("operator", "put key", "done", from: null);
+        Assert.True((await log.ReadLatestAsync(10))[1].IsPending);
 
-        using var reopened = Open();
+        var reopened = Open();
         await reopened.EndAsync(started, "done");
         var entries = await reopened.ReadLatestAsync(10);
         Assert.Equal(
@@ -54,7 +52,7 @@ public sealed class AuditLogTests : IDisposable
         await File.WriteAllTextAsync(
             Path.Combine(_folder.Path, "audit.jsonl"),
             """{"at":"2026-01-01T00:00:00+00:00","who":"operator","what":"node-2 leaves","outcome":"begun"}""" + "\n");
-        using var log = Open();
+        var log = Open();
         var entry = Assert.Single(await log.ReadLatestAsync(10));
         Assert.Equal(("node-2 leaves", "begun", null, false), (entry.What, entry.Outcome, entry.From, entry.IsPending));
     }
@@ -62,7 +60,7 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Truncated_entry_is_skipped()
     {
-        using var log = Open();
+        var log = Open();
         await log.WriteAsync("operator", "whole", "done", from: null);
         await File.AppendAllTextAsync(Path.Combine(_folder.Path, "audit.jsonl"), """{"at":"2026-01-01T00:00:00+00:00","who":"oper""");
         Assert.Equal("whole", Assert.Single(await log.ReadLatestAsync(10)).What);
@@ -71,7 +69,7 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Full_audit_file_is_rotated_and_its_entries_stay_readable()
     {
-        using var log = Open();
+        var log = Open();
         await log.WriteAsync("operator", "first", new string('x', 6 * 1024 * 1024), from: null);
         await log.WriteAsync("operator", "second", "done", from: null);
         Assert.True(File.Exists(Path.Combine(_folder.Path, "audit.1.jsonl")));
@@ -81,7 +79,7 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Flood_of_unauthenticated_entries_does_not_evict_user_actions()
     {
-        using var log = Open();
+        var log = Open();
         await log.WriteAsync("operator", "delete key cart", "done", "10.0.0.9");
         var actions = new AuditSummarizer(log, TimeProvider.System);
         for (var guess = 1; guess <= 1000; guess++)
@@ -100,7 +98,7 @@ public sealed class AuditLogTests : IDisposable
     [Fact]
     public async Task Repeated_actions_are_summarized_in_one_entry_with_a_count()
     {
-        using var log = Open();
+        var log = Open();
         var actions = new AuditSummarizer(log, TimeProvider.System);
         for (var number = 1; number <= AuditSummarizer.MaxEntriesBeforeSummarizing + 1234; number++)
         {
@@ -116,12 +114,35 @@ public sealed class AuditLogTests : IDisposable
     public async Task Write_to_an_unwritable_audit_folder_does_not_throw()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "file"), "");
-        using var log = new AuditLog(
+        var log = new AuditLog(
             new PortalOptions { DataDirectory = Path.Combine(_folder.Path, "file", "below") },
             TimeProvider.System,
             NullLogger<AuditLog>.Instance);
         await log.WriteAsync("operator", "anything", "done", from: null);
         Assert.Empty(await log.ReadLatestAsync(10));
+    }
+
+    [Fact]
+    public async Task Writes_do_not_wait_for_a_hanging_disk_and_resume_when_it_responds()
+    {
+        using var disk = new HangingLogger<AuditLog>();
+        var time = new FakeTimeProvider();
+        var folder = Path.Combine(_folder.Path, "data");
+        await File.WriteAllTextAsync(folder, "This file keeps the directory from being created, so the first write logs and hangs.");
+        var log = new AuditLog(new PortalOptions { DataDirectory = folder }, time, disk);
+
+        var hanging = Task.Run(() => log.WriteAsync("operator", "hanging", "done", from: null));
+        await disk.Blocked.WaitAsync(TestTimeout.Current);
+        var queued = log.WriteAsync("operator", "queued", "done", from: null);
+        time.Advance(DiskGate.StallTimeout);
+        await Task.WhenAll(hanging, queued).WaitAsync(TestTimeout.Current);
+        await log.WriteAsync("operator", "during the stall", "done", from: null).WaitAsync(TestTimeout.Current);
+
+        File.Delete(folder);
+        disk.Release();
+        Assert.Empty(await log.ReadLatestAsync(10));
+        await log.WriteAsync("operator", "afterwards", "done", from: null);
+        Assert.Equal("afterwards", Assert.Single(await log.ReadLatestAsync(10)).What);
     }
 
     public void Dispose() => _folder.Dispose();

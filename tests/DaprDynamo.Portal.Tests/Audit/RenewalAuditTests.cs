@@ -22,7 +22,6 @@ public sealed class RenewalAuditTests : IDisposable
     public void Dispose()
     {
         _renewals.Dispose();
-        _log.Dispose();
         _folder.Dispose();
     }
 

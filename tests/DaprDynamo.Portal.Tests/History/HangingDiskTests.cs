@@ -37,7 +37,7 @@ public sealed class HangingDiskTests : PortalTestContext
 
         var opening = Task.Run(() => Open(folder, disk));
         await disk.Blocked.WaitAsync(TestTimeout.Current);
-        _time.Advance(DatabaseGate.StallTimeout);
+        _time.Advance(DiskGate.StallTimeout);
         using var history = await opening.WaitAsync(TestTimeout.Current);
 
         _holder.History = history;
@@ -63,7 +63,7 @@ public sealed class HangingDiskTests : PortalTestContext
         var hanging = history.Database.ReadAsync(_ => disk.Hang(), CancellationToken.None);
         var queued = history.FindTracesAsync(TestRequests.TraceId, CancellationToken.None);
         await disk.Blocked.WaitAsync(TestTimeout.Current);
-        _time.Advance(DatabaseGate.StallTimeout);
+        _time.Advance(DiskGate.StallTimeout);
 
         Assert.False(await hanging.WaitAsync(TestTimeout.Current));
         Assert.Single(await queued.WaitAsync(TestTimeout.Current));

@@ -44,10 +44,8 @@ public sealed class RingChangeTrackerTests : IDisposable
         var change = new RingChange(RingChangeKind.Leave, "node-3");
         var options = new PortalOptions { DataDirectory = _folder.Path };
         var twoHoursAgo = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-2));
-        using (var earlier = new AuditLog(options, twoHoursAgo, NullLogger<AuditLog>.Instance))
-        {
-            await earlier.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString);
-        }
+        var earlier = new AuditLog(options, twoHoursAgo, NullLogger<AuditLog>.Instance);
+        await earlier.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString);
 
         using var tracker = await StartAsync();
         var outcome = "";
@@ -80,7 +78,6 @@ public sealed class RingChangeTrackerTests : IDisposable
 
     public void Dispose()
     {
-        _audit.Dispose();
         _nodes.Dispose();
         _folder.Dispose();
     }

@@ -1,13 +1,14 @@
-using DaprDynamo.Portal.Live;
-
-namespace DaprDynamo.Portal.History;
+namespace DaprDynamo.Portal.Live;
 
 /// <summary>
-/// Runs one database operation at a time, and detects a hanging disk. A call into SQLite cannot be interrupted, so it runs on another
-/// thread, and callers can stop waiting for it. A hanging disk therefore blocks one thread at most. Thread-safe.
+/// Runs one file operation at a time, and detects a hanging disk. A file operation cannot be interrupted, so it runs on another thread, and
+/// callers can stop waiting for it. A hanging disk therefore blocks one thread per gate at most. Thread-safe.
 /// </summary>
+/// <param name="subject">What the files hold, as the start of a sentence for the log, such as "History".</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">Logs when the disk starts and stops hanging.</param>
 #pragma warning disable CA1001 // The fields hold no timer or handle, and a hanging operation still needs them after the shutdown.
-internal sealed class DatabaseGate(TimeProvider time, ILogger logger) : IChangeSource
+internal sealed class DiskGate(string subject, TimeProvider time, ILogger logger) : IChangeSource
 #pragma warning restore CA1001
 {
     /// <summary>The duration of one operation from which the disk counts as hanging.</summary>
@@ -73,12 +74,12 @@ internal sealed class DatabaseGate(TimeProvider time, ILogger logger) : IChangeS
     /// <summary>Releases the waiting callers, and rejects new ones until the operation has ended.</summary>
     private async Task ReportStallAsync(Task running)
     {
-        logger.LogWarning("History is unavailable, because the disk of Portal:DataDirectory is not responding");
+        logger.LogWarning("{Subject} is unavailable, because the disk of Portal:DataDirectory is not responding", subject);
         await _stall.CancelAsync().ConfigureAwait(false);
         _subscribers.Notify();
 
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        logger.LogInformation("History is available again");
+        logger.LogInformation("{Subject} is available again", subject);
         _stall = new CancellationTokenSource();
         _subscribers.Notify();
     }
