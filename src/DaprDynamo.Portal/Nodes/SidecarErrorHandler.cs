@@ -7,7 +7,7 @@ namespace DaprDynamo.Portal.Nodes;
 
 /// <summary>
 /// Turns a sidecar's own error response into an exception that quotes Dapr. Otherwise the portal blames the node ("node-1 answered 500")
-/// when the cause is Consul, an access rule or the sidecar's token.
+/// when the cause is Consul, an access rule or the sidecar's token. It also reports a sidecar that is down as such.
 /// </summary>
 internal sealed class SidecarErrorHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
@@ -18,7 +18,7 @@ internal sealed class SidecarErrorHandler(HttpMessageHandler inner) : Delegating
     {
         // Read the app ID before sending, because the inner handler replaces the URL's host with the sidecar's.
         var appId = request.RequestUri!.Host;
-        var response = await base.SendAsync(request, cancellationToken);
+        var response = await SendToSidecarAsync(request, appId, cancellationToken);
         if (response.IsSuccessStatusCode || response.Content.Headers.ContentType?.MediaType is not ("application/json" or "text/plain"))
         {
             return response;
@@ -36,6 +36,21 @@ internal sealed class SidecarErrorHandler(HttpMessageHandler inner) : Delegating
         {
             response.Dispose();
             throw;
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendToSidecarAsync(
+        HttpRequestMessage request, string appId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await base.SendAsync(request, cancellationToken);
+        }
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.ConnectionError)
+        {
+            // Omit the inner exception, because the portal takes a refused connection as proof that the node's process has ended.
+            throw new DaprDynamoUnavailableException(
+                $"The portal cannot connect to its own Dapr sidecar, so it cannot call {appId}. Check that the sidecar is running.");
         }
     }
 
