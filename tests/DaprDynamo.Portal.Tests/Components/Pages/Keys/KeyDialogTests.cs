@@ -1,5 +1,7 @@
 using System.Net;
+using System.Text.Json;
 using Bunit;
+using DaprDynamo.Client;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Keys;
@@ -105,6 +107,32 @@ public sealed class KeyDialogTests : PortalTestContext
         var notice = _dialogs.WaitForElement("[role=alert]", TestTimeout.Current);
         Assert.Contains("without what you typed afterwards", notice.TextContent, StringComparison.Ordinal);
         Assert.Equal("sent", _dialogs.Find(".exact-key").TextContent.Trim());
+    }
+
+    [Fact]
+    public async Task Renamed_key_is_opened_even_if_the_dialog_stayed_open_and_was_cancelled()
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Nodes.Respond = async request =>
+        {
+            await gate.Task;
+            var status = request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK;
+            return FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c" }, status);
+        };
+        var navigation = Services.GetRequiredService<NavigationManager>();
+        var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null);
+        var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "old").Add(it => it.Current, read));
+        actions.WaitForElement("[aria-label=Rename]", TestTimeout.Current).Click();
+        _dialogs.WaitForElement(".key-field input", TestTimeout.Current).Change("sent");
+        await _dialogs.InvokeAsync(() => _dialogs.Find("form").Submit());
+        _dialogs.WaitForElement(".key-field input[readonly]", TestTimeout.Current).Change("sent later");
+        gate.SetResult();
+        _dialogs.WaitForElement("[role=alert]", TestTimeout.Current);
+
+        await _dialogs.InvokeAsync(() => _dialogs.Find("[data-dismisses]").Click());
+        _dialogs.WaitForElement(".dialog-question ~ button:last-child", TestTimeout.Current).Click();
+
+        await Poll.UntilAsync(() => navigation.Uri.EndsWith("?key=sent", StringComparison.Ordinal), () => navigation.Uri);
     }
 
     private async Task ShowAsync<T>(DialogParameters<T> parameters)
