@@ -147,6 +147,15 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     }
 
     [Fact]
+    public void Cluster_that_the_portal_cannot_read_is_not_called_idle()
+    {
+        var idle = Publisher.Current;
+
+        Assert.True(DisplayedContent.IsIdle(idle));
+        Assert.False(DisplayedContent.IsIdle(idle with { Cluster = idle.Cluster with { Error = "node-1 cannot be reached." } }));
+    }
+
+    [Fact]
     public async Task Pages_of_a_busy_cluster_render_only_for_the_figures_that_they_show()
     {
         Activity.Add("node-1", TestStats.Of(100), DateTimeOffset.UtcNow.AddSeconds(-5));

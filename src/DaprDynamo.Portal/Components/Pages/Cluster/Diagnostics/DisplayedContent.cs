@@ -17,9 +17,12 @@ internal sealed class DisplayedContent(ClusterDiagnostics diagnostics)
     // The node ID is null for the Cluster page.
     private readonly ConcurrentDictionary<(string? NodeId, bool IsIdle), string> _texts = new();
 
-    /// <summary>Returns whether the cluster has had no request in the last minute, and is not moving partitions.</summary>
+    /// <summary>
+    /// Returns whether the cluster has had no request in the last minute, and is not moving partitions. A cluster that the portal cannot
+    /// read does not count as idle, because its requests are unknown.
+    /// </summary>
     internal static bool IsIdle(PortalSnapshot snapshot) =>
-        RecentActivity.Of(snapshot) is null && snapshot.Cluster.Ring is not { IsChanging: true };
+        RecentActivity.Of(snapshot) is null && snapshot.Cluster is { Error: null, Ring: not { IsChanging: true } };
 
     internal string OfClusterPage(bool isIdle) =>
         _texts.GetOrAdd((null, isIdle), _ => Join(diagnostics.Reports.SelectMany(report => ListRow(report, isIdle)).Append(isIdle)));
