@@ -17,6 +17,10 @@ public sealed class ContextTokens
 {
     private const byte FormatVersion = 2;
     private const int SignatureSizeBytes = 16;
+    private const int MaxRetainedBufferSizeBytes = 16 * 1024;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _messageBuffer;
 
     private readonly byte[] _secret;
 
@@ -37,11 +41,14 @@ public sealed class ContextTokens
     public string Encode(Key key, VersionVector context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var buffer = new ArrayBufferWriter<byte>(128);
-        buffer.Write([FormatVersion]);
-        VersionVectorCodec.Write(buffer, context);
-        buffer.Write(Sign(key, buffer.WrittenSpan));
-        return Base64Url.EncodeToString(buffer.WrittenSpan);
+        var message = BeginSignedMessage(key);
+        var tokenOffset = message.WrittenCount;
+        message.Write([FormatVersion]);
+        VersionVectorCodec.Write(message, context);
+        Span<byte> hash = stackalloc byte[HMACSHA256.HashSizeInBytes];
+        ComputeHmac(message.WrittenSpan, hash);
+        message.Write(hash[..SignatureSizeBytes]);
+        return Base64Url.EncodeToString(message.WrittenSpan[tokenOffset..]);
     }
 
     /// <summary>
@@ -57,8 +64,7 @@ public sealed class ContextTokens
         }
 
         var bytes = Base64Url.DecodeFromChars(token).AsSpan();
-        if (bytes.Length <= SignatureSizeBytes || bytes[0] != FormatVersion
-            || !CryptographicOperations.FixedTimeEquals(bytes[^SignatureSizeBytes..], Sign(key, bytes[..^SignatureSizeBytes])))
+        if (bytes.Length <= SignatureSizeBytes || bytes[0] != FormatVersion || !HasValidSignature(key, bytes))
         {
             return false;
         }
@@ -69,17 +75,36 @@ public sealed class ContextTokens
         return true;
     }
 
-    private ReadOnlySpan<byte> Sign(Key key, ReadOnlySpan<byte> body)
+    /// <summary>Returns this thread's buffer with the start of the signed message: the key and its length. The token follows.</summary>
+    private static ArrayBufferWriter<byte> BeginSignedMessage(Key key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var keyLength = new ArrayBufferWriter<byte>(Varint.MaxSizeBytes);
-        Varint.Write(keyLength, (ulong)key.Utf8.Length);
+        if (_messageBuffer is not { Capacity: <= MaxRetainedBufferSizeBytes })
+        {
+            _messageBuffer = new(256);
+        }
+
+        _messageBuffer.ResetWrittenCount();
+        Varint.Write(_messageBuffer, (ulong)key.Utf8.Length);
+        _messageBuffer.Write(key.Utf8.Span);
+        return _messageBuffer;
+    }
+
+    private bool HasValidSignature(Key key, ReadOnlySpan<byte> token)
+    {
+        var message = BeginSignedMessage(key);
+        message.Write(token[..^SignatureSizeBytes]);
+        Span<byte> hash = stackalloc byte[HMACSHA256.HashSizeInBytes];
+        ComputeHmac(message.WrittenSpan, hash);
+        return CryptographicOperations.FixedTimeEquals(token[^SignatureSizeBytes..], hash[..SignatureSizeBytes]);
+    }
+
+    // Takes the message in one piece, because each piece would cost a call into the native cryptography library.
+    private void ComputeHmac(ReadOnlySpan<byte> message, Span<byte> hash)
+    {
         var hmac = _hmacPool.TryTake(out var pooled) ? pooled : IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _secret);
-        hmac.AppendData(keyLength.WrittenSpan);
-        hmac.AppendData(key.Utf8.Span);
-        hmac.AppendData(body);
-        var hash = hmac.GetHashAndReset();
+        hmac.AppendData(message);
+        hmac.GetHashAndReset(hash);
         _hmacPool.Add(hmac);
-        return hash.AsSpan(0, SignatureSizeBytes);
     }
 }

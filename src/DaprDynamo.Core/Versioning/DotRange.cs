@@ -16,11 +16,16 @@ public readonly record struct DotRange(Actor Actor, ulong First, ulong Last)
     public bool Contains(Dot dot) => Actor == dot.Actor && First <= dot.Counter && dot.Counter <= Last;
 
     /// <summary>
-    /// Returns the ranges that remain if a dot is removed from this one: two if the dot was in the middle, and none if it was the only dot.
+    /// Returns the ranges that remain if one of this range's dots is removed: two if the dot was in the middle, and none if it was the only
+    /// dot.
     /// </summary>
-    internal IEnumerable<DotRange> Without(Dot dot) => Contains(dot)
-        ? new[] { this with { Last = dot.Counter - 1 }, this with { First = dot.Counter + 1 } }.Where(part => part.First <= part.Last)
-        : [this];
+    internal DotRange[] Without(Dot dot) => (dot.Counter > First, dot.Counter < Last) switch
+    {
+        (true, true) => [this with { Last = dot.Counter - 1 }, this with { First = dot.Counter + 1 }],
+        (true, false) => [this with { Last = dot.Counter - 1 }],
+        (false, true) => [this with { First = dot.Counter + 1 }],
+        (false, false) => [],
+    };
 
     /// <summary>Formats the range for logs and the portal.</summary>
     public override string ToString() => First == Last

@@ -61,9 +61,24 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     }
 
     /// <summary>The latest expiry of the values, in Unix milliseconds; 0 if any value never expires, or if there are no values.</summary>
-    public long ExpiresAtMs => Siblings.IsEmpty || Siblings.Any(static sibling => sibling.ExpiresAtMs == 0)
-        ? 0
-        : Siblings.Max(static sibling => sibling.ExpiresAtMs);
+    public long ExpiresAtMs
+    {
+        get
+        {
+            var latest = 0L;
+            foreach (var sibling in Siblings)
+            {
+                if (sibling.ExpiresAtMs == 0)
+                {
+                    return 0;
+                }
+
+                latest = Math.Max(latest, sibling.ExpiresAtMs);
+            }
+
+            return latest;
+        }
+    }
 
     /// <summary>The earliest expiry of the values, in Unix milliseconds; 0 if no value expires.</summary>
     public long EarliestExpiresAtMs

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 
 namespace DaprDynamo.Core.Versioning;
 
@@ -30,6 +31,11 @@ public sealed class VersionVector : IEquatable<VersionVector>
     public static VersionVector FromRanges(IEnumerable<DotRange> ranges)
     {
         DotRange[] sorted = [.. ranges];
+        if (TryWrap(sorted) is { } unchanged)
+        {
+            return unchanged;
+        }
+
         Array.Sort(sorted, static (one, other) => new Dot(one.Actor, one.First).CompareTo(new Dot(other.Actor, other.First)));
         var joined = ImmutableArray.CreateBuilder<DotRange>(sorted.Length);
         foreach (var range in sorted)
@@ -133,16 +139,22 @@ public sealed class VersionVector : IEquatable<VersionVector>
             }
         }
 
-        return FromRanges(Ranges.Append(new DotRange(dot)));
+        return FromRanges([.. Ranges, new DotRange(dot)]);
     }
 
     /// <summary>Returns the vector without the given dots.</summary>
     public VersionVector Without(params IEnumerable<Dot> dots)
     {
-        IEnumerable<DotRange> remaining = Ranges;
+        List<DotRange> remaining = [.. Ranges];
         foreach (var dot in dots)
         {
-            remaining = [.. remaining.SelectMany(range => range.Without(dot))];
+            var index = remaining.FindIndex(range => range.Contains(dot));
+            if (index >= 0)
+            {
+                var parts = remaining[index].Without(dot);
+                remaining.RemoveAt(index);
+                remaining.InsertRange(index, parts);
+            }
         }
 
         return FromRanges(remaining);
@@ -168,4 +180,25 @@ public sealed class VersionVector : IEquatable<VersionVector>
 
     /// <summary>Formats the vector for logs and the portal.</summary>
     public override string ToString() => $"{{{string.Join(", ", Ranges)}}}";
+
+    /// <summary>
+    /// Creates a vector that takes ownership of an array, which saves sorting and copying ranges that are already in canonical form.
+    /// </summary>
+    /// <returns>Null if a range is invalid, or the ranges are out of order, overlap or are adjacent.</returns>
+    internal static VersionVector? TryWrap(DotRange[] ranges)
+    {
+        for (var i = 0; i < ranges.Length; i++)
+        {
+            var range = ranges[i];
+            if (range.First == 0 || range.Last < range.First || (i > 0 && !PrecedesWithGap(ranges[i - 1], range)))
+            {
+                return null;
+            }
+        }
+
+        return ranges.Length == 0 ? Empty : new(ImmutableCollectionsMarshal.AsImmutableArray(ranges));
+    }
+
+    private static bool PrecedesWithGap(DotRange earlier, DotRange later) =>
+        earlier.Actor == later.Actor ? earlier.Last < later.First - 1 : earlier.Actor < later.Actor;
 }

@@ -20,6 +20,10 @@ internal static class VersionVectorCodec
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _buffer;
 
+    // The node IDs that were decoded recently, indexed by their checksum. Records share these strings, instead of each holding a copy for
+    // every dot and range. Threads may overwrite each other's entries, which only causes a miss.
+    private static readonly string?[] RecentNodeIds = new string?[256];
+
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>
@@ -81,10 +85,7 @@ internal static class VersionVectorCodec
             ranges[i] = new DotRange(actor, first, checked(first + Varint.Read(from, ref offset)));
         }
 
-        var vector = VersionVector.FromRanges(ranges);
-        return vector.Ranges.AsSpan().SequenceEqual(ranges)
-            ? vector
-            : throw new ArgumentException("The version vector's ranges are out of order.");
+        return VersionVector.TryWrap(ranges) ?? throw new ArgumentException("The version vector's ranges are invalid or out of order.");
     }
 
     /// <summary>
@@ -141,9 +142,22 @@ internal static class VersionVectorCodec
     private static Actor ReadNodeIdAndGeneration(ulong length, ReadOnlySpan<byte> from, ref int offset)
     {
         RequireValidNodeIdSize(length);
-        var nodeId = StrictUtf8.GetString(from.Slice(offset, (int)length));
+        var nodeId = DecodeNodeId(from.Slice(offset, (int)length));
         offset += (int)length;
         return new Actor(nodeId, Varint.Read(from, ref offset), Epoch: 0);
+    }
+
+    private static string DecodeNodeId(ReadOnlySpan<byte> utf8)
+    {
+        var slot = Crc32C.Of(utf8) % RecentNodeIds.Length;
+        if (RecentNodeIds[slot] is { } recent && Ascii.Equals(utf8, recent))
+        {
+            return recent;
+        }
+
+        var nodeId = StrictUtf8.GetString(utf8);
+        RecentNodeIds[slot] = nodeId;
+        return nodeId;
     }
 
     private static void RequireValidNodeIdSize(ulong nodeIdSizeBytes)

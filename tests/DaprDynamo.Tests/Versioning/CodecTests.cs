@@ -68,6 +68,11 @@ public class CodecTests
                 new ContextTokens(name, clusterId, token).Encode(SomeKey, VersionVector.Of(new Dot(new Actor("a", 1, 1), 1))),
                 out _));
 
+    // Clients keep clocks across upgrades, and nodes of different releases verify each other's clocks.
+    [Fact]
+    public void Clock_has_the_format_and_signature_of_earlier_releases() =>
+        Assert.Equal("AgEBYQEBAQA0nt0Hp3hcxwyd57OdAG0_", Clocks.Encode(SomeKey, VersionVector.Of(new Dot(new Actor("a", 1, 1), 1))));
+
     [Fact]
     public void Causal_context_of_another_key_is_rejected()
     {
