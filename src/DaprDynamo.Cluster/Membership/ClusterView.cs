@@ -13,6 +13,9 @@ public sealed class ClusterView
 {
     private readonly ImmutableArray<ImmutableArray<ImmutableArray<string>>> _writeGroups;
 
+    // The newest feature that every member supports; null if there are no members.
+    private readonly Feature? _newestCommonFeature;
+
     /// <summary>Computes the ring, the epoch and the digest from member records.</summary>
     public ClusterView(ClusterSettings settings, IEnumerable<MemberRecord> members)
     {
@@ -24,6 +27,7 @@ public sealed class ClusterView
         ChangingMembers = [.. Members.Values.Where(member => member.RingChangePhase != ChangePhase.None)];
         RingEpoch = Members.Values.Aggregate(0UL, (sum, member) => sum + member.RingChangeStepCount);
         MembershipDigest = ComputeDigest(Members.Values);
+        _newestCommonFeature = MemberIds.Min(nodeId => (Feature?)Members[nodeId].NewestSupportedFeature);
         _writeGroups = [.. Enumerable.Range(0, settings.Space.Count).Select(ComputeWriteGroups)];
     }
 
@@ -95,7 +99,7 @@ public sealed class ClusterView
     /// Returns whether every member supports a feature, including members that are down. A node may store or send data that needs the
     /// feature only if this is true.
     /// </summary>
-    public bool AllMembersSupport(Feature feature) => MemberIds.All(nodeId => Members[nodeId].NewestSupportedFeature >= feature);
+    public bool AllMembersSupport(Feature feature) => _newestCommonFeature is not { } common || common >= feature;
 
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)

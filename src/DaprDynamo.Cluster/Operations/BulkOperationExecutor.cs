@@ -101,7 +101,7 @@ internal sealed class BulkOperationExecutor(NodeContext node, BulkMemory memory,
         measured.RaiseOnCompletion(size);
         if (!size.IsCompleted)
         {
-            await measured.WaitAsync(until, CancellationToken.None);
+            await measured.WaitAsync(until);
         }
 
         return size.IsCompleted ? await size : BulkMemory.AssumedRecordSizeBytes;

@@ -135,7 +135,7 @@ internal sealed class AcceptorRound
                 return false;
             }
 
-            await _responseSignal.WaitAsync(deadline.Min(Deadline.After(FailureDetector.PollInterval, _node.Time)), CancellationToken.None);
+            await _responseSignal.WaitAsync(deadline.Min(Deadline.After(FailureDetector.PollInterval, _node.Time)));
         }
     }
 

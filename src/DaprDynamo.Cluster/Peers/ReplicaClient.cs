@@ -162,9 +162,13 @@ internal sealed class ReplicaClient(
     internal async Task<PeerResponse> WaitUntilSuspectAsync(string nodeId, Task<PeerResponse> pending, TimeSpan minWait)
     {
         var startedAt = node.Time.GetTimestamp();
+
+        // Use the shared timer, because a timer for each forwarded operation would fire long after the response has arrived.
+        var responded = new ResponseSignal(node.TimeoutTimer);
+        responded.RaiseOnCompletion(pending);
         while (!pending.IsCompleted)
         {
-            await Task.WhenAny(pending, Task.Delay(FailureDetector.PollInterval, node.Time, CancellationToken.None));
+            await responded.WaitAsync(Deadline.After(FailureDetector.PollInterval, node.Time));
             if (!pending.IsCompleted && detector.IsSuspect(nodeId) && node.Time.GetElapsedTime(startedAt) >= minWait)
             {
                 return new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} is not responding.");

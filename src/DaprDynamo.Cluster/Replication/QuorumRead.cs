@@ -80,10 +80,22 @@ internal sealed class QuorumRead
             TrySendToNextCandidate();
         }
 
+        using var cancellation = _responseSignal.RaiseOnCancellation(cancellationToken);
         while (Progress.Verdict == QuorumVerdict.Waiting)
         {
-            if (await NextResponseAsync(cancellationToken) is var (nodeId, response))
+            // Wait in this method, because a nested asynchronous method would allocate a state machine for every read.
+            var hedgeAt = NextHedgeDeadline();
+            var ended = TakeEndedRequest();
+            while (ended is null && !hedgeAt.HasPassed(_node.Time))
             {
+                await _responseSignal.WaitAsync(hedgeAt.Min(Deadline.After(FailureDetector.PollInterval, _node.Time)));
+                cancellationToken.ThrowIfCancellationRequested();
+                ended = TakeEndedRequest();
+            }
+
+            if (ended is var (nodeId, completed))
+            {
+                var response = await completed;
                 _operation.Reservation?.GrowOrInterruptAttempt((response as ReplicaRead)?.Versions.ValuesSizeBytes ?? 0);
                 if (IsStoppedByMemoryReservation)
                 {
@@ -217,37 +229,30 @@ internal sealed class QuorumRead
         return call?.AwaitAndRecordAsync(response) ?? response;
     }
 
-    /// <summary>Waits for the next response; null if it is time to hedge, or the deadline has passed.</summary>
-    private async Task<(string NodeId, PeerResponse Response)?> NextResponseAsync(CancellationToken cancellationToken)
+    /// <summary>Removes a pending request that has completed, or else abandons one that has waited too long for a suspect.</summary>
+    /// <returns>The node and a completed task with its response or failure; null if every request is still worth waiting for.</returns>
+    private (string NodeId, Task<PeerResponse> Response)? TakeEndedRequest()
     {
-        var until = NextHedgeDeadline();
-        while (true)
+        var arrived = _pending.FindIndex(static pending => pending.Response.IsCompleted);
+        if (arrived >= 0)
         {
-            var arrived = _pending.FindIndex(static pending => pending.Response.IsCompleted);
-            if (arrived >= 0)
-            {
-                var (nodeId, response, _) = _pending[arrived];
-                _pending.RemoveAt(arrived);
-                return (nodeId, await response);
-            }
-
-            var unresponsive = _pending.FindIndex(pending =>
-                IsSuspect(pending.NodeId) && _node.Time.GetElapsedTime(pending.SentAt) >= _detector.MaxHedgeDelay);
-            if (unresponsive >= 0)
-            {
-                var abandoned = _pending[unresponsive];
-                _pending.RemoveAt(unresponsive);
-                _abandonedRequests.Add(abandoned);
-                return (abandoned.NodeId, new PeerFailure(PeerFailureKind.NoAnswer, $"{abandoned.NodeId} is not responding."));
-            }
-
-            if (until.HasPassed(_node.Time))
-            {
-                return null;
-            }
-
-            await _responseSignal.WaitAsync(until.Min(Deadline.After(FailureDetector.PollInterval, _node.Time)), cancellationToken);
+            var (nodeId, response, _) = _pending[arrived];
+            _pending.RemoveAt(arrived);
+            return (nodeId, response);
         }
+
+        var unresponsive = _pending.FindIndex(pending =>
+            IsSuspect(pending.NodeId) && _node.Time.GetElapsedTime(pending.SentAt) >= _detector.MaxHedgeDelay);
+        if (unresponsive < 0)
+        {
+            return null;
+        }
+
+        var abandoned = _pending[unresponsive];
+        _pending.RemoveAt(unresponsive);
+        _abandonedRequests.Add(abandoned);
+        var failure = new PeerFailure(PeerFailureKind.NoAnswer, $"{abandoned.NodeId} is not responding.");
+        return (abandoned.NodeId, Task.FromResult<PeerResponse>(failure));
     }
 
     /// <summary>Returns when to send the next hedged read; the operation's deadline if there is no other node to contact.</summary>

@@ -75,6 +75,8 @@ internal sealed class QuorumWrite
     /// <summary>Whether requests are still outstanding.</summary>
     internal bool HasPendingRequests => _pendingAttempts.Count > 0;
 
+    private bool HasUnprocessedResponse => _pendingAttempts.Exists(static attempt => attempt.Response.IsCompleted);
+
     /// <summary>
     /// Returns the initial progress of a write: one acknowledgement, from the coordinator, which counts for the given replica.
     /// </summary>
@@ -100,7 +102,12 @@ internal sealed class QuorumWrite
         while (Progress.Verdict == QuorumVerdict.Waiting && !_operation.Deadline.HasPassed(_node.Time))
         {
             // Count the acknowledgements, and send hints for replicas that failed.
-            await WaitForResponseAsync(NextCheckDeadline());
+            var checkAt = NextCheckDeadline();
+            while (!HasUnprocessedResponse && !checkAt.HasPassed(_node.Time))
+            {
+                await _responseSignal.WaitAsync(checkAt);
+            }
+
             await ProcessResponsesAsync();
             if (Progress.Verdict == QuorumVerdict.Waiting)
             {
@@ -121,7 +128,11 @@ internal sealed class QuorumWrite
         using var lease = _operation.Reservation?.ReserveForBackgroundWork(_versions.ValuesSizeBytes);
         while (_pendingAttempts.Count > 0)
         {
-            await WaitForResponseAsync(Deadline.Never);
+            while (!HasUnprocessedResponse)
+            {
+                await _responseSignal.WaitAsync(Deadline.Never);
+            }
+
             await ProcessResponsesAsync();
         }
     }
@@ -278,14 +289,6 @@ internal sealed class QuorumWrite
 
     private bool IsUnresponsive(Attempt attempt) =>
         attempt.TargetNodeId != _node.SelfId && attempt.HedgeDeadline.HasPassed(_node.Time) && _detector.IsSuspect(attempt.TargetNodeId);
-
-    private async Task WaitForResponseAsync(Deadline until)
-    {
-        while (!_pendingAttempts.Exists(static attempt => attempt.Response.IsCompleted) && !until.HasPassed(_node.Time))
-        {
-            await _responseSignal.WaitAsync(until, CancellationToken.None);
-        }
-    }
 
     private Deadline NextCheckDeadline()
     {

@@ -27,22 +27,26 @@ internal sealed class ResponseSignal
         }
     }
 
+    /// <summary>Arranges for the signal to be raised when a token is cancelled, until the result is disposed.</summary>
+    internal CancellationTokenRegistration RaiseOnCancellation(CancellationToken cancellationToken) =>
+        cancellationToken.UnsafeRegister(static signal => ((ResponseSignal)signal!).Raise(), this);
+
     /// <summary>
-    /// Completes when a request has completed since the previous wait, or the deadline has passed. Spurious wake-ups occur, so the caller
-    /// must check its condition again.
+    /// Completes when the signal has been raised since the previous wait, or the deadline has passed. Spurious wake-ups occur, so the
+    /// caller must check its condition again.
     /// </summary>
-    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    internal async Task WaitAsync(Deadline deadline, CancellationToken cancellationToken)
+    internal Task WaitAsync(Deadline deadline)
     {
-        var waiter = new TaskCompletionSource();
+        TaskCompletionSource waiter;
         lock (_lock)
         {
             if (_isRaised)
             {
                 _isRaised = false;
-                return;
+                return Task.CompletedTask;
             }
 
+            waiter = new TaskCompletionSource();
             _waiter = waiter;
         }
 
@@ -51,12 +55,7 @@ internal sealed class ResponseSignal
             _timer.CompleteAt(deadline, waiter);
         }
 
-        using (cancellationToken.UnsafeRegister(static waiter => ((TaskCompletionSource)waiter!).TrySetResult(), waiter))
-        {
-            await waiter.Task;
-        }
-
-        cancellationToken.ThrowIfCancellationRequested();
+        return waiter.Task;
     }
 
     private void Raise()

@@ -107,7 +107,7 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
                 return responses;
             }
 
-            await responded.WaitAsync(deadline, CancellationToken.None);
+            await responded.WaitAsync(deadline);
         }
     }
 }

@@ -19,7 +19,7 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly ConcurrentDictionary<(string NodeId, Uri Address, bool IsForBackground), OutboundLink> _links = new();
+    private readonly ConcurrentDictionary<LinkKey, OutboundLink> _links = new();
     private readonly ILinkCarrier _carrier;
     private readonly LinkIdentity _self;
     private readonly TransportOptions _options;
@@ -98,7 +98,7 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
     }
 
     private OutboundLink LinkTo(MemberRecord target, bool isForBackground) =>
-        _links.TryGetValue((target.NodeId, target.Address, isForBackground), out var link)
+        _links.TryGetValue(new(target.NodeId, target.Address, isForBackground), out var link)
             ? link
             : AddLink(target.NodeId, target.Address, isForBackground);
 
@@ -112,7 +112,7 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
         }
 
         return _links.GetOrAdd(
-            (nodeId, address, isForBackground),
+            new(nodeId, address, isForBackground),
             key => new OutboundLink(nodeId, _options, _time, cancellationToken => ConnectAsync(nodeId, address, cancellationToken)));
     }
 
@@ -162,5 +162,11 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
         }
 
         return rejection;
+    }
+
+    private readonly record struct LinkKey(string NodeId, Uri Address, bool IsForBackground)
+    {
+        // Leave out the address, because every request looks up its link, and hashing a URI is slow. A node rarely has two addresses.
+        public override int GetHashCode() => HashCode.Combine(NodeId, IsForBackground);
     }
 }
