@@ -102,8 +102,8 @@ public static class NodeHost
         ReadinessMetric.Register(app.Services);
         var access = app.Services.GetRequiredService<PublicAccess>();
         app.Services.GetRequiredService<NodesEndpoint>().Map(app, access);
+        app.Services.GetRequiredService<KeyEndpoints>().Map(app, access);
         var api = app.MapGroup(KeyApi.Path).AddEndpointFilter(access);
-        app.Services.GetRequiredService<KeyEndpoints>().Map(api);
         app.Services.GetRequiredService<ListEndpoints>().Map(api);
         app.Services.GetRequiredService<BatchEndpoint>().Map(api);
         var admin = app.MapGroup("/admin").WithTags("Admin").AddEndpointFilter(clusterToken);

@@ -23,7 +23,7 @@ public static class CorrelationId
     internal static IApplicationBuilder UseCorrelationId(this IApplicationBuilder app)
     {
         var identity = app.ApplicationServices.GetRequiredService<ServiceIdentity>();
-        return app.Use(async (context, next) =>
+        return app.Use((context, next) =>
         {
             var sent = ReadIfValid(context.Request.Headers[HeaderName]);
             context.TraceIdentifier = sent ?? (Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom()).ToHexString();
@@ -37,9 +37,14 @@ public static class CorrelationId
             context.Response.OnStarting(StandardResponseHeaders.SetAsync, context);
 
             // Add a log property only if the client sent its own ID. Otherwise the ID is the trace ID, which every log event already has.
-            using var property = sent is null ? null : LogContext.PushProperty("CorrelationId", sent);
-            await next(context);
+            return sent is null ? next(context) : InvokeWithLogPropertyAsync(context, next, sent);
         });
+    }
+
+    private static async Task InvokeWithLogPropertyAsync(HttpContext context, RequestDelegate next, string correlationId)
+    {
+        using var property = LogContext.PushProperty("CorrelationId", correlationId);
+        await next(context);
     }
 
     /// <summary>Returns the header's value if it is safe to write to logs and to a response header; otherwise null.</summary>

@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
@@ -31,12 +32,15 @@ internal sealed class KeyEndpoints(
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
 
     /// <summary>
-    /// Maps the routes in the group <c>/v1</c>. ASP.NET Core's HTTP metrics are disabled for them, because <see cref="OperationMetrics"/>
-    /// records the same requests in more detail.
+    /// Maps the route <c>/v1/{key}</c>. ASP.NET Core's HTTP metrics are disabled for it, because <see cref="OperationMetrics"/> records the
+    /// same requests in more detail.
     /// </summary>
-    internal void Map(RouteGroupBuilder api) =>
-        api.MapMethods("/{key}", [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put, HttpMethods.Delete], HandleAsync)
-            .DisableHttpMetrics();
+    internal void Map(IEndpointRouteBuilder routes, PublicAccess access) => routes
+        .MapMethods(
+            KeyApi.PathPrefix + "{key}",
+            [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put, HttpMethods.Delete],
+            access.Guard(HandleAsync))
+        .DisableHttpMetrics();
 
     /// <summary>Whether the operation has changed nothing, so that it can still be executed again or rejected with 503.</summary>
     private static bool IsSafeToExecuteAgain(ParsedOperation parsed, OperationResult result) =>

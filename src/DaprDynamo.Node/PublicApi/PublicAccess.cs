@@ -6,24 +6,36 @@ using DaprDynamo.ServiceDefaults.Guard;
 namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>
-/// The endpoint filter of all public routes. It checks the API token, if one is configured. It also rejects requests while the node is
+/// Admits requests to the public routes. It checks the API token, if one is configured. It also rejects requests while the node is
 /// overloaded, before their bodies are read, so that shedding load is cheap.
 /// </summary>
 internal sealed class PublicAccess(NodeOptions options, RequestLimit limit, KeyRequestLog log) : IEndpointFilter
 {
-    public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
+        Check(context.HttpContext) is { } rejection ? ValueTask.FromResult<object?>(new ProblemResult(rejection)) : next(context);
+
+    /// <summary>
+    /// Wraps a handler in the same check as the endpoint filter. Frequent routes use it, because ASP.NET Core's filter pipeline allocates a
+    /// context and two state machines for each request.
+    /// </summary>
+    internal RequestDelegate Guard(RequestDelegate handler) =>
+        context => Check(context) is { } rejection ? rejection.WriteAsync(context) : handler(context);
+
+    /// <summary>Checks a request, and records it if it is rejected as overloaded.</summary>
+    /// <returns>The rejection; null if the request may proceed.</returns>
+    private Problem? Check(HttpContext context)
     {
-        if (options.ApiToken.Length > 0 && !BearerToken.Matches(context.HttpContext.Request.Headers.Authorization, options.ApiToken))
+        if (options.ApiToken.Length > 0 && !BearerToken.Matches(context.Request.Headers.Authorization, options.ApiToken))
         {
-            return ValueTask.FromResult<object?>(new ProblemResult(Problem.Unauthorized));
+            return Problem.Unauthorized;
         }
 
         if (limit.IsFull)
         {
-            log.RecordOverloadRejection(context.HttpContext);
-            return ValueTask.FromResult<object?>(new ProblemResult(Problem.Overloaded));
+            log.RecordOverloadRejection(context);
+            return Problem.Overloaded;
         }
 
-        return next(context);
+        return null;
     }
 }

@@ -83,6 +83,15 @@ internal static class BodyReader
 
     private static bool IsJson(HttpRequest request)
     {
+        var encoding = request.Headers.ContentEncoding;
+        var isUncompressed = encoding.Count == 0 || string.Equals(encoding, "identity", StringComparison.OrdinalIgnoreCase);
+
+        // Recognize the two usual spellings without parsing the header, which allocates.
+        return isUncompressed && (request.ContentType is "application/json" or "application/json; charset=utf-8" || IsUtf8Json(request));
+    }
+
+    private static bool IsUtf8Json(HttpRequest request)
+    {
         if (!MediaTypeHeaderValue.TryParse(request.ContentType, out var type))
         {
             return false;
@@ -90,8 +99,6 @@ internal static class BodyReader
 
         var isUtf8 = !type.Charset.HasValue
             || HeaderUtilities.RemoveQuotes(type.Charset).Equals("utf-8", StringComparison.OrdinalIgnoreCase);
-        var encoding = request.Headers.ContentEncoding;
-        var isUncompressed = encoding.Count == 0 || string.Equals(encoding, "identity", StringComparison.OrdinalIgnoreCase);
-        return type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase) && isUtf8 && isUncompressed;
+        return type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase) && isUtf8;
     }
 }

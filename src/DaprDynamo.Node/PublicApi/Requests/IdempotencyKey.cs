@@ -16,6 +16,10 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// </summary>
 internal static class IdempotencyKey
 {
+    // Each thread reuses one instance, because creating its native state costs more than hashing a small value.
+    [ThreadStatic]
+    private static IncrementalHash? _sha256;
+
     /// <summary>Returns whether an idempotency key is either absent or valid.</summary>
     internal static bool IsValid(StringValues key) => key.Count == 0
         || (key is [{ Length: > 0 and <= KeyApi.MaxIdempotencyKeyLength } text] && !text.AsSpan().ContainsAnyExceptInRange('!', '~'));
@@ -33,8 +37,8 @@ internal static class IdempotencyKey
         // Join the hashed fields with spaces. The result is unambiguous, because no field contains a space.
         var expected = write.Expected;
         var requirement = HashInputFor(expected.Requirement);
-        var options =
-            $"{method} {write.Key.HashText} {requirement} {string.Join(',', expected.IfMatchTags)} {string.Join(',', expected.IfNoneMatchTags)} ";
+        var tags = $"{string.Join(',', expected.IfMatchTags)} {string.Join(',', expected.IfNoneMatchTags)}";
+        var options = $"{method} {write.Key.HashText} {requirement} {tags} ";
         var ttl = timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
         var content = Hash(options + ttl, seed: write.Value is { } value ? JsonFingerprint.Of(value.Span) : 0);
         var ownId = Hash($"{idempotencyKey} {write.Key.HashText}", seed: 0);
@@ -76,9 +80,9 @@ internal static class IdempotencyKey
 
     private static ulong ComputeLegacyRequestId(string options, WriteKey write)
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(Encoding.ASCII.GetBytes(options));
-        hash.AppendData(write.Value.GetValueOrDefault().Span);
-        return Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(hash.GetHashAndReset()));
+        _sha256 ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        _sha256.AppendData(Encoding.ASCII.GetBytes(options));
+        _sha256.AppendData(write.Value.GetValueOrDefault().Span);
+        return Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(_sha256.GetHashAndReset()));
     }
 }

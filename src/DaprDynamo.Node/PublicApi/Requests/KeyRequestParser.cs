@@ -40,7 +40,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
 
         if (endpoint == KeyEndpoint.Delete)
         {
-            var clock = request.Query[KeyApi.ClockParameter];
+            var clock = request.QueryValues(KeyApi.ClockParameter);
             return rules.ApplyBodyAndOptionsToWrite(
                 request.Method, write, options, new WriteBody(Value: null, clock.Count == 0 ? null : clock.ToString()));
         }
@@ -68,7 +68,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     {
         key = null;
         problem = null;
-        var encoding = context.Request.Query[KeyApi.EncodingParameter];
+        var encoding = context.Request.QueryValues(KeyApi.EncodingParameter);
         if (context.Features.Get<KeyPathFeature>() is not { } path)
         {
             // Respond with 404, because the raw path does not start with exactly /v1/ and so names no key. Such a request can get here
@@ -104,17 +104,17 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     {
         options = default;
         problem = null;
-        var quorumText = request.Query[KeyApi.QuorumParameter];
+        var quorumText = request.QueryValues(KeyApi.QuorumParameter);
         var quorum = quorumText is [var only] ? WholeNumber.ParsePositive(only) : null;
         if (quorumText.Count > 0 && quorum is null)
         {
             problem = Problem.BadQuorum;
         }
-        else if (!TryReadSingleValueOption(request.Query[KeyApi.ConsistencyParameter], KeyApi.StrongConsistency, out var isStrong))
+        else if (!TryReadSingleValueOption(request.QueryValues(KeyApi.ConsistencyParameter), KeyApi.StrongConsistency, out var isStrong))
         {
             problem = Problem.BadConsistency;
         }
-        else if (!TryReadSingleValueOption(request.Query[KeyApi.OverwriteParameter], "true", out var overwrites))
+        else if (!TryReadSingleValueOption(request.QueryValues(KeyApi.OverwriteParameter), "true", out var overwrites))
         {
             problem = Problem.BadOverwrite;
         }
@@ -124,6 +124,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         }
         else
         {
+            var ttl = request.QueryValues(KeyApi.TimeToLiveParameter);
             options = new()
             {
                 Quorum = quorum,
@@ -131,7 +132,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
                 OverwritesAllSiblings = overwrites,
                 Conditions = conditions,
                 IdempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader],
-                TimeToLive = request.Query[KeyApi.TimeToLiveParameter] is { Count: > 0 } ttl ? WholeNumber.Normalize(ttl.ToString()) : null,
+                TimeToLive = ttl.Count > 0 ? WholeNumber.Normalize(ttl.ToString()) : null,
             };
         }
 

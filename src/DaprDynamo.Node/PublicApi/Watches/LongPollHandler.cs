@@ -35,7 +35,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
     {
         wait = null;
         problem = null;
-        var text = request.Query[KeyApi.WaitParameter];
+        var text = request.QueryValues(KeyApi.WaitParameter);
         if (text.Count == 0)
         {
             return true;
