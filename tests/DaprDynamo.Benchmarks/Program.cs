@@ -82,10 +82,16 @@ Option<OptionalSystem[]> excludedSystems = new("--without")
     AllowMultipleArgumentsPerToken = true,
     DefaultValueFactory = _ => [],
 };
+Option<string[]> baselines = new("--baseline")
+{
+    Description = "Folders with other builds of the node, to be measured too",
+    AllowMultipleArgumentsPerToken = true,
+    DefaultValueFactory = _ => [],
+};
 Command compare = new(
     "compare", "Compare reads, writes and conditional writes with a bare endpoint, and with etcd, Redis and Garnet if they are installed")
 {
-    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, workloadWarmUp, baseline, excludedSystems, json,
+    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, workloadWarmUp, baselines, excludedSystems, json,
 };
 compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(requests)!,
@@ -96,7 +102,7 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(keyCount),
     parsed.GetValue(valueSize),
     parsed.GetValue(workloadWarmUp),
-    parsed.GetValue(baseline),
+    parsed.GetValue(baselines)!,
     parsed.GetValue(excludedSystems)!,
     parsed.GetValue(json))).RunAsync());
 

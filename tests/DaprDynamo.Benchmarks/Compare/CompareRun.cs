@@ -13,7 +13,7 @@ internal sealed record CompareOptions(
     int Keys,
     int ValueSizeBytes,
     int WarmUpSeconds,
-    string? Baseline,
+    IReadOnlyList<string> Baselines,
     IReadOnlyList<OptionalSystem> ExcludedSystems,
     bool PrintsJson);
 

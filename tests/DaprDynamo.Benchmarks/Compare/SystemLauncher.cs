@@ -37,9 +37,10 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     public async IAsyncEnumerable<ComparedSystem> StartAsync()
     {
         yield return await StartDynamoAsync("DaprDynamo", "DaprDynamo.Node.dll");
-        if (options.Baseline is { } baseline)
+        foreach (var (index, folder) in options.Baselines.Index())
         {
-            yield return await StartDynamoAsync("DaprDynamo, baseline", Path.Combine(Path.GetFullPath(baseline), "DaprDynamo.Node.dll"));
+            var name = index == 0 ? "DaprDynamo, baseline" : $"DaprDynamo, baseline {Text(index + 1)}";
+            yield return await StartDynamoAsync(name, Path.Combine(Path.GetFullPath(folder), "DaprDynamo.Node.dll"));
         }
 
         if (Includes(OptionalSystem.Dapr) && Programs.Daprd is not null && Programs.Consul is not null)
