@@ -13,7 +13,7 @@ namespace DaprDynamo.Storage;
 /// write-ahead log. An operation sees the earlier writes of the same transaction. Only <see cref="CommittedCounts"/> is thread-safe.
 /// </summary>
 internal sealed class RecordSession(
-    ReadSession database, WriteAheadLog log, RecordCache cache, StoreExceptionFactory exceptions, RecordCounts counts)
+    ReadSession database, WriteAheadLog log, RecordCache cache, RowFilters filters, StoreExceptionFactory exceptions, RecordCounts counts)
     : IWriteSession
 {
     // The estimated size of a receipt (stored outcome of an idempotent write), used only to limit the size of a transaction.
@@ -167,14 +167,17 @@ internal sealed class RecordSession(
         WrittenSizeBytes += key.Utf8.Length + changed.SizeBytes;
     }
 
-    private StoredRecord? Find(Key key) =>
-        Find(key, static state => state.IsRecordCached, static (database, key) => CachedKeyState.Of(database.Records.Find(key))).Record;
+    private StoredRecord? Find(Key key) => Find(
+        key,
+        static state => state.IsRecordCached,
+        static (filters, database, key) => CachedKeyState.Of(filters.FindRecord(database, key))).Record;
 
-    private StoredRegister? FindRegister(Key key) =>
-        Find(key, static state => state.IsRegisterCached, static (database, key) => CachedKeyState.Of(database.Registers.Find(key)))
-            .Register;
+    private StoredRegister? FindRegister(Key key) => Find(
+        key,
+        static state => state.IsRegisterCached,
+        static (filters, database, key) => CachedKeyState.Of(filters.FindRegister(database, key))).Register;
 
-    private CachedKeyState Find(Key key, Func<CachedKeyState, bool> isKnown, Func<ReadSession, Key, CachedKeyState> read)
+    private CachedKeyState Find(Key key, Func<CachedKeyState, bool> isKnown, Func<RowFilters, ReadSession, Key, CachedKeyState> read)
     {
         var state = _uncommittedKeys.GetValueOrDefault(key);
         if (isKnown(state))
@@ -186,7 +189,7 @@ internal sealed class RecordSession(
         if (!isKnown(state))
         {
             state = log.Find(key);
-            state = isKnown(state) ? state : read(database, key);
+            state = isKnown(state) ? state : read(filters, database, key);
             cache.AddIfNoConcurrentWrite(key, state, writes);
         }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
 
@@ -11,8 +12,19 @@ namespace DaprDynamo.Storage;
 /// </summary>
 internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
 {
-    public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
-        parts.Readers.ReadAsync(session => Find(session, key.RingPosition, requestIds), cancellationToken);
+    private RowFilter Filter => parts.File.Filters.Receipts;
+
+    public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken)
+    {
+        // Answer from memory if the database can add nothing: it has none of these receipts, and it is known whether the key has any. That
+        // is the usual case, because most requests are not retries.
+        var keyHash = key.RingPosition;
+        var logged = FindInMemTables(keyHash, requestIds);
+        var isComplete = !MayDatabaseContainAny(keyHash, requestIds) && (logged.KeyHasAnyReceipt || !Filter.MayContain(keyHash));
+        return isComplete && !cancellationToken.IsCancellationRequested
+            ? ValueTask.FromResult(logged)
+            : parts.Readers.ReadAsync(session => Find(session, keyHash, requestIds), cancellationToken);
+    }
 
     public ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
         ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>
@@ -25,17 +37,36 @@ internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
         ReceiptKey after, int limit, (long FromMs, long ToMs) retained, CancellationToken cancellationToken) =>
         new(parts.DatabaseWriter.WriteAsync(session => session.DeleteExpiredReceipts(after, limit, retained), cancellationToken));
 
-    private ReceiptLookup Find(ReadSession session, ulong keyHash, ImmutableArray<ulong> requestIds)
+    /// <summary>Combines the results of two storage layers. For the same request, the newer receipt wins.</summary>
+    private static ReceiptLookup Combine(ReceiptLookup newer, ReceiptLookup older) => new(
+        older.Matches.IsEmpty ? newer.Matches : [.. newer.Matches.Concat(older.Matches).DistinctBy(static receipt => receipt.RequestId)],
+        newer.KeyHasAnyReceipt || older.KeyHasAnyReceipt);
+
+    private bool MayDatabaseContainAny(ulong keyHash, ImmutableArray<ulong> requestIds) =>
+        requestIds.Any(id => Filter.MayContain(RowFilters.HashOf(new(keyHash, id))));
+
+    private ReceiptLookup FindInMemTables(ulong keyHash, ImmutableArray<ulong> requestIds)
     {
-        var logged = Array.ConvertAll(parts.Log.MemTables, table => table.FindReceipts(keyHash, requestIds));
-        var hasAny = Array.Exists(logged, static lookup => lookup.KeyHasAnyReceipt) || session.Receipts.HasReceiptsForKey(keyHash);
-        if (!hasAny)
+        var found = new ReceiptLookup([], KeyHasAnyReceipt: false);
+        foreach (var table in parts.Log.MemTables)
         {
-            return new([], KeyHasAnyReceipt: false);
+            found = Combine(found, table.FindReceipts(keyHash, requestIds));
         }
 
-        var newestFirst = logged.SelectMany(static lookup => lookup.Matches).Concat(session.Receipts.Find(keyHash, requestIds));
-        return new([.. newestFirst.DistinctBy(static receipt => receipt.RequestId)], KeyHasAnyReceipt: true);
+        return found;
+    }
+
+    private ReceiptLookup Find(ReadSession session, ulong keyHash, ImmutableArray<ulong> requestIds)
+    {
+        var logged = FindInMemTables(keyHash, requestIds);
+        var hasAny = logged.KeyHasAnyReceipt || session.Receipts.HasReceiptsForKey(keyHash);
+        ImmutableArray<Receipt> stored = hasAny ? [.. session.Receipts.Find(keyHash, requestIds)] : [];
+        if (stored.IsEmpty && MayDatabaseContainAny(keyHash, requestIds))
+        {
+            Filter.CountFutileLookup();
+        }
+
+        return Combine(logged, new(stored, hasAny));
     }
 
     private List<StoredReceipt> ReadPage(ReadSession session, ReceiptKey after, ulong lastPosition, int limit)

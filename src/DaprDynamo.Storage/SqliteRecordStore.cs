@@ -101,7 +101,8 @@ public sealed class SqliteRecordStore : IRecordStore
             _components.Cache.AddIfNoConcurrentWrite(key, state, writeCount);
         }
 
-        return state.IsRecordCached && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
+        var isKnown = state.IsRecordCached || !_components.File.Filters.Records.MayContain(key.RingPosition);
+        return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(state.Record)
             : ReadFromDiskAsync(key, writeCount, cancellationToken);
     }
@@ -128,7 +129,9 @@ public sealed class SqliteRecordStore : IRecordStore
     {
         ArgumentNullException.ThrowIfNull(key);
         var cached = _components.Cache.Find(key, out _);
-        return cached.IsRegisterCached && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
+        var isKnown = cached.IsRegisterCached
+            || (!_components.Log.Find(key).IsRegisterCached && !_components.File.Filters.Registers.MayContain(key.RingPosition));
+        return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(cached.Register)
             : _components.Readers.ReadAsync(session => ReadRegisterFromDisk(session, key), cancellationToken);
     }
@@ -248,14 +251,18 @@ public sealed class SqliteRecordStore : IRecordStore
 
     private StoredRecord? ReadFromDisk(ReadSession session, Key key, long writeCount)
     {
-        var state = _components.Log.Find(key) is { IsRecordCached: true } logged ? logged : CachedKeyState.Of(session.Records.Find(key));
+        var state = _components.Log.Find(key) is { IsRecordCached: true } logged
+            ? logged
+            : CachedKeyState.Of(_components.File.Filters.FindRecord(session, key));
         _components.Cache.AddIfNoConcurrentWrite(key, state, writeCount);
         return state.Record;
     }
 
     private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key)
     {
-        var stored = _components.Log.Find(key) is { IsRegisterCached: true } logged ? logged.Register : session.Registers.Find(key);
+        var stored = _components.Log.Find(key) is { IsRegisterCached: true } logged
+            ? logged.Register
+            : _components.File.Filters.FindRegister(session, key);
 
         // Prefer the cached Paxos register to the one just read, to stay consistent with the cached record that the caller reads next. A
         // commit updates the write-ahead log before the cache, so the register just read could be newer than that record.

@@ -59,13 +59,16 @@ internal static class SqliteStoreFactory
             var log =
                 new WriteAheadLog(logs, recovered, database, new FreeSpaceCheck(file, options.MaxLogSizeBytes, time), space, time, logger);
             var changes = new GroupCommitWriter<RecordSession>(
-                folder, new RecordSession(readers[0], log, cache, file.ExceptionFactory, records), options, time, logger);
+                folder, new RecordSession(readers[0], log, cache, file.Filters, file.ExceptionFactory, records),
+                options, time, logger);
             var readPool = new ReadPool(readers[1..], file.ExceptionFactory);
+            var migration = new LayoutMigration(migrationPosition, records.LiveKeys, space, file, database, time, logger);
             var maintenance = new BackgroundMaintenance(
-                new LayoutMigration(migrationPosition, records.LiveKeys, space, file, database, time, logger),
+                migration,
                 new SpaceReclaimer(
                     () => changes.WriteAsync(static writer => writer.StartFlushOfDeletes(), CancellationToken.None),
-                    database, time, logger));
+                    database, time, logger),
+                new RowFilterBuilder(file.Filters, migration, space, database, readPool, time));
             var store = new SqliteRecordStore(
                 space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));
             database.Start("database writer");

@@ -16,6 +16,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE position = ?1 AND request IN (?2, ?3, ?4, ?5)");
     private readonly SqliteStatement _selectPage =
         new(connection, $"{SelectSql} WHERE {AfterCursorSql} AND position <= ?3 ORDER BY position, request LIMIT ?4");
+    private readonly SqliteStatement _selectFrom = new(connection, $"{SelectSql} WHERE position >= ?1 ORDER BY position, request");
     private readonly SqliteStatement _put = new(connection, "INSERT OR REPLACE INTO receipts VALUES (?1, ?2, ?3, ?4, ?5)");
 
     private readonly SqliteStatement _selectLastKeyOfPage = new(
@@ -83,6 +84,28 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         return row.Read() ? new(FromSortableInt64(row.Integer(0)), FromSortableInt64(row.Integer(1))) : null;
     }
 
+    /// <summary>Adds the receipts in a range of ring positions to a filter, as <see cref="RowFilters.Receipts"/> describes.</summary>
+    /// <returns>The number of receipts.</returns>
+    public long AddRangeTo(BloomFilter filter, (ulong First, ulong Last) positions)
+    {
+        var count = 0L;
+        using var row = _selectFrom.Read(ToSortableInt64(positions.First));
+        for (; row.Read(); count++)
+        {
+            // End only at an intact row. Ending at a corrupt position would hide the receipts after it, and retries would be applied twice.
+            var key = new ReceiptKey(FromSortableInt64(row.Integer(0)), FromSortableInt64(row.Integer(1)));
+            if (key.RingPosition > positions.Last && row.Integer(3) == RowChecksum.OfReceipt(key.RingPosition, row.Bytes(4)))
+            {
+                break;
+            }
+
+            filter.Add(key.RingPosition);
+            filter.Add(RowFilters.HashOf(key));
+        }
+
+        return count;
+    }
+
     /// <summary>
     /// Inserts a receipt (stored outcome of an idempotent write), or replaces the one with the same key hash and request ID.
     /// </summary>
@@ -113,6 +136,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         _selectAnyForKey.Dispose();
         _find.Dispose();
         _selectPage.Dispose();
+        _selectFrom.Dispose();
         _put.Dispose();
         _selectLastKeyOfPage.Dispose();
         _deleteExpired.Dispose();

@@ -31,6 +31,9 @@ internal sealed class SqliteFile
 
     public StoreExceptionFactory ExceptionFactory { get; }
 
+    /// <summary>The in-memory filters of the database's rows, which all connections share.</summary>
+    public RowFilters Filters { get; } = new();
+
     public bool Exists => File.Exists(_path);
 
     public long DatabaseSizeBytes => SizeBytesOf(_path);

@@ -151,6 +151,7 @@ internal sealed class WriteSession : IWriteSession
         {
             if (state.Record is { } record)
             {
+                _file.Filters.Records.Add(key.RingPosition);
                 TrackWrittenBytes(_records.Put(key, record));
             }
             else if (state.IsRecordCached)
@@ -161,6 +162,7 @@ internal sealed class WriteSession : IWriteSession
 
             if (state.Register is { } register)
             {
+                _file.Filters.Registers.Add(key.RingPosition);
                 TrackWrittenBytes(_registers.Put(key, register));
             }
             else if (state.IsRegisterCached)
@@ -197,6 +199,8 @@ internal sealed class WriteSession : IWriteSession
     {
         foreach (var receipt in receipts)
         {
+            _file.Filters.Receipts.Add(receipt.Position);
+            _file.Filters.Receipts.Add(RowFilters.HashOf(receipt.Key));
             TrackWrittenBytes(_receipts.Put(receipt));
         }
     }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Storage.Memory;
 
@@ -10,17 +11,35 @@ internal sealed class ReceiptIndex
 {
     private readonly OrderedTable<ReceiptKey, StoredReceipt> _table = new();
 
+    // The number of receipts of each key. Every idempotent write asks whether its key has any, and a search of the ordered table is slow.
+    private readonly Dictionary<ulong, int> _countsByKeyHash = [];
+
     public bool Contains(ReceiptKey key) => _table.Find(key) is not null;
 
     public void Add(IReadOnlyList<StoredReceipt> receipts)
     {
         for (var i = 0; i < receipts.Count; i++)
         {
-            _table.Put(receipts[i].Key, receipts[i]);
+            var key = receipts[i].Key;
+            _countsByKeyHash[key.RingPosition] = _countsByKeyHash.GetValueOrDefault(key.RingPosition) + (Contains(key) ? 0 : 1);
+            _table.Put(key, receipts[i]);
         }
     }
 
-    public void Remove(ReceiptKey key) => _table.Remove(key);
+    public void Remove(ReceiptKey key)
+    {
+        if (!Contains(key))
+        {
+            return;
+        }
+
+        _table.Remove(key);
+        _countsByKeyHash[key.RingPosition]--;
+        if (_countsByKeyHash[key.RingPosition] == 0)
+        {
+            _countsByKeyHash.Remove(key.RingPosition);
+        }
+    }
 
     /// <summary>
     /// Finds the receipts (stored outcomes of idempotent writes) with the given request IDs, for the key whose hash is
@@ -28,9 +47,13 @@ internal sealed class ReceiptIndex
     /// </summary>
     public ReceiptLookup Find(ulong keyHash, ImmutableArray<ulong> requestIds)
     {
-        var matches = requestIds.Select(id => _table.Find(new(keyHash, id))).OfType<StoredReceipt>();
-        var hasAny = ReadPage(new(keyHash, RequestId: 0), keyHash, limit: 1).Count > 0;
-        return new([.. matches.Select(static match => match.Receipt)], hasAny);
+        ImmutableArray<Receipt> matches = [];
+        foreach (var id in requestIds)
+        {
+            matches = _table.Find(new(keyHash, id)) is { } stored ? matches.Add(stored.Receipt) : matches;
+        }
+
+        return new(matches, _countsByKeyHash.ContainsKey(keyHash));
     }
 
     /// <summary>
