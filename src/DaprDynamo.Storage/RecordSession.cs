@@ -72,6 +72,11 @@ internal sealed class RecordSession(
     {
     }
 
+    /// <summary>Does nothing, because <see cref="CanContinueAfter"/> does not depend on the operation.</summary>
+    public void BeginOperation()
+    {
+    }
+
     /// <summary>Always returns true: a write operation that fails has changed nothing, so the rest of the transaction can commit.</summary>
     public bool CanContinueAfter(Exception error) => true;
 

@@ -183,6 +183,7 @@ internal sealed class GroupCommitWriter<TSession>(
         }
 
         _batch.Add(change);
+        session.BeginOperation();
         try
         {
             change.Apply(session);

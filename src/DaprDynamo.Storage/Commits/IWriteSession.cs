@@ -20,7 +20,10 @@ internal interface IWriteSession : IDisposable
     /// <summary>Discards the transaction's writes.</summary>
     void Rollback();
 
-    /// <summary>Returns whether the transaction can continue after one of its write operations failed with this error.</summary>
+    /// <summary>Marks the start of one of the transaction's write operations.</summary>
+    void BeginOperation();
+
+    /// <summary>Returns whether the transaction can continue after its latest write operation failed with this error.</summary>
     bool CanContinueAfter(Exception error);
 
     /// <summary>Translates an error of the transaction, or of one write operation in it, into the exception that callers receive.</summary>

@@ -33,6 +33,7 @@ internal sealed class WriteSession : IWriteSession
     private RecordCounts _recordCounts;
     private RecordCounts _committedRecordCounts;
     private bool _isVacuumInProgress;
+    private int _changedRowCountBeforeOperation;
     private HintCounts _hintCounts;
     private HintCounts _committedHintCounts;
 
@@ -73,6 +74,9 @@ internal sealed class WriteSession : IWriteSession
     // automatically.
     private bool IsTransactionOpen => raw.sqlite3_get_autocommit(_connection.Handle) == 0;
 
+    // The number of rows that this connection has inserted, updated or deleted since it was opened. It may wrap around.
+    private int ChangedRowCount => raw.sqlite3_total_changes(_connection.Handle);
+
     public void Begin()
     {
         WrittenSizeBytes = 0;
@@ -107,7 +111,14 @@ internal sealed class WriteSession : IWriteSession
     }
 
     /// <inheritdoc/>
-    public bool CanContinueAfter(Exception error) => error is not SqliteException && IsTransactionOpen;
+    public void BeginOperation() => _changedRowCountBeforeOperation = ChangedRowCount;
+
+    /// <summary>
+    /// Returns true only if the failed operation has changed no row. Otherwise a commit would store half of it: a migration step that runs
+    /// out of memory, for example, may have deleted rows without inserting them again.
+    /// </summary>
+    public bool CanContinueAfter(Exception error) =>
+        error is not SqliteException && IsTransactionOpen && ChangedRowCount == _changedRowCountBeforeOperation;
 
     /// <inheritdoc/>
     public Exception TranslateError(Exception error) => _file.ExceptionFactory.Translate(error);

@@ -109,7 +109,7 @@ internal sealed class LayoutMigration(
             Pause($"The migration has stopped until the node restarts. {corruption.Message}");
             return Timeout.InfiniteTimeSpan;
         }
-        catch (StoreException failure)
+        catch (Exception failure) when (failure is StoreException or OutOfMemoryException)
         {
             Pause($"The migration will be retried. {failure.Message}");
             return RetryInterval;
