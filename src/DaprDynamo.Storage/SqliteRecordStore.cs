@@ -30,7 +30,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _space = space;
         _generation = generation;
         _components = parts;
-        _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.DatabaseWriter);
+        _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.Readers, parts.DatabaseWriter);
         _closeTask = new(CloseAsync);
         Receipts = new SqliteReceiptStore(parts);
     }
@@ -172,7 +172,7 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         KeyScanner.Validate(query, _space);
-        return _components.Readers.ReadAsync(session => _keyScanner.Scan(session, query), cancellationToken);
+        return _keyScanner.ScanAsync(query, cancellationToken);
     }
 
     /// <inheritdoc/>

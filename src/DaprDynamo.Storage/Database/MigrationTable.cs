@@ -49,10 +49,15 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
     {
         using var records = new RecordKeyMerger(connection, space);
         using var index = new LiveKeyTable(connection, space, exceptions);
-        var (keys, next) = records.ReadBatch([.. Enumerable.Range(0, space.Count)], current.NextKey, IndexedKeysPerStep);
-        var live = keys.FindAll(static listed => listed.SiblingCount > 0);
+        var batch = new RecordKeyBatch(current.NextKey, space.Count, IndexedKeysPerStep);
+        for (var partition = 0; partition < space.Count; partition++)
+        {
+            records.AddPartitionTo(batch, partition);
+        }
+
+        var live = batch.ToSortedList().FindAll(static listed => listed.SiblingCount > 0);
         live.ForEach(index.Set);
-        return next is null ? null : new(MigrationStage.BuildKeyIndex, next, current.IndexedKeyCount + live.Count);
+        return batch.Last is null ? null : new(MigrationStage.BuildKeyIndex, batch.Last, current.IndexedKeyCount + live.Count);
     }
 
     private void WritePosition(MigrationPosition? position)

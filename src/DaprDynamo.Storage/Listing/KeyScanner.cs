@@ -24,6 +24,9 @@ internal static class KeyScanner
     /// <summary>Returns the key at which the sequence for a query must start; null for the lowest key.</summary>
     public static Key? FirstKeyOf(KeyScanQuery query) => query.After > query.Prefix ? query.After : query.Prefix;
 
+    /// <summary>Returns whether a key starts with the query's prefix; true if the query has none.</summary>
+    public static bool HasPrefix(KeyScanQuery query, Key key) => query.Prefix is null || key.Utf8.Span.StartsWith(query.Prefix.Utf8.Span);
+
     /// <summary>Reads as much of a sequence as the query needs.</summary>
     /// <param name="query">The query.</param>
     /// <param name="space">The partition space.</param>
@@ -45,7 +48,7 @@ internal static class KeyScanner
                 continue;
             }
 
-            if (query.Prefix is { } prefix && !listed.Key.Utf8.Span.StartsWith(prefix.Utf8.Span))
+            if (!HasPrefix(query, listed.Key))
             {
                 break;
             }

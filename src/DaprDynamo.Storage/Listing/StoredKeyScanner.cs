@@ -16,36 +16,67 @@ namespace DaprDynamo.Storage.Listing;
 /// </para>
 /// </summary>
 internal sealed class StoredKeyScanner(
-    PartitionSpace space, WriteAheadLog log, LayoutMigration migration, GroupCommitWriter<WriteSession> databaseWriter)
+    PartitionSpace space, WriteAheadLog log, LayoutMigration migration, ReadPool readers, GroupCommitWriter<WriteSession> databaseWriter)
 {
     private const int MinDeletedKeysPerRemoval = 256;
     private const int MaxQueuedRemovals = 16;
 
     private int _queuedRemovalCount;
 
-    /// <summary>Implements <see cref="IRecordStore.ScanKeysAsync"/> on a read connection.</summary>
-    public KeyScan Scan(ReadSession session, KeyScanQuery query)
+    /// <summary>Implements <see cref="IRecordStore.ScanKeysAsync"/>.</summary>
+    public ValueTask<KeyScan> ScanAsync(KeyScanQuery query, CancellationToken cancellationToken) => migration.IsComplete
+        ? readers.ReadAsync(session => ScanIndex(session, query), cancellationToken)
+        : ScanRecordsAsync(query, cancellationToken);
+
+    private KeyScan ScanIndex(ReadSession session, KeyScanQuery query)
     {
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
         var first = KeyScanner.FirstKeyOf(query);
-        var isIndexed = migration.IsComplete;
-        var candidates = isIndexed
-            ? session.LiveKeys.EnumerateFrom(first)
-            : session.RecordKeys.EnumerateFrom(query.Partitions, first, query.Limit);
         var deleted = new List<Key>();
-        for (var i = newestFirst.Length - 1; i >= 0; i--)
-        {
-            candidates = Overlay(newestFirst[i], candidates, first, deleted);
-        }
-
-        var scan = KeyScanner.Scan(query, space, candidates);
-        if (isIndexed && deleted.Count >= MinDeletedKeysPerRemoval)
+        var scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, session.LiveKeys.EnumerateFrom(first), first, deleted));
+        if (deleted.Count >= MinDeletedKeysPerRemoval)
         {
             _ = RemoveFromIndexAsync(deleted);
         }
 
         return scan;
+    }
+
+    // Scans one batch of the records table, while the index is incomplete. Each partition is a separate read, because a seek in the
+    // earlier layout reads the neighbouring large values. One read of all partitions could occupy its thread for so long that other reads
+    // time out, and the disk counts as stalled.
+    private async ValueTask<KeyScan> ScanRecordsAsync(KeyScanQuery query, CancellationToken cancellationToken)
+    {
+        // Get the memtables before the database is read, or a concurrent flush could hide a key.
+        var newestFirst = log.MemTables;
+        var batch = new RecordKeyBatch(KeyScanner.FirstKeyOf(query), query.Partitions.Length, query.Limit);
+        foreach (var partition in query.Partitions)
+        {
+            await readers.ReadAsync(session => AddPartition(session, partition), cancellationToken).ConfigureAwait(false);
+        }
+
+        var candidates = OverlayAll(newestFirst, batch.ToSortedList(), batch.First, deleted: []);
+        var scan = KeyScanner.Scan(query, space, candidates.TakeWhile(listed => !batch.EndsBefore(listed.Key)));
+        var isRangeUnfinished = batch.Last is not null && KeyScanner.HasPrefix(query, batch.Last);
+        return isRangeUnfinished ? scan with { ScannedUpTo = scan.ScannedUpTo ?? batch.Last } : scan;
+
+        RecordKeyBatch AddPartition(ReadSession session, int partition)
+        {
+            session.RecordKeys.AddPartitionTo(batch, partition);
+            return batch;
+        }
+    }
+
+    private static IEnumerable<ListedKey> OverlayAll(
+        MemTable[] newestFirst, IEnumerable<ListedKey> stored, Key? first, List<Key> deleted)
+    {
+        for (var i = newestFirst.Length - 1; i >= 0; i--)
+        {
+            stored = Overlay(newestFirst[i], stored, first, deleted);
+        }
+
+        return stored;
     }
 
     /// <summary>

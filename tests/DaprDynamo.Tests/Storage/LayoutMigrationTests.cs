@@ -165,6 +165,56 @@ public sealed class LayoutMigrationTests : IDisposable
             (await migrated.ScanAllAsync(Query(Space, 500))).Select(listed => listed.Key));
     }
 
+    [Theory]
+    [InlineData(null, 500)]
+    [InlineData(null, 7)]
+    [InlineData("é/", 500)]
+    [InlineData("é/001", 1)]
+    [InlineData("\U0001F600/", 100)]
+    public async Task Listing_before_the_migration_merges_the_records_with_newer_writes(string? prefix, int limit)
+    {
+        Key[] keys = [.. Numbered("a/", 400), .. Numbered("é/", 1200), .. Numbered("\uFFEE/", 200), .. Numbered("\U0001F600/", 400)];
+        await CreateAsync(5, store => store.ChangeAllAsync(keys.Where((_, i) => i % 3 != 0), Write("v")));
+        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        await using var store = Open(_folder, new FakeTimeProvider());
+
+        // Free the space again, so that the writes go to the memtable. The migration stays paused, because the fake clock never advances.
+        Volatile.Write(ref _freeSizeBytes, TotalSizeBytes);
+        await store.ChangeAllAsync(keys.Where((_, i) => i % 3 == 0), Write("new"));
+        await store.ChangeAllAsync(keys.Where((_, i) => i % 700 < 100), _ => Tombstone());
+
+        var listed = await store.ScanAllAsync(Query(Space, limit, prefix));
+
+        Assert.NotNull(store.MigrationStatus);
+        Assert.Equal(
+            keys.Where((key, i) => i % 700 >= 100 && (prefix is null || key.Utf8.Span.StartsWith(Key(prefix).Utf8.Span))),
+            listed.Select(key => key.Key));
+    }
+
+    [Fact]
+    public async Task Listing_before_the_migration_lets_other_reads_overtake_it()
+    {
+        await CreateAsync(5, store => store.ChangeAllAsync(Numbered("k/", 10), Write("v")));
+        _folder.Execute("UPDATE records SET epoch = epoch + 1 WHERE key = CAST('k/00001' AS BLOB)");
+        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        await using var store = Open(_folder, new FakeTimeProvider());
+        using var allQueued = new ManualResetEventSlim();
+        var isOvertaken = false;
+
+        var blocking = RunOnReaderThreadAsync(() => allQueued.Wait(None));
+        var listing = store.ScanKeysAsync(Query(Space, 100), None).AsTask();
+        var overtaking = RunOnReaderThreadAsync(() => isOvertaken = !listing.IsCompleted);
+        allQueued.Set();
+        await Task.WhenAll(blocking, listing, overtaking);
+
+        Assert.True(isOvertaken);
+        Assert.Equal(10, (await listing).Keys.Count);
+
+        // The store's only reader thread runs the callback that reports the corrupt record.
+        Task RunOnReaderThreadAsync(Action action) =>
+            store.ReadPageAsync(Space.PartitionOf(Key("k/00001")), null, 100, None, onCorrupt: _ => action()).AsTask();
+    }
+
     private static async Task AssertContentsAsync(SqliteRecordStore store, Dictionary<Key, string> expected)
     {
         var values = new Dictionary<Key, string?>();
