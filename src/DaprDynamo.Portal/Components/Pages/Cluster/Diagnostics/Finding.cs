@@ -13,7 +13,8 @@ public sealed record Finding(Cause Cause, string Evidence)
 
     private (string Title, string Advice) Texts => Cause switch
     {
-        Cause.Unreachable => ("Unreachable", "Check that the node is running, and that the portal can reach its address."),
+        Cause.Unreachable => ("Unreachable",
+            "Check that the node is running, and that the portal can reach its address. With Dapr, check the portal's own sidecar first."),
         Cause.Unresponsive => ("Paused or cut off",
             "Check whether the process or its machine is suspended, then the network. A node reports its pause after it resumes."),
         Cause.PausedProcess => ("Paused process",
