@@ -32,7 +32,7 @@ async function update(key, value) {
     await (read ? send("PUT", key, { value, clock: read.clock }) : send("POST", key, { value }));
 }
 
-// Each client has its own keys, because a conflict would make the cluster "Degraded".
+// Each client has its own keys, so that the only conflict is the one that is created on purpose.
 async function runClient(client, signal) {
     const write = number => update(keyOf(number), { customer: number, total: random(10000) / 100 });
     while (!signal.aborted) {
