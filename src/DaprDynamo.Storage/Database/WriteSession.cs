@@ -23,7 +23,7 @@ internal sealed class WriteSession : IWriteSession
     private readonly GrowthLimit _growthLimit;
     private readonly RegisterTable _registers;
     private readonly ReceiptTable _receipts;
-    private readonly HintTable _hints;
+    private readonly HintWriter _hints;
     private readonly MetadataTable _metadata;
     private readonly CountTable _countTable;
     private readonly SqliteStatement _begin;
@@ -34,7 +34,6 @@ internal sealed class WriteSession : IWriteSession
     private RecordCounts _committedRecordCounts;
     private bool _isVacuumInProgress;
     private int _changedRowCountBeforeOperation;
-    private HintCounts _hintCounts;
     private HintCounts _committedHintCounts;
 
     public WriteSession(
@@ -44,14 +43,14 @@ internal sealed class WriteSession : IWriteSession
         _file = file;
         _logger = logger;
         _recordCounts = _committedRecordCounts = records;
-        _hintCounts = _committedHintCounts = hints;
+        _committedHintCounts = hints;
         _records = new(connection, space, file.ExceptionFactory);
         _liveKeys = new(connection, space, file.ExceptionFactory);
         _migration = new(connection, space, file.ExceptionFactory);
         _growthLimit = new(connection, file);
         _registers = new(connection, space);
         _receipts = new(connection);
-        _hints = new(connection, file.ExceptionFactory);
+        _hints = new(connection, file.ExceptionFactory, _growthLimit, TrackWrittenBytes) { Counts = hints };
         _metadata = new(connection, file.ExceptionFactory);
         _countTable = new(connection);
         // Begin transactions as DEFERRED, so that a transaction that only reads takes no write lock.
@@ -82,7 +81,7 @@ internal sealed class WriteSession : IWriteSession
         WrittenSizeBytes = 0;
         HasWritten = false;
         _recordCounts = _committedRecordCounts;
-        _hintCounts = _committedHintCounts;
+        _hints.Counts = _committedHintCounts;
         _growthLimit.ReleaseReserve();
         _begin.Run();
     }
@@ -93,12 +92,12 @@ internal sealed class WriteSession : IWriteSession
         if (HasWritten)
         {
             _countTable.Put(_committedRecordCounts, _recordCounts);
-            _countTable.Put(_committedHintCounts, _hintCounts);
+            _countTable.Put(_committedHintCounts, _hints.Counts);
         }
 
         _commit.Run();
         _committedRecordCounts = _recordCounts;
-        Volatile.Write(ref _committedHintCounts, _hintCounts);
+        Volatile.Write(ref _committedHintCounts, _hints.Counts);
     }
 
     /// <inheritdoc/>
@@ -233,35 +232,8 @@ internal sealed class WriteSession : IWriteSession
         return last;
     }
 
-    public StoredRecord? ChangeHint(string ownerId, Key key, RecordChange change)
-    {
-        var hint = FindHint(ownerId, key);
-        var after = change(hint?.Record);
-        if (ReferenceEquals(hint?.Record, after))
-        {
-            return after;
-        }
-
-        ProtectDiskReserve(storesValues: after is { Versions.IsLive: true });
-        if (after is null)
-        {
-            _hints.Remove(ownerId, key);
-            _hintCounts = _hintCounts.WithHintRemoved(ownerId);
-            TrackWrittenBytes(0);
-        }
-        else if (hint is null)
-        {
-            var counts = _hintCounts.WithHintAdded(ownerId);
-            TrackWrittenBytes(_hints.Put(ownerId, new Hint(counts.LastSequence, key, after), isNew: true));
-            _hintCounts = counts;
-        }
-        else
-        {
-            TrackWrittenBytes(_hints.Put(ownerId, hint with { Record = after }, isNew: false));
-        }
-
-        return after;
-    }
+    /// <inheritdoc cref="HintWriter.Change"/>
+    public StoredRecord? ChangeHint(string ownerId, Key key, RecordChange change) => _hints.Change(ownerId, key, change);
 
     public void WriteMetadata(string name, byte[] value)
     {
@@ -325,28 +297,6 @@ internal sealed class WriteSession : IWriteSession
         _rollback.Dispose();
         _vacuum.Dispose();
         _connection.Dispose();
-    }
-
-    // Reads a hint, and handles two kinds of corruption. A hint with a wrong checksum is removed and treated as absent, so that a new one
-    // can replace it. A corrupt database page is rethrown as a StoreException, which fails only the current operation; that is safe because
-    // the operation has written nothing yet. A SqliteException would fail the whole transaction.
-    private Hint? FindHint(string ownerId, Key key)
-    {
-        try
-        {
-            return _hints.Find(ownerId, key);
-        }
-        catch (SqliteException error) when (StoreExceptionFactory.IsCorruption(error))
-        {
-            throw _file.ExceptionFactory.FromSqlite(error);
-        }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
-        {
-            _hints.Remove(ownerId, key);
-            _hintCounts = _hintCounts.WithHintRemoved(ownerId);
-            TrackWrittenBytes(0);
-            return null;
-        }
     }
 
     private void TruncateWal()
