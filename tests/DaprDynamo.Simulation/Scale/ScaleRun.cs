@@ -10,7 +10,7 @@ namespace DaprDynamo.Simulation.Scale;
 
 /// <summary>
 /// Measures how the costs of one cluster depend on its size. The nodes run the real engine with its default settings, and start from a
-/// formed ring. Messages take 0.1 to 2 ms, and computing takes no simulated time. All figures except the CPU time are the same in every run.
+/// formed ring. Messages take 0.1 to 2 ms, and computing takes no simulated time. Only the CPU time varies between runs.
 /// </summary>
 internal sealed class ScaleRun(int nodeCount, int partitionCount) : IDisposable
 {
