@@ -225,11 +225,14 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
 
     private static async Task VisitAllAsync(Tab tab)
     {
-        foreach (var (_, title) in ShellTests.Pages.Select(page => ((string)page[0], (string)page[1])))
+        foreach (var (path, title) in ShellTests.Pages.Select(page => ((string)page[0], (string)page[1])))
         {
             await tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" })
                 .GetByRole(AriaRole.Link, new() { Name = title, Exact = true })
                 .ClickAsync();
+
+            // Check the URL first, so that a failure shows whether the browser or the portal missed the navigation.
+            await Assertions.Expect(tab.Page).ToHaveURLAsync(new Uri(new Uri(tab.Page.Url), path).ToString());
             await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = title, Level = 1, Exact = true }))
                 .ToBeVisibleAsync();
         }
