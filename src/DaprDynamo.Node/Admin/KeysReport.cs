@@ -31,7 +31,7 @@ internal sealed class KeysReport(RunningNode running, NodeOptions options, TimeP
             Keys = [.. page.Keys.Select(listed => new ListedKeyResponse(
                 listed.Key.ToString(), listed.SiblingCount, listed.SizeBytes, DateTimeOffset.FromUnixTimeMilliseconds(listed.ChangedAtMs))
                 {
-                    ExpiresAt = listed.ExpiresAtMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(listed.ExpiresAtMs),
+                    ExpiresAt = StoredExpiry.ToTime(listed.ExpiresAtMs),
                 })],
             Next = page.ContinueAfter?.ToString(),
             MissingPartitions = page.MissingPartitions,

@@ -39,8 +39,6 @@ internal sealed class ReplicaReport(RunningNode running)
         RecordDigest.Of(key, record.Versions).ToString("x16", CultureInfo.InvariantCulture),
         DateTimeOffset.FromUnixTimeMilliseconds(record.ChangedAtMs))
     {
-        Expiries = [.. record.Versions.Siblings.Select(sibling => ToExpiry(sibling.ExpiresAtMs))],
+        Expiries = [.. record.Versions.Siblings.Select(sibling => StoredExpiry.ToTime(sibling.ExpiresAtMs))],
     };
-
-    private static DateTimeOffset? ToExpiry(long unixMs) => unixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(unixMs);
 }
