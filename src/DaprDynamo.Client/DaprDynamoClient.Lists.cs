@@ -1,4 +1,5 @@
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
@@ -48,6 +49,33 @@ public sealed partial class DaprDynamoClient
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
         return new PrefixOperations(_keyConnection).ReadValuesAsync<T>(prefix, after, Json, cancellationToken);
+    }
+
+    /// <summary>
+    /// Reads one page of keys with their values and each value's expiry. Use it to copy data, or to control paging yourself. Nodes before
+    /// release 0.3.0 report the latest expiry of a key's values for each of them.
+    /// </summary>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    /// <param name="after">The <see cref="KeyEntryPage{T}.Next"/> of the previous page; empty for the first page.</param>
+    /// <param name="limit">The maximum number of keys, from 1 to 1,000.</param>
+    /// <param name="readsAllReplicas">
+    /// True to read every replica instead of a quorum. Replicas that do not respond are then reported in
+    /// <see cref="KeyEntryPage{T}.Coverage"/> instead of failing the request, so the caller must check it.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="limit"/> is not from 1 to 1,000.</exception>
+    public Task<KeyEntryPage<T>> ListPageAsync<T>(
+        string prefix = "",
+        string after = "",
+        int limit = KeyApi.PageLimitDefault,
+        bool readsAllReplicas = false,
+        CancellationToken cancellationToken = default)
+    {
+        KeyAddress.ValidateAndCountUtf8Bytes(prefix);
+        KeyAddress.ValidateAndCountUtf8Bytes(after);
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, KeyApi.MaxPageLimit);
+        return new PrefixOperations(_keyConnection).ReadEntryPageAsync<T>(prefix, after, limit, readsAllReplicas, Json, cancellationToken);
     }
 
     /// <summary>

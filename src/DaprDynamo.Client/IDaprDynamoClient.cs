@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using DaprDynamo.Client.Updates;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
@@ -102,6 +103,16 @@ public interface IDaprDynamoClient
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.TryCreateSiblingsAsync"/>
+    Task<CreateResult<T>> TryCreateSiblingsAsync<T>(
+        string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.OverwriteSiblingsAsync"/>
+    Task<Versioned<T>> OverwriteSiblingsAsync<T>(
+        string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.UpdateAsync"/>
     Task<Versioned<T>> UpdateAsync<T>(
         string key,
@@ -134,6 +145,15 @@ public interface IDaprDynamoClient
     /// <inheritdoc cref="DaprDynamoClient.ListAsync{T}(string, string, CancellationToken)"/>
     IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ListAsync<T>(
         string prefix = "", string after = "", CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.ListPageAsync"/>
+    Task<KeyEntryPage<T>> ListPageAsync<T>(
+        string prefix = "",
+        string after = "",
+        int limit = KeyApi.PageLimitDefault,
+        bool readsAllReplicas = false,
+        CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
     /// <inheritdoc cref="DaprDynamoClient.DeleteAllAsync"/>

@@ -23,6 +23,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The operations of a batch; null for any other request.</summary>
     internal KeyBatchRequest? Batch { get; init; }
 
+    /// <summary>The values of a write that sets several siblings; null for any other request.</summary>
+    internal KeySiblingsRequest? Siblings { get; init; }
+
     /// <summary>The value to write; the default if the request writes none.</summary>
     internal RawJson Value { get; init; }
 
@@ -162,8 +165,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
 
     // Creates a JSON request body from a byte array, so that it is sent with a Content-Length instead of chunked. A Dapr sidecar does not
     // retry a chunked body, and silently truncates a long one.
-    private static ByteArrayContent JsonContent(byte[] json) =>
-        new(json) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+    private static ByteArrayContent JsonContent(byte[] json, string mediaType = "application/json") =>
+        new(json) { Headers = { ContentType = new MediaTypeHeaderValue(mediaType) } };
 
     private string CreateKeyAddress() => KeyAddress.Of(
         Key,
@@ -179,6 +182,11 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         if (Batch is not null)
         {
             return JsonContent(JsonSerializer.SerializeToUtf8Bytes(Batch, ApiJson.Context.KeyBatchRequest));
+        }
+
+        if (Siblings is not null)
+        {
+            return JsonContent(JsonSerializer.SerializeToUtf8Bytes(Siblings, ApiJson.Context.KeySiblingsRequest), KeyApi.SiblingsMediaType);
         }
 
         if (Method == HttpMethod.Post)

@@ -107,6 +107,24 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>Returns the value that a successful write stored, with the version from this response.</summary>
     internal Versioned<T> ToWriteResult<T>(T value) => ToVersioned([value], State, Tag?.ToString());
 
+    /// <summary>Returns the siblings that a successful write stored, with the version from this response.</summary>
+    /// <exception cref="DaprDynamoException">The write failed.</exception>
+    internal Versioned<T> ToSiblingsWriteResult<T>(IReadOnlyList<SiblingValue<T>> siblings)
+    {
+        if (Status is HttpStatusCode.OK or HttpStatusCode.Created)
+        {
+            return ToVersioned<T>([.. siblings.Select(static sibling => sibling.Value)], State, Tag?.ToString());
+        }
+
+        var failure = ToException();
+        if (Status == HttpStatusCode.UnsupportedMediaType)
+        {
+            failure.SetMessage("The node runs a release before 0.3.0, which cannot write several siblings at once.");
+        }
+
+        throw failure;
+    }
+
     /// <summary>Returns the result for a key that has no value.</summary>
     internal Versioned<T> ToEmptyResult<T>() => new([], null, Coordinator);
 

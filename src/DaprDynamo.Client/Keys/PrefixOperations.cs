@@ -47,6 +47,30 @@ internal sealed class PrefixOperations(KeyConnection store)
         }
     }
 
+    /// <summary>Reads one page of keys with their values and each value's expiry.</summary>
+    internal async Task<KeyEntryPage<T>> ReadEntryPageAsync<T>(
+        string prefix, string after, int limit, bool readsAllReplicas, JsonSerializerOptions json, CancellationToken cancellationToken)
+    {
+        var request = CreateRequest(
+            HttpMethod.Get,
+            (KeyApi.PrefixParameter, prefix),
+            (KeyApi.AfterParameter, after),
+            (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
+            (KeyApi.ValuesParameter, "true"),
+            (KeyApi.AllReplicasParameter, readsAllReplicas ? "true" : ""));
+        using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
+        var page = response.ReadBody(ApiJson.Context.KeyEntryPageResponse);
+        return new([.. page.Keys.Select(ToEntry)], page.Next, page.Coverage);
+
+        KeyEntry<T> ToEntry(KeyEntryResponse entry)
+        {
+            // Without a list of expiries, the key's expiry applies to every value.
+            var values = response.ReadEntry<T>(entry, json).Siblings;
+            var expiries = entry.Expiries?.Count == values.Count ? entry.Expiries : Enumerable.Repeat(entry.ExpiresAt, values.Count);
+            return new(entry.Key, [.. values.Zip(expiries, static (value, expiry) => new SiblingValue<T>(value, expiry))]);
+        }
+    }
+
     /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them.</summary>
     /// <returns>The number of keys.</returns>
     internal async Task<long> DeleteAsync(string prefix, bool isDryRun, CancellationToken cancellationToken)

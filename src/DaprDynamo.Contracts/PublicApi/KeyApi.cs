@@ -35,6 +35,23 @@ public static class KeyApi
     /// </summary>
     public const int MaxBatchSizeBytes = 4 * 1024 * 1024;
 
+    /// <summary>
+    /// The content type of a <c>PUT</c> whose body is a <see cref="KeySiblingsRequest"/>. Releases before 0.3.0 reject it with status 415.
+    /// </summary>
+    public const string SiblingsMediaType = "application/vnd.daprdynamo.siblings+json";
+
+    /// <summary>
+    /// The maximum number of values in a <see cref="KeySiblingsRequest"/>. Ordinary writes stop at 64 siblings, but a key can have more,
+    /// because its replicas accept concurrent writes independently.
+    /// </summary>
+    public const int MaxSiblingsPerWrite = 256;
+
+    /// <summary>
+    /// The maximum size of a <see cref="KeySiblingsRequest"/>, in bytes. Ordinary writes stop at 8 MiB of siblings, and the rest is for
+    /// concurrent writes that other replicas have accepted.
+    /// </summary>
+    public const int MaxSiblingsBodySizeBytes = 12 * 1024 * 1024;
+
     /// <summary>The maximum nesting depth of the arrays and objects in a value.</summary>
     public const int MaxValueDepth = 127;
 
@@ -142,6 +159,12 @@ public static class KeyApi
 
     /// <summary>The query parameter that, if <c>true</c>, includes the values in a list.</summary>
     public const string ValuesParameter = "values";
+
+    /// <summary>
+    /// The query parameter that, if <c>true</c>, makes a list with values read every replica instead of a quorum. Releases before 0.3.0
+    /// ignore it, so check <see cref="KeyEntryPageResponse.Coverage"/>.
+    /// </summary>
+    public const string AllReplicasParameter = "allReplicas";
 
     /// <summary>The query parameter that, if <c>true</c>, makes a delete by prefix count the keys without deleting them.</summary>
     public const string DryRunParameter = "dryRun";

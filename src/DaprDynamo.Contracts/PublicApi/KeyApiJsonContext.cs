@@ -14,6 +14,7 @@ namespace DaprDynamo.Contracts.PublicApi;
     MaxDepth = KeyApi.MaxAnswerDepth)]
 [JsonSerializable(typeof(KeyCreateRequest))]
 [JsonSerializable(typeof(KeyPutRequest))]
+[JsonSerializable(typeof(KeySiblingsRequest))]
 [JsonSerializable(typeof(KeyBatchRequest))]
 [JsonSerializable(typeof(KeyStateResponse))]
 [JsonSerializable(typeof(KeyWriteResponse))]

@@ -20,6 +20,29 @@ public sealed record KeyPutRequest
     public string? Clock { get; init; }
 }
 
+/// <summary>
+/// Several values that replace all of a key's values and become its siblings. The request must be conditional or an overwrite.
+/// </summary>
+/// <remarks>Send it with the content type <see cref="KeyApi.SiblingsMediaType"/>.</remarks>
+public sealed record KeySiblingsRequest
+{
+    /// <summary>From 1 to 256 values.</summary>
+    public required IReadOnlyList<SiblingRequest> Siblings { get; init; }
+}
+
+/// <summary>One of several values that are written to a key together.</summary>
+public sealed record SiblingRequest
+{
+    /// <summary>Any JSON value.</summary>
+    public required RawJson Value { get; init; }
+
+    /// <summary>The value's time to live: seconds, or an RFC 3339 time. Omit it if the value never expires.</summary>
+    [JsonPropertyName(KeyApi.TimeToLiveParameter)]
+    [JsonConverter(typeof(NumberOrStringConverter))]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TimeToLive { get; init; }
+}
+
 /// <summary>Independent operations on keys.</summary>
 public sealed record KeyBatchRequest
 {

@@ -40,6 +40,12 @@ public sealed record KeyEntryResponse : KeyStateResponse
 {
     /// <summary>The key.</summary>
     public required string Key { get; init; }
+
+    /// <summary>
+    /// For each value, when it expires, or null if it never does. Absent if the key has only one value, or if no value expires. Nodes
+    /// before release 0.3.0 never send it.
+    /// </summary>
+    public IReadOnlyList<DateTimeOffset?>? Expiries { get; init; }
 }
 
 /// <summary>One page of keys, in the order of their UTF-8 bytes.</summary>
@@ -61,7 +67,33 @@ public record KeyPageResponse<TKey>
 public sealed record KeyNamePageResponse : KeyPageResponse<string>;
 
 /// <summary>One page of keys with their values, in the order of the keys' UTF-8 bytes.</summary>
-public sealed record KeyEntryPageResponse : KeyPageResponse<KeyEntryResponse>;
+public sealed record KeyEntryPageResponse : KeyPageResponse<KeyEntryResponse>
+{
+    /// <summary>Present only if the node has honored <c>allReplicas=true</c>.</summary>
+    public ReplicaCoverageResponse? Coverage { get; init; }
+}
+
+/// <summary>
+/// What a page that was requested with <c>allReplicas=true</c> could not read. If both lists are empty and no hints are pending, the page
+/// reflects every write that was acknowledged before the request.
+/// </summary>
+public sealed record ReplicaCoverageResponse
+{
+    /// <summary>The IDs of the members that did not respond, or could not serve their data. The page was built without them.</summary>
+    public required IReadOnlyList<string> UnreadNodes { get; init; }
+
+    /// <summary>The IDs of the members whose hints were not counted, because they run a release before 0.3.0.</summary>
+    public required IReadOnlyList<string> OutdatedNodes { get; init; }
+
+    /// <summary>
+    /// The number of writes, to any keys, that members held for other replicas (hints) just before the page was read. The page may lack
+    /// these writes.
+    /// </summary>
+    public required long PendingHints { get; init; }
+
+    /// <summary>Whether all replicas of some partition are among the unread nodes, so that its keys are missing from the page.</summary>
+    public required bool HasUnreadPartitions { get; init; }
+}
 
 /// <summary>The result of a delete by prefix.</summary>
 public sealed record PrefixDeleteResponse

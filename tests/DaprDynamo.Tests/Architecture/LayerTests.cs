@@ -33,6 +33,7 @@ public partial class LayerTests
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Watches", "Locks", RootFolder,
             "Caching", "Admin", "Hosting",
         ],
+        ["DaprDynamo.Backup"] = ["Entries", "Transfer", "Files"],
         ["DaprDynamo.ServiceDefaults"] =
             ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =

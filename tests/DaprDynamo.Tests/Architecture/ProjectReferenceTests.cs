@@ -11,6 +11,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.Core"] = [],
         ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
+        ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
         ["DaprDynamo.Dapr"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Cluster"] = ["DaprDynamo.Core"],
         ["DaprDynamo.Storage"] = ["DaprDynamo.Core", "DaprDynamo.Cluster"],
@@ -22,7 +23,7 @@ public class ProjectReferenceTests
         ],
         ["DaprDynamo.Portal"] =
         [
-            "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
+            "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Backup", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
             // The portal needs Core to locate keys on the ring and to parse the node addresses in its settings.
             "DaprDynamo.Core",
         ],
@@ -30,6 +31,7 @@ public class ProjectReferenceTests
         [
             // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
+            "DaprDynamo.Backup",
         ],
     };
 

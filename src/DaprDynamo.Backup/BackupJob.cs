@@ -1,0 +1,44 @@
+using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Client;
+
+namespace DaprDynamo.Backup;
+
+/// <summary>Backs up a serving cluster: it streams the entries of a listing into a backup file.</summary>
+public static class BackupJob
+{
+    /// <summary>Writes a backup. If it fails, the output lacks its end, and no reader takes it for a complete backup.</summary>
+    /// <param name="client">The client of the cluster.</param>
+    /// <param name="output">The destination, which the caller disposes of. Nothing is written to it before the first page is read.</param>
+    /// <param name="options">The keys to back up. The scope must not be <see cref="ReadScope.Quorum"/>, which can miss writes.</param>
+    /// <param name="onProgress">Called after each key with the number of keys so far.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    /// <exception cref="DegradedClusterException">The cluster cannot confirm that the backup would be complete.</exception>
+    /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
+    /// <exception cref="IOException">The destination could not be written.</exception>
+    public static async Task<BackupInfo> RunAsync(
+        IDaprDynamoClient client,
+        Stream output,
+        SourceOptions options,
+        Action<long>? onProgress = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
+        var startedAt = options.Time.GetUtcNow();
+        var source = new EntrySource(client, options);
+        await using var entries = source.ReadAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+
+        // Read the first page before creating the writer, so that a caller can still send an error instead of the file.
+        var hasEntry = await entries.MoveNextAsync();
+        await using var file = new BackupFileWriter(output, startedAt, options.Prefix);
+        while (hasEntry)
+        {
+            await file.WriteAsync(entries.Current, cancellationToken);
+            onProgress?.Invoke(file.KeyCount);
+            hasEntry = await entries.MoveNextAsync();
+        }
+
+        return await file.CompleteAsync(source.Warnings, cancellationToken);
+    }
+}

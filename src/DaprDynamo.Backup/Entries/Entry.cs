@@ -1,0 +1,17 @@
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Entries;
+
+/// <summary>A key with its values: the unit that is exported, imported, backed up and restored.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Values">The key's values. There is at least one, and there are several (siblings) after concurrent writes.</param>
+public sealed record Entry(string Key, IReadOnlyList<EntryValue> Values)
+{
+    /// <summary>The line of the input file on which the entry starts, counting from 1, for error messages; null if there is none.</summary>
+    public long? Line { get; init; }
+}
+
+/// <summary>One value of a key.</summary>
+/// <param name="Json">The value as JSON text without line breaks.</param>
+/// <param name="ExpiresAt">When the value expires; null if it never does.</param>
+public readonly record struct EntryValue(RawJson Json, DateTimeOffset? ExpiresAt = null);

@@ -1,0 +1,98 @@
+using System.Buffers;
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text.Json;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Files;
+
+/// <summary>
+/// Writes a backup file (see <see cref="BackupFormat"/>) to a stream, with asynchronous writes only. Unless <see cref="CompleteAsync"/>
+/// succeeds, the file lacks its end, and readers report it as truncated.
+/// </summary>
+public sealed class BackupFileWriter : IAsyncDisposable
+{
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly ArrayBufferWriter<byte> _block = new();
+    private readonly GZipStream _gzip;
+    private readonly HeaderRecord _header;
+
+    /// <summary>Creates a writer. It writes nothing until the first block of entries is full, or the file is completed.</summary>
+    /// <param name="output">The destination, which the caller disposes of.</param>
+    /// <param name="startedAt">When the backup began.</param>
+    /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
+    public BackupFileWriter(Stream output, DateTimeOffset startedAt, string prefix)
+    {
+        _gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
+        _header = new HeaderRecord(BackupFormat.Name, BackupFormat.Version, startedAt, prefix, ClientVersion.Current);
+        AppendLine(JsonSerializer.SerializeToUtf8Bytes(_header, BackupJsonContext.Default.HeaderRecord));
+        AppendChecksum();
+    }
+
+    /// <summary>The number of entries that have been written.</summary>
+    public long KeyCount { get; private set; }
+
+    /// <summary>Appends an entry.</summary>
+    /// <exception cref="IOException">The destination could not be written.</exception>
+    public async ValueTask WriteAsync(Entry entry, CancellationToken cancellationToken = default)
+    {
+        var start = _block.WrittenCount;
+        EntryJson.Write(entry, _block);
+        _block.Write("\n"u8);
+        _hash.AppendData(_block.WrittenSpan[start..]);
+        KeyCount++;
+        if (_block.WrittenCount >= BackupFormat.FullBlockSizeBytes)
+        {
+            await WriteBlockAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Writes the end of the file.</summary>
+    /// <param name="warnings">Why the backup may lack acknowledged writes; empty if it is complete.</param>
+    /// <param name="cancellationToken">Cancels the write.</param>
+    /// <exception cref="IOException">The destination could not be written.</exception>
+    public async Task<BackupInfo> CompleteAsync(IReadOnlyList<string> warnings, CancellationToken cancellationToken = default)
+    {
+        AppendChecksum();
+        AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(new(KeyCount, warnings)), BackupJsonContext.Default.EndRecord));
+        await WriteBlockAsync(cancellationToken);
+        await _gzip.DisposeAsync();
+        return new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, warnings);
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _hash.Dispose();
+        try
+        {
+            await _gzip.DisposeAsync();
+        }
+        catch (IOException)
+        {
+            // Only an incomplete file has output left to flush here. Keep the exception that interrupted it, which is the real cause.
+        }
+    }
+
+    private async ValueTask WriteBlockAsync(CancellationToken cancellationToken)
+    {
+        AppendChecksum();
+        await _gzip.WriteAsync(_block.WrittenMemory, cancellationToken);
+        _block.ResetWrittenCount();
+    }
+
+    private void AppendChecksum() => Append(BackupFormat.ChecksumLine(_hash.GetCurrentHash()));
+
+    private void AppendLine(ReadOnlySpan<byte> json)
+    {
+        Append(json);
+        Append("\n"u8);
+    }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        _block.Write(bytes);
+        _hash.AppendData(bytes);
+    }
+}

@@ -1,0 +1,15 @@
+namespace DaprDynamo.Backup.Files;
+
+/// <summary>Describes a complete backup file.</summary>
+/// <param name="StartedAt">When the backup began. It contains the writes that were acknowledged before this time.</param>
+/// <param name="Prefix">The prefix of the keys that were backed up; empty for all keys.</param>
+/// <param name="KeyCount">The number of keys in the file.</param>
+/// <param name="Warnings">Why the backup may lack acknowledged writes, as sentences; empty unless the cluster was degraded.</param>
+public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long KeyCount, IReadOnlyList<string> Warnings);
+
+/// <summary>A file is not a backup, has a newer format, or is truncated or corrupt. The message names the cause.</summary>
+public sealed class BackupFileException(string message, Exception? cause = null) : Exception(message, cause)
+{
+    /// <summary>Whether the file begins as a valid backup, so that the entries before the damage can be salvaged.</summary>
+    public bool IsSalvageable { get; init; }
+}

@@ -1,0 +1,80 @@
+using System.Buffers.Binary;
+
+namespace DaprDynamo.Backup.Files;
+
+/// <summary>
+/// The raw bytes of a backup file, which may come from a pipe. It looks at the first bytes to detect gzip, and remembers the last bytes,
+/// because .NET's decompressor does not report a file whose gzip trailer is cut off.
+/// </summary>
+internal sealed class BackupInput : Stream
+{
+    private readonly Stream _input;
+    private ReadOnlyMemory<byte> _unreadStart;
+    private uint _lastFourBytes;
+
+    private BackupInput(Stream input, ReadOnlyMemory<byte> start)
+    {
+        _input = input;
+        _unreadStart = start;
+        IsGzip = start.Span is [0x1F, 0x8B];
+    }
+
+    public override bool CanRead => true;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+    /// <summary>Whether the file is compressed. A backup that was decompressed, for example by a browser, is still valid.</summary>
+    internal bool IsGzip { get; }
+
+    /// <param name="input">The file, which the caller disposes of.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    internal static async Task<BackupInput> OpenAsync(Stream input, CancellationToken cancellationToken)
+    {
+        var start = new byte[2];
+        var sizeBytes = await input.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellationToken);
+        return new BackupInput(input, start.AsMemory(0, sizeBytes));
+    }
+
+    /// <summary>Returns whether the bytes read so far end like a gzip file of this uncompressed size (RFC 1952, ISIZE).</summary>
+    internal bool EndsWithGzipSize(long uncompressedSizeBytes) =>
+        BinaryPrimitives.ReverseEndianness(_lastFourBytes) == unchecked((uint)uncompressedSizeBytes);
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        var sizeBytes = Math.Min(buffer.Length, _unreadStart.Length);
+        if (sizeBytes > 0)
+        {
+            _unreadStart[..sizeBytes].CopyTo(buffer);
+            _unreadStart = _unreadStart[sizeBytes..];
+        }
+        else
+        {
+            sizeBytes = await _input.ReadAsync(buffer, cancellationToken);
+        }
+
+        foreach (var last in buffer.Span[Math.Max(0, sizeBytes - sizeof(uint))..sizeBytes])
+        {
+            _lastFourBytes = (_lastFourBytes << 8) | last;
+        }
+
+        return sizeBytes;
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Flush()
+    {
+    }
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+}

@@ -1,0 +1,98 @@
+namespace DaprDynamo.Backup.Files;
+
+/// <summary>
+/// Writes a file under a temporary name, and gives it its real name only once it is complete and on disk. An interrupted writer therefore
+/// never leaves an incomplete file under that name, and never destroys the previous one. The temporary name is fixed, so that a repeated
+/// command reuses what a killed one left behind. Only the owner may read the file, because it contains the store's data.
+/// </summary>
+public sealed class ReplacementFile : IAsyncDisposable
+{
+    /// <summary>The suffix that the file's name has while it is being written.</summary>
+    public const string PartialSuffix = ".partial";
+
+    private readonly FileStream _stream;
+
+    // The file to replace; null if the destination is a device or a named pipe, which is written directly.
+    private readonly string? _path;
+    private bool _isCommitted;
+
+    private ReplacementFile(FileStream stream, string? path)
+    {
+        _stream = stream;
+        _path = path;
+    }
+
+    /// <summary>The stream that receives the content. It has no buffer.</summary>
+    public Stream Stream => _stream;
+
+    /// <summary>Starts to write a file. If the path is a symbolic link, its target is replaced.</summary>
+    /// <exception cref="IOException">The path is a folder, its folder does not exist, or another process is writing the file.</exception>
+    /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
+    public static ReplacementFile Create(string path)
+    {
+        var file = new FileInfo(path);
+        if (Directory.Exists(path) || Path.EndsInDirectorySeparator(path))
+        {
+            throw new IOException("The path is a folder. Add a file name.");
+        }
+
+        if (OpenIfDeviceOrPipe(file) is { } device)
+        {
+            return new ReplacementFile(device, path: null);
+        }
+
+        var target = file.LinkTarget is null ? file.FullName : file.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        return new ReplacementFile(new FileStream(target + PartialSuffix, options), target);
+    }
+
+    /// <summary>Forces the content to disk, and then replaces the previous file atomically.</summary>
+    /// <exception cref="IOException">The disk is full or failing.</exception>
+    public async Task CommitAsync()
+    {
+        _stream.Flush(flushToDisk: _path is not null);
+        await _stream.DisposeAsync();
+        if (_path is not null)
+        {
+            File.Move(_path + PartialSuffix, _path, overwrite: true);
+        }
+
+        _isCommitted = true;
+    }
+
+    /// <summary>Closes the file, and deletes it unless it was committed.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stream.DisposeAsync();
+        if (_path is not null && !_isCommitted)
+        {
+            File.Delete(_path + PartialSuffix);
+        }
+    }
+
+    /// <summary>Opens a destination that a rename must not replace, such as <c>/dev/null</c> or a named pipe.</summary>
+    /// <returns>Null if the path is an ordinary file, or does not exist.</returns>
+    private static FileStream? OpenIfDeviceOrPipe(FileInfo file)
+    {
+        // .NET does not report the type of a file. A pipe or device has the length 0, and a pipe cannot seek.
+        var isDevice = file.DirectoryName is "/dev" or "/dev/fd";
+        if (!file.Exists || (file.Length > 0 && !isDevice))
+        {
+            return null;
+        }
+
+        var stream = new FileStream(file.FullName, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
+        if (isDevice || !stream.CanSeek)
+        {
+            return stream;
+        }
+
+        stream.Dispose();
+        return null;
+    }
+}

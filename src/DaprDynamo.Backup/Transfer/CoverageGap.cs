@@ -1,0 +1,57 @@
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Transfer;
+
+/// <summary>A reason why a page of a listing may lack acknowledged writes.</summary>
+/// <param name="Kind">The kind of reason, which decides whether waiting can help.</param>
+/// <param name="Description">The reason, as a sentence.</param>
+internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
+{
+    /// <summary>Returns the gaps of a page that was requested from all replicas; empty if the page is complete.</summary>
+    /// <param name="coverage">What the node reported; null if it ignored the request to read all replicas.</param>
+    /// <param name="isFirstPage">
+    /// Whether this is the first page. Hints matter only there: once no node has any, all earlier writes are on their replicas, and later
+    /// hints hold only writes that were made after the listing began.
+    /// </param>
+    internal static List<CoverageGap> Of(ReplicaCoverageResponse? coverage, bool isFirstPage)
+    {
+        if (coverage is null)
+        {
+            return [new(CoverageGapKind.OlderRelease, "A node runs a release before 0.3.0, which cannot read every replica.")];
+        }
+
+        List<CoverageGap> gaps =
+            [.. coverage.UnreadNodes.Select(static nodeId => new CoverageGap(CoverageGapKind.UnreadNode, $"{nodeId} could not be read."))];
+        if (coverage.HasUnreadPartitions)
+        {
+            gaps.Add(new(CoverageGapKind.UnreadNode, "Some keys are missing, because none of their replicas could be read."));
+        }
+
+        if (isFirstPage)
+        {
+            gaps.AddRange(coverage.OutdatedNodes.Select(static nodeId =>
+                new CoverageGap(CoverageGapKind.OlderRelease, $"{nodeId} runs a release before 0.3.0, which cannot report its hints.")));
+        }
+
+        if (isFirstPage && coverage.PendingHints > 0)
+        {
+            var writes = coverage.PendingHints == 1 ? "1 write has" : $"{coverage.PendingHints:N0} writes have";
+            gaps.Add(new(CoverageGapKind.PendingHints, $"{writes} not reached every replica yet (pending hints)."));
+        }
+
+        return gaps;
+    }
+}
+
+/// <summary>The kinds of <see cref="CoverageGap"/>.</summary>
+internal enum CoverageGapKind
+{
+    /// <summary>Fallback nodes hold writes that they have yet to deliver to the replicas.</summary>
+    PendingHints,
+
+    /// <summary>A node is down, or cannot serve its data.</summary>
+    UnreadNode,
+
+    /// <summary>A node must be upgraded, so waiting does not help.</summary>
+    OlderRelease,
+}

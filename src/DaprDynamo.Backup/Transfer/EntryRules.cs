@@ -1,0 +1,62 @@
+using System.Text;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Transfer;
+
+/// <summary>
+/// Finds entries that the store would reject, before they are sent. One such entry could otherwise fail its whole batch, and a dry run
+/// would not report it.
+/// </summary>
+public static class EntryRules
+{
+    // The bytes that a request needs for one sibling in addition to its value: the property names and the expiry.
+    private const int SiblingOverheadSizeBytes = 64;
+
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Returns why the store does not accept an entry, as a sentence; null if no reason is known.</summary>
+    public static string? FindError(Entry entry)
+    {
+        ArgumentNullException.ThrowIfNull(entry);
+        return FindKeyError(entry.Key)
+            ?? FindSiblingsError(entry)
+            ?? entry.Values.Select(static value => FindValueError(value.Json.Utf8.Span)).FirstOrDefault(static error => error is not null);
+    }
+
+    /// <summary>Returns the approximate size of an entry's values in a request, in bytes.</summary>
+    internal static long SizeInRequest(Entry entry) =>
+        entry.Values.Sum(static value => (long)value.Json.Utf8.Length + SiblingOverheadSizeBytes);
+
+    private static string? FindKeyError(string key)
+    {
+        try
+        {
+            var sizeBytes = StrictUtf8.GetByteCount(key);
+            return sizeBytes is 0 or > KeyApi.MaxKeySizeBytes ? KeyPath.SizeDetail(sizeBytes) : null;
+        }
+        catch (EncoderFallbackException)
+        {
+            return "The key contains an unpaired surrogate.";
+        }
+    }
+
+    private static string? FindSiblingsError(Entry entry) => entry.Values.Count switch
+    {
+        0 => "The entry has no value.",
+        > KeyApi.MaxSiblingsPerWrite => $"The key has {entry.Values.Count} siblings, but the limit is {KeyApi.MaxSiblingsPerWrite}.",
+        > 1 when SizeInRequest(entry) > KeyApi.MaxSiblingsBodySizeBytes =>
+            $"The key's siblings are larger than {KeyApi.MaxSiblingsBodySizeBytes:N0} bytes together.",
+        _ => null,
+    };
+
+    /// <summary>Checks a value's size and syntax. The exact limit of a base64 data URL is left to the store, which decodes it.</summary>
+    private static string? FindValueError(ReadOnlySpan<byte> json)
+    {
+        var isTooLarge = json.Length > KeyApi.MaxValueSizeBytes
+            && (json.Length > KeyApi.MaxBodySizeBytes || json.IndexOf(";base64,"u8) < 0);
+        return isTooLarge
+            ? $"The value has {json.Length:N0} bytes, but the limit is {KeyApi.MaxValueSizeBytes:N0}."
+            : JsonInput.FindError(json);
+    }
+}

@@ -1,0 +1,59 @@
+namespace DaprDynamo.Backup.Transfer;
+
+/// <summary>The options that reading entries from a cluster and writing entries to it have in common.</summary>
+public abstract record TransferOptions
+{
+    /// <summary>The default of <see cref="RetryTimeout"/>, in seconds. It is long enough for a node to restart.</summary>
+    public const int DefaultRetryTimeoutSeconds = 60;
+
+    /// <summary>The maximum number of keys per second, 1 or more; null for no limit.</summary>
+    public int? MaxKeysPerSecond { get; init; }
+
+    /// <summary>How long to keep retrying while the cluster lets the transfer make no progress.</summary>
+    public TimeSpan RetryTimeout { get; init; } = TimeSpan.FromSeconds(DefaultRetryTimeoutSeconds);
+
+    /// <summary>Called with the reason, as a sentence, before each wait for a retry. It may be called concurrently.</summary>
+    public Action<string>? OnRetry { get; init; }
+
+    /// <summary>The clock for the rate limit, the retries and expiry.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+}
+
+/// <summary>The options of an <see cref="EntrySource"/>.</summary>
+public sealed record SourceOptions : TransferOptions
+{
+    /// <summary>The prefix of the keys; empty for all keys.</summary>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>Which replicas are read.</summary>
+    public ReadScope Scope { get; init; }
+}
+
+/// <summary>Which replicas an <see cref="EntrySource"/> reads, and what it does if some of them do not respond.</summary>
+public enum ReadScope
+{
+    /// <summary>A read quorum, as in an ordinary listing. Writes that are still held as hints can be missing.</summary>
+    Quorum,
+
+    /// <summary>
+    /// Every replica, after all hints have been delivered. The entries include every write that was acknowledged before the reading began.
+    /// If that cannot be guaranteed, the reading fails.
+    /// </summary>
+    AllReplicas,
+
+    /// <summary>Every replica that responds. <see cref="EntrySource.Warnings"/> explains why writes may be missing.</summary>
+    ReachableReplicas,
+}
+
+/// <summary>The options of an <see cref="EntryWriter"/>.</summary>
+public sealed record WriteOptions : TransferOptions
+{
+    /// <summary>Whether an entry replaces the values of an existing key. If false, existing keys are counted and left unchanged.</summary>
+    public bool Overwrites { get; init; }
+
+    /// <summary>Whether to report what would happen without writing anything.</summary>
+    public bool IsDryRun { get; init; }
+
+    /// <summary>Called with the totals so far after each batch. The calls are sequential, but may come from any thread.</summary>
+    public Action<WriteReport>? OnProgress { get; init; }
+}
