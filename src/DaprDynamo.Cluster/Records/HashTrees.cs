@@ -75,9 +75,9 @@ internal sealed class HashTrees(PartitionSpace space)
             {
                 tree.DirtyKeys?.Add(key);
             }
-        }
 
-        EndUpdateWithoutChange(partition);
+            tree.OnUpdateEnded();
+        }
     }
 
     /// <summary>Ends an update whose effect on the tree is unknown, and discards the tree.</summary>
@@ -88,26 +88,18 @@ internal sealed class HashTrees(PartitionSpace space)
         {
             tree.Tree = null;
             tree.DirtyKeys?.Add(key);
+            tree.OnUpdateEnded();
         }
-
-        EndUpdateWithoutChange(partition);
     }
 
-    /// <summary>
-    /// Marks the end of a record update that did not change the partition's Merkle tree. If no other update of the partition is in flight,
-    /// this also wakes a task that is waiting to build the tree.
-    /// </summary>
+    /// <summary>Ends a record update that did not change the partition's Merkle tree.</summary>
     internal void EndUpdateWithoutChange(int partition)
     {
         var tree = _partitions[partition];
-        TaskCompletionSource? drained;
         lock (tree)
         {
-            tree.UpdatesInFlight--;
-            drained = tree.UpdatesInFlight == 0 ? tree.InFlightUpdatesDrained : null;
+            tree.OnUpdateEnded();
         }
-
-        drained?.TrySetResult();
     }
 
     /// <summary>Counts the records whose values have all expired. Partitions without a tree are left out.</summary>
@@ -214,5 +206,18 @@ internal sealed class HashTrees(PartitionSpace space)
 
         /// <summary>Completes when no update is in flight any more; null unless updates are blocked.</summary>
         public TaskCompletionSource? InFlightUpdatesDrained { get; set; }
+
+        /// <summary>
+        /// Counts an update as ended, and wakes a build that waits for the last one. The caller holds the lock, which is safe because the
+        /// build continues asynchronously.
+        /// </summary>
+        public void OnUpdateEnded()
+        {
+            UpdatesInFlight--;
+            if (UpdatesInFlight == 0)
+            {
+                InFlightUpdatesDrained?.TrySetResult();
+            }
+        }
     }
 }
