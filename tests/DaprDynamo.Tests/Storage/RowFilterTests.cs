@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
@@ -98,6 +99,32 @@ public sealed class RowFilterTests : IDisposable
         Assert.Equal(withoutFilter, await ReadValuesAsync());
 
         Task<string?[]> ReadValuesAsync() => Task.WhenAll(keys.Select(async key => Value(await store.ReadAsync(key, None))));
+    }
+
+    [Fact]
+    public async Task Corrupt_position_of_one_receipt_hides_no_other_receipt()
+    {
+        var keys = Numbered("k/", 500).Where(key => Space.PartitionOf(key) == 5).OrderBy(key => key.RingPosition).ToList();
+        await using (var intact = await OpenAsync(maxLogSizeBytes: 0))
+        {
+            await intact.Receipts.AddAsync([.. keys.Select(key => ReceiptAt(key.RingPosition, StoredRequestId))], None);
+        }
+
+        // Move the second receipt to the last partition. SQLite stores the position in big-endian order, with its top bit flipped.
+        var bytes = await File.ReadAllBytesAsync(_folder.DatabasePath);
+        var position = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64BigEndian(position, keys[1].RingPosition ^ (1ul << 63));
+        bytes[bytes.AsSpan().IndexOf(position)] = 0x7f;
+        await File.WriteAllBytesAsync(_folder.DatabasePath, bytes);
+        await using var store = await OpenAsync(maxLogSizeBytes: 0);
+        var withoutFilter = await CountReceiptsAsync();
+        await BuildFiltersAsync(store);
+
+        Assert.Equal((0, 1), (withoutFilter[1], withoutFilter[^1]));
+        Assert.Equal(withoutFilter, await CountReceiptsAsync());
+
+        Task<int[]> CountReceiptsAsync() =>
+            Task.WhenAll(keys.Select(async key => (await store.Receipts.FindAsync(key, [StoredRequestId], None)).Matches.Length));
     }
 
     [Fact]
