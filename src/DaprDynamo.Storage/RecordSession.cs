@@ -80,6 +80,13 @@ internal sealed class RecordSession(
     /// <summary>Always returns true: a write operation that fails has changed nothing, so the rest of the transaction can commit.</summary>
     public bool CanContinueAfter(Exception error) => true;
 
+    /// <summary>
+    /// Returns true if the disk is full, because a delete must not fail together with a value that does not fit. Returns false if even the
+    /// flush of earlier commits has failed, because each retry would repeat that flush in vain.
+    /// </summary>
+    public bool ShouldRetrySeparately(Exception error, int operationCount) =>
+        error is StoreFullException && operationCount > 1 && log.MemTables is [_];
+
     /// <inheritdoc/>
     public Exception TranslateError(Exception error) => exceptions.Translate(error);
 

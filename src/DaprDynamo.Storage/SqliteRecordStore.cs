@@ -30,7 +30,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _space = space;
         _generation = generation;
         _components = parts;
-        _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.Readers, parts.DatabaseWriter);
+        _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.File.KeyIndexHealth, parts.Readers, parts.DatabaseWriter);
         _closeTask = new(CloseAsync);
         Receipts = new SqliteReceiptStore(parts);
     }
@@ -54,8 +54,8 @@ public sealed class SqliteRecordStore : IRecordStore
     public long CompletedMaintenanceStepCount => _components.Log.FlushedChunkCount;
 
     /// <summary>
-    /// Describes the progress of the background migration of a data directory from an earlier release; null if there is none. The store is
-    /// fully usable during the migration, but lists keys more slowly.
+    /// Describes the progress of the background migration of a data directory from an earlier release, or of the repair of a corrupt key
+    /// index; null if there is neither. The store is fully usable during both, but lists keys more slowly.
     /// </summary>
     public string? MigrationStatus => _components.Maintenance.Migration.Status;
 

@@ -39,7 +39,7 @@ internal static class SqliteStoreFactory
             var generation = SqliteSchema.ReadGeneration(connection, file.ExceptionFactory);
             var inDatabase = SqliteSchema.ReadRecordCounts(connection, file.ExceptionFactory);
             var hints = SqliteSchema.ReadHintCounts(connection, file.ExceptionFactory);
-            var migrationPosition = new MigrationTable(connection, space, file.ExceptionFactory).ReadPosition();
+            var migrationPosition = MigrationTable.ReadPosition(connection);
             openLog ??= LogFile.Open;
             var logs = TrackForDisposal(
                 opened, new LogFiles(folder, options.MaxLogSizeBytes, GenerationSource.Generate(), openLog, file.ExceptionFactory, time));
@@ -62,13 +62,15 @@ internal static class SqliteStoreFactory
                 folder, new RecordSession(readers[0], log, cache, file.Filters, file.ExceptionFactory, records),
                 options, time, logger);
             var readPool = new ReadPool(readers[1..], file.ExceptionFactory);
-            var migration = new LayoutMigration(migrationPosition, records.LiveKeys, space, file, database, time, logger);
+            var migration = new LayoutMigration(
+                migrationPosition, () => changes.Session.CommittedCounts.LiveKeys, space, file, database, readPool, time, logger);
             var maintenance = new BackgroundMaintenance(
                 migration,
                 new SpaceReclaimer(
                     () => changes.WriteAsync(static writer => writer.StartFlushOfDeletes(), CancellationToken.None),
                     database, time, logger),
-                new RowFilterBuilder(file.Filters, migration, space, database, readPool, time));
+                new RowFilterBuilder(file.Filters, migration, space, database, readPool, time),
+                new KeyIndexVerifier(file.KeyIndexHealth, migration, space, log, database, readPool, time));
             var store = new SqliteRecordStore(
                 space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));
             database.Start("database writer");
@@ -151,7 +153,7 @@ internal static class SqliteStoreFactory
             SqliteSchema.RequireCompatibleDatabase(connection, space, file.ExceptionFactory);
             if (file.DatabaseSizeBytes <= options.MaxSizeBytesForIntegrityCheck)
             {
-                SqliteSchema.CheckIntegrity(connection, file.ExceptionFactory);
+                IntegrityCheck.CheckFile(connection, file);
             }
             else
             {
@@ -177,6 +179,11 @@ internal static class SqliteStoreFactory
 
     private static void EnableIncrementalVacuum(SqliteConnection connection, SqliteStoreOptions options, SqliteFile file, ILogger logger)
     {
+        if (IntegrityCheck.HasCorruptKeyIndex(connection, file))
+        {
+            return;
+        }
+
         try
         {
             IncrementalVacuum.EnableIfNeeded(connection, options.MaxSizeBytesForIntegrityCheck);

@@ -51,7 +51,7 @@ internal sealed class GroupCommitWriter<TSession>(
 
     /// <summary>
     /// Queues a function that the writer thread runs inside a transaction. The task completes with its result once the transaction is
-    /// durable, or fails if the function or the transaction fails.
+    /// durable, or fails if the function or the transaction fails. The function may run again after a rollback.
     /// </summary>
     public Task<TResult> WriteAsync<TResult>(Func<TSession, TResult> apply, CancellationToken cancellationToken)
     {
@@ -98,8 +98,7 @@ internal sealed class GroupCommitWriter<TSession>(
         {
             while (WaitForQueuedChange())
             {
-                var failure = WriteBatch();
-                session.RunMaintenance(failure);
+                WriteBatch(retried: null);
             }
         }
         finally
@@ -124,29 +123,31 @@ internal sealed class GroupCommitWriter<TSession>(
         return wait.GetAwaiter().GetResult();
     }
 
-    /// <summary>Writes the queued changes in one transaction.</summary>
-    /// <returns>The transaction's failure; null if it succeeded.</returns>
-    private Exception? WriteBatch()
+    /// <summary>Writes changes in one transaction, and then runs the session's maintenance.</summary>
+    /// <param name="retried">The only change to write, after its first transaction has failed; null to write the queued changes.</param>
+    private void WriteBatch(IPendingChange<TSession>? retried)
     {
         var startedAt = time.GetTimestamp();
         _batch.Clear();
         try
         {
             session.Begin();
-            ApplyQueuedChanges();
-            if (ThreadPool.PendingWorkItemCount > 0)
-            {
-                // Yield the CPU to the pending thread pool work items. They will probably queue more writes, which can then share this
-                // commit.
-                Thread.Yield();
-                ApplyQueuedChanges();
-            }
-
+            ApplyChanges(retried);
             session.Commit();
         }
         catch (Exception error)
         {
-            return FailBatch(error);
+            Rollback();
+            if (retried is null && _batch.Count > 0 && session.ShouldRetrySeparately(error, _batch.Count))
+            {
+                RetrySeparately(error);
+            }
+            else
+            {
+                FailBatch(error, retried);
+            }
+
+            return;
         }
 
         if (session.HasWritten)
@@ -161,7 +162,24 @@ internal sealed class GroupCommitWriter<TSession>(
         }
 
         _batch.Clear();
-        return null;
+        session.RunMaintenance(failure: null);
+    }
+
+    private void ApplyChanges(IPendingChange<TSession>? retried)
+    {
+        if (retried is not null)
+        {
+            Apply(retried);
+            return;
+        }
+
+        ApplyQueuedChanges();
+        if (ThreadPool.PendingWorkItemCount > 0)
+        {
+            // Yield the CPU to the pending thread pool work items. They will probably queue more writes, which can then share this commit.
+            Thread.Yield();
+            ApplyQueuedChanges();
+        }
     }
 
     private void ApplyQueuedChanges()
@@ -194,7 +212,7 @@ internal sealed class GroupCommitWriter<TSession>(
         }
     }
 
-    private Exception FailBatch(Exception error)
+    private void Rollback()
     {
         try
         {
@@ -204,10 +222,26 @@ internal sealed class GroupCommitWriter<TSession>(
         {
             logger.LogError(rollbackError, "Failed to roll back a transaction in {File}", name);
         }
+    }
 
-        // If the transaction failed before it took any write from the queue, fail the queued writes now, so that they do not wait on a
-        // failing disk.
-        if (_batch.Count == 0)
+    // Runs each change of a failed transaction in its own transaction, in the same order, so that only the change at fault fails.
+    private void RetrySeparately(Exception error)
+    {
+        session.RunMaintenance(session.TranslateError(error));
+        foreach (var change in _batch.ToArray())
+        {
+            WriteBatch(change);
+        }
+    }
+
+    private void FailBatch(Exception error, IPendingChange<TSession>? retried)
+    {
+        // If the transaction failed before it ran any write, fail the waiting writes now, so that they do not wait on a failing disk.
+        if (_batch.Count == 0 && retried is not null)
+        {
+            _batch.Add(retried);
+        }
+        else if (_batch.Count == 0)
         {
             while (_batch.Count < options.MaxCommitChanges && _queue.Reader.TryRead(out var change))
             {
@@ -223,7 +257,7 @@ internal sealed class GroupCommitWriter<TSession>(
         }
 
         _batch.Clear();
-        return failure;
+        session.RunMaintenance(failure);
     }
 
     // Logs a write failure, unless the previous commit also failed. A full disk would otherwise log thousands of identical errors.

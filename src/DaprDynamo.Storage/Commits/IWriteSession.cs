@@ -26,6 +26,13 @@ internal interface IWriteSession : IDisposable
     /// <summary>Returns whether the transaction can continue after its latest write operation failed with this error.</summary>
     bool CanContinueAfter(Exception error);
 
+    /// <summary>
+    /// Returns whether the operations of a transaction that has been rolled back should run again, each in its own transaction.
+    /// </summary>
+    /// <param name="error">The transaction's error, before <see cref="TranslateError"/>.</param>
+    /// <param name="operationCount">The number of operations that had run, or begun to run, in the transaction.</param>
+    bool ShouldRetrySeparately(Exception error, int operationCount);
+
     /// <summary>Translates an error of the transaction, or of one write operation in it, into the exception that callers receive.</summary>
     Exception TranslateError(Exception error);
 

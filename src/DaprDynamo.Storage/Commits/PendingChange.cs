@@ -10,6 +10,7 @@ internal interface IPendingChange<in TSession>
 
     /// <summary>
     /// Runs the queued write in the session's transaction. The caller receives the result only when <see cref="Complete"/> is called.
+    /// After a rollback, the write may run again, which replaces its earlier result or error.
     /// </summary>
     void Apply(TSession session);
 
@@ -56,7 +57,11 @@ internal sealed class PendingChange<TSession, TResult>(Func<TSession, TResult> a
     /// <inheritdoc/>
     public bool IsCancelled => cancellationToken.IsCancellationRequested;
 
-    public void Apply(TSession session) => _result = apply(session);
+    public void Apply(TSession session)
+    {
+        _operationError = null;
+        _result = apply(session);
+    }
 
     /// <inheritdoc/>
     public void SetOperationError(Exception error) => _operationError = error;

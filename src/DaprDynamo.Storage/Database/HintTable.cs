@@ -53,7 +53,12 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
         var epoch = hint.Record.ActorEpoch;
         var changedAtMs = hint.Record.ChangedAtMs;
         var checksum = RowChecksum.OfRecord(ownerId, hint.Key.Utf8.Span, epoch, changedAtMs, versions.Span);
-        var inline = _largeValues.Put(ownerId, hint.Key.Utf8, versions);
+        if (!isNew && !LargeValueTable.IsLarge(versions))
+        {
+            _largeValues.Remove(ownerId, hint.Key.Utf8);
+        }
+
+        var inline = _largeValues.PutIfLarge(ownerId, hint.Key.Utf8, versions);
         var statement = isNew ? _add : _replace;
         statement.Run(ownerId, hint.Sequence, hint.Key.Utf8, unchecked((long)epoch), changedAtMs, checksum, inline);
         return hint.Key.Utf8.Length + versions.Length;

@@ -33,7 +33,8 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     public bool TryReleaseFreePages()
     {
         var before = QueryCount(_freePageCount);
-        if (before <= MaxFreePages || !(IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount))))
+        var isDue = before > MaxFreePages && (IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount)));
+        if (!isDue || IntegrityCheck.HasCorruptKeyIndex(connection, file))
         {
             return false;
         }

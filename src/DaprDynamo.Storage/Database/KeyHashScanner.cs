@@ -20,7 +20,7 @@ internal sealed class KeyHashScanner(SqliteConnection connection, PartitionSpace
         while (row.Read())
         {
             // Skip a row whose key or partition is corrupt, because no lookup can match it.
-            if (LiveKeyTable.ReadKey(row, space) is not { } key)
+            if (RowKey.Read(row, space) is not { } key)
             {
                 continue;
             }

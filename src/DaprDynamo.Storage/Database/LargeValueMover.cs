@@ -55,7 +55,7 @@ internal sealed class LargeValueMover(
         for (var scanned = 0; row.Read(); scanned++)
         {
             // Leave a row with a corrupt key where it is, because its real key is unknown.
-            if (LiveKeyTable.ReadKey(row, space) is not { } key)
+            if (RowKey.Read(row, space) is not { } key)
             {
                 continue;
             }
@@ -111,7 +111,7 @@ internal sealed class LargeValueMover(
         foreach (var (key, value, integers) in rows)
         {
             var partition = space.PartitionOf(key);
-            var inline = largeValues.Put(partition, key.Utf8, value);
+            var inline = largeValues.PutIfLarge(partition, key.Utf8, value);
             insert.Run([partition, key.Utf8, inline, .. integers]);
         }
     }

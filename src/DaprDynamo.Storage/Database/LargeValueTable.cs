@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -36,18 +37,47 @@ internal sealed class LargeValueTable(SqliteConnection connection, string table,
             SELECT value FROM large_{table} AS large WHERE large.{scopeColumn} = {table}.{scopeColumn} AND large.key = {table}.key) END
         """;
 
-    /// <summary>Stores a row's new value if it is large, and otherwise removes the row's previous large value.</summary>
+    /// <summary>Returns whether a value belongs in the companion table.</summary>
+    public static bool IsLarge(ReadOnlyMemory<byte> value) => value.Length > MaxInlineSizeBytes;
+
+    /// <summary>Stores a row's new value if it is large. If it is small, the caller must remove the row's previous large value.</summary>
     /// <returns>The bytes to store in the main table's row, in the same transaction.</returns>
-    public ReadOnlyMemory<byte> Put(SqliteValue scope, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    public ReadOnlyMemory<byte> PutIfLarge(SqliteValue scope, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
     {
-        if (value.Length <= MaxInlineSizeBytes)
+        if (!IsLarge(value))
         {
-            Remove(scope, key);
             return value;
         }
 
         _put.Run(scope, key, value);
         return ReadOnlyMemory<byte>.Empty;
+    }
+
+    /// <summary>
+    /// Stores a value and writes its row. A previous large value is removed only if the row shows that there is one, which saves a
+    /// statement for nearly every small value.
+    /// </summary>
+    /// <param name="upsertRow">
+    /// Inserts or updates the row. Its parameters are the scope, the key, the row's bytes, a flag, and then the other columns. Unless the
+    /// flag is 1, it must leave a row unchanged whose bytes are empty.
+    /// </param>
+    /// <param name="scope">The value of the scope column.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="otherColumns">The values of the row's other columns.</param>
+    public void PutWithRow(
+        SqliteStatement upsertRow, SqliteValue scope, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value,
+        params ReadOnlySpan<SqliteValue> otherColumns)
+    {
+        var inline = PutIfLarge(scope, key, value);
+        upsertRow.Bind(firstParameter: 5, otherColumns);
+        upsertRow.Run(scope, key, inline, IsLarge(value) ? 1 : 0);
+        if (raw.sqlite3_changes(connection.Handle) == 0)
+        {
+            Remove(scope, key);
+            upsertRow.Bind(firstParameter: 5, otherColumns);
+            upsertRow.Run(scope, key, inline, 1);
+        }
     }
 
     /// <summary>Removes a row's large value, if it has one.</summary>

@@ -5,6 +5,9 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>The stages of the migration from an earlier release's layout, in order. Their numbers are stored in the database.</summary>
 internal enum MigrationStage
 {
+    /// <summary>A corrupt key index is replaced by an empty one. Only a repair has this stage.</summary>
+    ReplaceKeyIndex = -1,
+
     /// <summary>Large values are moved out of the records table.</summary>
     MoveRecordValues = 0,
 
@@ -19,4 +22,12 @@ internal enum MigrationStage
 /// <param name="Stage">The current stage.</param>
 /// <param name="NextKey">The key at which the stage continues; null at its beginning.</param>
 /// <param name="IndexedKeyCount">The number of keys that the migration has added to the key index.</param>
-internal sealed record MigrationPosition(MigrationStage Stage, Key? NextKey = null, long IndexedKeyCount = 0);
+/// <param name="IsRepair">Whether the migration was started again in order to rebuild a corrupt key index.</param>
+internal sealed record MigrationPosition(MigrationStage Stage, Key? NextKey = null, long IndexedKeyCount = 0, bool IsRepair = false)
+{
+    /// <summary>
+    /// The position at which the repair of a corrupt key index starts. A repair runs all stages, because the index may have become corrupt
+    /// before the values were moved.
+    /// </summary>
+    public static readonly MigrationPosition RepairStart = new(MigrationStage.ReplaceKeyIndex, IsRepair: true);
+}

@@ -7,14 +7,14 @@ namespace DaprDynamo.Storage.Database;
 /// Runs the steps that migrate a database from an earlier release's layout, and stores the migration's position in the same transaction.
 /// The store can read and write the database after any step, and a step can safely be repeated. Not thread-safe.
 /// </summary>
-internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions)
+internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace space, KeyIndexWriter index, KeyIndexHealth indexHealth)
 {
     private const int IndexedKeysPerStep = 8192;
 
     /// <summary>Reads the stored position; null if there is nothing to migrate.</summary>
-    public MigrationPosition? ReadPosition()
+    public static MigrationPosition? ReadPosition(SqliteConnection connection)
     {
-        using var select = new SqliteStatement(connection, "SELECT stage, next_key, indexed_keys FROM migration");
+        using var select = new SqliteStatement(connection, "SELECT stage, next_key, indexed_keys, is_repair FROM migration");
         using var row = select.Read();
         if (!row.Read())
         {
@@ -23,15 +23,19 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
 
         var stage = (MigrationStage)row.Integer(0);
         Key.TryFromUtf8(row.BorrowBytes(1), out var next);
-        return new(Enum.IsDefined(stage) ? stage : MigrationStage.MoveRecordValues, next, row.Integer(2));
+        return Enum.IsDefined(stage) ? new(stage, next, row.Integer(2), row.Integer(3) != 0) : MigrationPosition.RepairStart;
     }
 
     /// <summary>Runs one step of limited size in the current transaction.</summary>
+    /// <param name="current">The position before the step.</param>
+    /// <param name="canDropIndex">Whether a step that replaces the key index may drop it; see <see cref="KeyIndexWriter.Replace"/>.</param>
     /// <returns>The position after the step; null if the migration is complete.</returns>
-    public MigrationPosition? RunStep(MigrationPosition current)
+    public MigrationPosition? RunStep(MigrationPosition current, bool canDropIndex)
     {
         var to = current.Stage switch
         {
+            MigrationStage.ReplaceKeyIndex => ReplaceIndex(current, canDropIndex),
+            _ when indexHealth.IsCorrupt => MigrationPosition.RepairStart,
             MigrationStage.MoveRecordValues => MoveValues(LargeValueMover.OfRecords(connection, space), current),
             MigrationStage.MoveRegisterValues => MoveValues(LargeValueMover.OfRegisters(connection, space), current),
             _ => IndexKeys(current),
@@ -40,15 +44,34 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
         return to;
     }
 
+    /// <summary>Stores the position in the current transaction; null if the migration is complete.</summary>
+    public void WritePosition(MigrationPosition? position)
+    {
+        SqliteFile.Run(connection, "DELETE FROM migration");
+        if (position is not null)
+        {
+            using var insert = new SqliteStatement(
+                connection, "INSERT INTO migration (stage, next_key, indexed_keys, is_repair) VALUES (?1, ?2, ?3, ?4)");
+            insert.Run((long)position.Stage, position.NextKey?.Utf8 ?? default, position.IndexedKeyCount, position.IsRepair ? 1 : 0);
+        }
+    }
+
     private static MigrationPosition MoveValues(LargeValueMover mover, MigrationPosition current) =>
-        mover.MoveBatch(current.NextKey) is { } next ? current with { NextKey = next } : new(current.Stage + 1);
+        mover.MoveBatch(current.NextKey) is { } next ? current with { NextKey = next } : StartOfNextStage(current);
+
+    private static MigrationPosition StartOfNextStage(MigrationPosition current) => new(current.Stage + 1, IsRepair: current.IsRepair);
+
+    private MigrationPosition ReplaceIndex(MigrationPosition current, bool canDropIndex)
+    {
+        index.Replace(canDropIndex);
+        return StartOfNextStage(current);
+    }
 
     // Copies keys from the records table to the key index. A memtable flush may be in progress, so a copied record can be outdated. That
     // is harmless, because the flush writes its index entries after all its records, and thereby overwrites the outdated copy.
     private MigrationPosition? IndexKeys(MigrationPosition current)
     {
         using var records = new RecordKeyMerger(connection, space);
-        using var index = new LiveKeyTable(connection, space, exceptions);
         var batch = new RecordKeyBatch(current.NextKey, space.Count, IndexedKeysPerStep);
         for (var partition = 0; partition < space.Count; partition++)
         {
@@ -57,18 +80,6 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
 
         var live = batch.ToSortedList().FindAll(static listed => listed.SiblingCount > 0);
         live.ForEach(index.Set);
-        return batch.Last is null ? null : new(MigrationStage.BuildKeyIndex, batch.Last, current.IndexedKeyCount + live.Count);
-    }
-
-    private void WritePosition(MigrationPosition? position)
-    {
-        if (position is null)
-        {
-            SqliteFile.Run(connection, "DELETE FROM migration");
-            return;
-        }
-
-        using var update = new SqliteStatement(connection, "UPDATE migration SET stage = ?1, next_key = ?2, indexed_keys = ?3");
-        update.Run((long)position.Stage, position.NextKey?.Utf8 ?? default, position.IndexedKeyCount);
+        return batch.Last is null ? null : current with { NextKey = batch.Last, IndexedKeyCount = current.IndexedKeyCount + live.Count };
     }
 }

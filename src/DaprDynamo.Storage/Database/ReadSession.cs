@@ -8,7 +8,7 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 {
     public RecordTable Records { get; } = new(connection, space, exceptions);
 
-    public LiveKeyTable LiveKeys { get; } = new(connection, space, exceptions);
+    public LiveKeyTable LiveKeys { get; } = new(connection);
 
     public RecordKeyMerger RecordKeys { get; } = new(connection, space);
 

@@ -4,15 +4,36 @@ using Microsoft.Data.Sqlite;
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>
-/// Reads the keys of the records table in byte order, by merging its partitions. It builds the key index of a database from an earlier
-/// release, and serves listings until that index is complete. Not thread-safe.
+/// Reads the keys of the records table in byte order, by merging its partitions. It builds and verifies the key index, and serves
+/// listings while that index is incomplete or corrupt. Not thread-safe.
 /// </summary>
 internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpace space) : IDisposable
 {
     // The caller stops at the partition's end. The query omits "partition = ?1", because SQLite would test that condition by reading each
     // whole row, including a large value that an earlier release stored there.
     private readonly SqliteStatement _selectFrom = new(
-        connection, $"SELECT {LiveKeyTable.ColumnsSql} FROM records WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key");
+        connection,
+        $"SELECT partition, {ListedKeyRow.ColumnsSql} FROM records WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key");
+
+    /// <summary>
+    /// Adds the keys of several partitions to a batch. Each partition is a separate read, because a seek in an earlier release's layout
+    /// reads the neighbouring large values. One read of all partitions could occupy its thread for so long that other reads time out, and
+    /// the disk counts as stalled.
+    /// </summary>
+    public static async Task FillAsync(
+        RecordKeyBatch batch, IEnumerable<int> partitions, ReadPool readers, CancellationToken cancellationToken)
+    {
+        foreach (var partition in partitions)
+        {
+            await readers.ReadAsync(session => AddPartition(session, partition), cancellationToken).ConfigureAwait(false);
+        }
+
+        RecordKeyBatch AddPartition(ReadSession session, int partition)
+        {
+            session.RecordKeys.AddPartitionTo(batch, partition);
+            return batch;
+        }
+    }
 
     /// <summary>
     /// Adds a partition's keys to a batch, and shortens the batch if the partition has more than its share. Rows with a corrupt key are
@@ -24,7 +45,7 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
         using var row = _selectFrom.Read(partition, batch.First?.Utf8 ?? default);
         while (row.Read())
         {
-            if (LiveKeyTable.ReadKey(row, space) is not { } key)
+            if (RowKey.Read(row, space) is not { } key)
             {
                 continue;
             }
@@ -40,7 +61,7 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
                 continue;
             }
 
-            batch.Add(LiveKeyTable.ReadListedKey(row, key));
+            batch.Add(ListedKeyRow.Read(row, key));
             count++;
             if (count > batch.KeysPerPartition && key != batch.First)
             {

@@ -18,12 +18,13 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     private readonly SqliteStatement _put = new(
         connection,
         """
-        INSERT INTO records (partition, key, epoch, changed_at_ms, seal, siblings, values_size_bytes, expires_at_ms, versions)
-        VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)
+        INSERT INTO records (partition, key, versions, epoch, changed_at_ms, seal, siblings, values_size_bytes, expires_at_ms)
+        VALUES (?1, ?2, ?3, ?5, ?6, ?7, ?8, ?9, ?10)
         ON CONFLICT (partition, key) DO UPDATE SET
             epoch = excluded.epoch, changed_at_ms = excluded.changed_at_ms, seal = excluded.seal,
             siblings = excluded.siblings, values_size_bytes = excluded.values_size_bytes,
             expires_at_ms = excluded.expires_at_ms, versions = excluded.versions
+        WHERE ?4 OR length(records.versions) > 0
         """);
 
     private readonly SqliteStatement _remove = new(connection, "DELETE FROM records WHERE partition = ?1 AND key = ?2");
@@ -83,17 +84,17 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     public int Put(Key key, StoredRecord record)
     {
         var versions = RecordCodec.Encode(record.Versions);
-        var inline = _largeValues.Put(space.PartitionOf(key), key.Utf8, versions);
-        _put.Run(
+        _largeValues.PutWithRow(
+            _put,
             space.PartitionOf(key),
             key.Utf8,
+            versions,
             unchecked((long)record.ActorEpoch),
             record.ChangedAtMs,
             RowChecksum.OfRecord("", key.Utf8.Span, record.ActorEpoch, record.ChangedAtMs, versions.Span),
             record.Versions.Siblings.Length,
             record.Versions.ValuesSizeBytes,
-            record.Versions.ExpiresAtMs,
-            inline);
+            record.Versions.ExpiresAtMs);
         return key.Utf8.Length + versions.Length;
     }
 

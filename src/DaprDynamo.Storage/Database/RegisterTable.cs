@@ -17,8 +17,9 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
     private readonly SqliteStatement _put = new(
         connection,
         """
-        INSERT INTO registers (partition, key, seal, register) VALUES (?1, ?2, ?3, ?4)
+        INSERT INTO registers (partition, key, register, seal) VALUES (?1, ?2, ?3, ?5)
         ON CONFLICT (partition, key) DO UPDATE SET seal = excluded.seal, register = excluded.register
+        WHERE ?4 OR length(registers.register) > 0
         """);
 
     private readonly SqliteStatement _remove = new(connection, "DELETE FROM registers WHERE partition = ?1 AND key = ?2");
@@ -61,8 +62,8 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
     /// <returns>The number of bytes written.</returns>
     public int Put(Key key, StoredRegister register)
     {
-        var inline = _largeValues.Put(space.PartitionOf(key), key.Utf8, register.Bytes);
-        _put.Run(space.PartitionOf(key), key.Utf8, RowChecksum.OfRegister(key.Utf8.Span, register.Bytes.Span), inline);
+        var checksum = RowChecksum.OfRegister(key.Utf8.Span, register.Bytes.Span);
+        _largeValues.PutWithRow(_put, space.PartitionOf(key), key.Utf8, register.Bytes, checksum);
         return key.Utf8.Length + register.Bytes.Length;
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Storage.Database;
@@ -36,6 +37,20 @@ internal static class RowChecksum
     /// </summary>
     public static long OfReceipt(ulong keyHash, ReadOnlySpan<byte> receipt) =>
         OfNameHashAndValue((uint)(keyHash ^ (keyHash >> 32)), receipt);
+
+    /// <summary>Computes the checksum of a row in the key index.</summary>
+    public static long OfListedKey(ListedKey listed)
+    {
+        Span<byte> parts = stackalloc byte[32];
+        BinaryPrimitives.WriteUInt32LittleEndian(parts, Crc32C.Of(listed.Key.Utf8.Span));
+        BinaryPrimitives.WriteInt32LittleEndian(parts[4..], listed.SiblingCount);
+        BinaryPrimitives.WriteInt64LittleEndian(parts[8..], listed.SizeBytes);
+        BinaryPrimitives.WriteInt64LittleEndian(parts[16..], listed.ChangedAtMs);
+        BinaryPrimitives.WriteInt64LittleEndian(parts[24..], listed.ExpiresAtMs);
+
+        // Return a signed number, which SQLite stores in four bytes. An unsigned one would often take six.
+        return unchecked((int)Crc32C.Of(parts));
+    }
 
     /// <summary>Computes the checksum of a metadata entry.</summary>
     public static long OfMetadata(string name, ReadOnlySpan<byte> value) => OfNameHashAndValue(OfText(name), value);

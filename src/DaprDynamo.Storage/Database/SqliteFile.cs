@@ -34,6 +34,9 @@ internal sealed class SqliteFile
     /// <summary>The in-memory filters of the database's rows, which all connections share.</summary>
     public RowFilters Filters { get; } = new();
 
+    /// <summary>The state of the database's key index, which all connections share.</summary>
+    public KeyIndexHealth KeyIndexHealth { get; } = new();
+
     public bool Exists => File.Exists(_path);
 
     public long DatabaseSizeBytes => SizeBytesOf(_path);

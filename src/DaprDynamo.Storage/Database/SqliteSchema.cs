@@ -15,6 +15,13 @@ internal static class SqliteSchema
     public const string TombstoneCountRowName = "tombstones";
     public const string LastHintSequenceRowName = "last_hint_sequence";
 
+    /// <summary>The SQL that creates the table that <see cref="LiveKeyTable"/> describes.</summary>
+    public const string CreateKeyIndexSql = $"""
+        CREATE TABLE {LiveKeyTable.Name} (
+            key BLOB NOT NULL PRIMARY KEY, seal INTEGER NOT NULL, siblings INTEGER NOT NULL, values_size_bytes INTEGER NOT NULL,
+            changed_at_ms INTEGER NOT NULL, expires_at_ms INTEGER NOT NULL) WITHOUT ROWID, STRICT;
+        """;
+
     private const string GenerationRowName = "generation";
     private const string PartitionCountRowName = "partitions";
     private const string OldestUnflushedLogRowName = "first_log";
@@ -51,15 +58,14 @@ internal static class SqliteSchema
         """;
 
     // The tables that LiveKeyTable, LargeValueTable and MigrationTable describe. The table "migration" has one row while a database from an
-    // earlier release is being migrated, and is otherwise empty.
-    private const string CreateKeyIndexAndLargeValueTablesSql = """
-        CREATE TABLE live_keys (
-            key BLOB NOT NULL PRIMARY KEY, partition INTEGER NOT NULL, siblings INTEGER NOT NULL, values_size_bytes INTEGER NOT NULL,
-            changed_at_ms INTEGER NOT NULL, expires_at_ms INTEGER NOT NULL) WITHOUT ROWID, STRICT;
+    // earlier release is being migrated or the key index is being rebuilt, and is otherwise empty.
+    private const string CreateKeyIndexAndLargeValueTablesSql = $"""
+        {CreateKeyIndexSql}
         CREATE TABLE large_records (partition INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, UNIQUE (partition, key)) STRICT;
         CREATE TABLE large_registers (partition INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, UNIQUE (partition, key)) STRICT;
         CREATE TABLE large_hints (owner TEXT NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, UNIQUE (owner, key)) STRICT;
-        CREATE TABLE migration (stage INTEGER NOT NULL, next_key BLOB NOT NULL, indexed_keys INTEGER NOT NULL) STRICT;
+        CREATE TABLE migration (
+            stage INTEGER NOT NULL, next_key BLOB NOT NULL, indexed_keys INTEGER NOT NULL, is_repair INTEGER NOT NULL) STRICT;
         """;
 
     // The SQL that upgrades the oldest supported schema. It adds two rows to "facts", the table that stores numbers by name: the count of
@@ -181,16 +187,6 @@ internal static class SqliteSchema
         }
     }
 
-    /// <summary>Runs SQLite's integrity check on the whole file.</summary>
-    /// <exception cref="StoreCorruptException">The file is corrupt.</exception>
-    public static void CheckIntegrity(SqliteConnection connection, StoreExceptionFactory exceptions)
-    {
-        if (SqliteFile.ExecuteScalar(connection, "PRAGMA quick_check(1)") is not "ok" and var found)
-        {
-            throw exceptions.Corrupt($"SQLite reports '{found}'");
-        }
-    }
-
     /// <summary>Reads the store's generation, which is the random ID of this data directory.</summary>
     public static ulong ReadGeneration(SqliteConnection connection, StoreExceptionFactory exceptions) =>
         ReadNamedNumber(connection, GenerationRowName, exceptions) is > 0 and var generation
@@ -225,7 +221,7 @@ internal static class SqliteSchema
         {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegistersSql : "")}
         {(ReadVersion(connection) <= VersionBeforeReceipts ? CreateReceiptsTableSql : "")}
         {CreateKeyIndexAndLargeValueTablesSql}
-        INSERT INTO migration (stage, next_key, indexed_keys) VALUES ({(int)MigrationStage.MoveRecordValues}, x'', 0);
+        INSERT INTO migration (stage, next_key, indexed_keys, is_repair) VALUES ({(int)MigrationStage.MoveRecordValues}, x'', 0, 0);
         PRAGMA user_version = {Version};
         COMMIT;
         """);

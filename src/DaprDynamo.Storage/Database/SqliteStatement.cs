@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -27,6 +28,15 @@ internal sealed class SqliteStatement(SqliteConnection connection, string sql) :
     /// <exception cref="SqliteException">The statement could not be prepared, or a value could not be bound.</exception>
     public SqliteRows Read(params ReadOnlySpan<SqliteValue> values)
     {
+        Bind(firstParameter: 1, values);
+        return new SqliteRows(connection, _statement);
+    }
+
+    /// <summary>Sets consecutive parameters for the next execution, in addition to those that the execution itself passes.</summary>
+    /// <exception cref="SqliteException">The statement could not be prepared, or a value could not be bound.</exception>
+    [MemberNotNull(nameof(_statement))]
+    public void Bind(int firstParameter, ReadOnlySpan<SqliteValue> values)
+    {
         if (_statement is null)
         {
             SqliteErrors.ThrowIfFailed(raw.sqlite3_prepare_v2(connection.Handle, sql, out _statement), connection);
@@ -34,10 +44,8 @@ internal sealed class SqliteStatement(SqliteConnection connection, string sql) :
 
         for (var i = 0; i < values.Length; i++)
         {
-            SqliteErrors.ThrowIfFailed(values[i].BindTo(_statement, i + 1), connection);
+            SqliteErrors.ThrowIfFailed(values[i].BindTo(_statement, firstParameter + i), connection);
         }
-
-        return new SqliteRows(connection, _statement);
     }
 
     public void Dispose() => _statement?.Dispose();

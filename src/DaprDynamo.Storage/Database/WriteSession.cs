@@ -18,7 +18,6 @@ internal sealed class WriteSession : IWriteSession
     private readonly SqliteFile _file;
     private readonly ILogger _logger;
     private readonly RecordTable _records;
-    private readonly LiveKeyTable _liveKeys;
     private readonly MigrationTable _migration;
     private readonly GrowthLimit _growthLimit;
     private readonly RegisterTable _registers;
@@ -45,8 +44,8 @@ internal sealed class WriteSession : IWriteSession
         _recordCounts = _committedRecordCounts = records;
         _committedHintCounts = hints;
         _records = new(connection, space, file.ExceptionFactory);
-        _liveKeys = new(connection, space, file.ExceptionFactory);
-        _migration = new(connection, space, file.ExceptionFactory);
+        KeyIndex = new(connection, _records, file.KeyIndexHealth);
+        _migration = new(connection, space, KeyIndex, file.KeyIndexHealth);
         _growthLimit = new(connection, file);
         _registers = new(connection, space);
         _receipts = new(connection);
@@ -59,6 +58,8 @@ internal sealed class WriteSession : IWriteSession
         _rollback = new(connection, "ROLLBACK");
         _vacuum = new(connection, file);
     }
+
+    public KeyIndexWriter KeyIndex { get; }
 
     /// <summary>The hint counts as of the last commit.</summary>
     public HintCounts CommittedHintCounts => Volatile.Read(ref _committedHintCounts);
@@ -118,6 +119,13 @@ internal sealed class WriteSession : IWriteSession
     /// </summary>
     public bool CanContinueAfter(Exception error) =>
         error is not SqliteException && IsTransactionOpen && ChangedRowCount == _changedRowCountBeforeOperation;
+
+    /// <summary>
+    /// Returns true after a corrupt page or a full disk, which may affect only one of the operations. After a corrupt page, even a single
+    /// operation is retried, because it may now bypass a corrupt key index.
+    /// </summary>
+    public bool ShouldRetrySeparately(Exception error, int operationCount) => error is SqliteException fromSqlite
+        && (StoreExceptionFactory.IsCorruption(fromSqlite) || (operationCount > 1 && TranslateError(error) is StoreFullException));
 
     /// <inheritdoc/>
     public Exception TranslateError(Exception error) => _file.ExceptionFactory.Translate(error);
@@ -188,9 +196,17 @@ internal sealed class WriteSession : IWriteSession
     /// <summary>Updates the key index for those of the given entries that have or remove a record.</summary>
     public void WriteKeyIndex(IEnumerable<KeyValuePair<Key, CachedKeyState>> keys)
     {
+        if (_file.KeyIndexHealth.IsCorrupt)
+        {
+            // Skip the index, and record in the same transaction that it is outdated, so that it is rebuilt even after a crash.
+            _migration.WritePosition(MigrationPosition.RepairStart);
+            TrackWrittenBytes(0);
+            return;
+        }
+
         foreach (var (key, state) in keys.Where(static pair => pair.Value.IsRecordCached))
         {
-            _liveKeys.Set(state.ToListedKey(key));
+            KeyIndex.Set(state.ToListedKey(key));
             TrackWrittenBytes(key.Utf8.Length);
         }
     }
@@ -199,10 +215,10 @@ internal sealed class WriteSession : IWriteSession
     public void ProtectDiskReserve(bool storesValues) => _growthLimit.ProtectReserve(storesValues);
 
     /// <inheritdoc cref="MigrationTable.RunStep"/>
-    public MigrationPosition? RunMigrationStep(MigrationPosition current)
+    public MigrationPosition? RunMigrationStep(MigrationPosition current, bool canDropIndex)
     {
         TrackWrittenBytes(0);
-        return _migration.RunStep(current);
+        return _migration.RunStep(current, canDropIndex);
     }
 
     public void PutReceipts(IEnumerable<StoredReceipt> receipts)
@@ -286,7 +302,7 @@ internal sealed class WriteSession : IWriteSession
         }
 
         _records.Dispose();
-        _liveKeys.Dispose();
+        KeyIndex.Dispose();
         _registers.Dispose();
         _receipts.Dispose();
         _hints.Dispose();

@@ -16,7 +16,8 @@ namespace DaprDynamo.Storage.Listing;
 /// </para>
 /// </summary>
 internal sealed class StoredKeyScanner(
-    PartitionSpace space, WriteAheadLog log, LayoutMigration migration, ReadPool readers, GroupCommitWriter<WriteSession> databaseWriter)
+    PartitionSpace space, WriteAheadLog log, LayoutMigration migration, KeyIndexHealth indexHealth, ReadPool readers,
+    GroupCommitWriter<WriteSession> databaseWriter)
 {
     private const int MinDeletedKeysPerRemoval = 256;
     private const int MaxQueuedRemovals = 16;
@@ -24,48 +25,58 @@ internal sealed class StoredKeyScanner(
     private int _queuedRemovalCount;
 
     /// <summary>Implements <see cref="IRecordStore.ScanKeysAsync"/>.</summary>
-    public ValueTask<KeyScan> ScanAsync(KeyScanQuery query, CancellationToken cancellationToken) => migration.IsComplete
-        ? readers.ReadAsync(session => ScanIndex(session, query), cancellationToken)
-        : ScanRecordsAsync(query, cancellationToken);
+    public async ValueTask<KeyScan> ScanAsync(KeyScanQuery query, CancellationToken cancellationToken)
+    {
+        var indexFault = indexHealth.Fault;
+        if (migration.IsComplete)
+        {
+            var scan = await readers.ReadAsync(session => ScanIndex(session, query), cancellationToken).ConfigureAwait(false);
 
-    private KeyScan ScanIndex(ReadSession session, KeyScanQuery query)
+            // Discard the result even if another thread has found the corruption, because the scan may have read the empty replacement.
+            if (scan is not null && !indexFault.IsCompleted)
+            {
+                return scan;
+            }
+        }
+
+        return await ScanRecordsAsync(query, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <returns>Null if the index is corrupt.</returns>
+    private KeyScan? ScanIndex(ReadSession session, KeyScanQuery query)
     {
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
         var first = KeyScanner.FirstKeyOf(query);
         var deleted = new List<Key>();
-        var scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, session.LiveKeys.EnumerateFrom(first), first, deleted));
-        if (deleted.Count >= MinDeletedKeysPerRemoval)
+        try
         {
-            _ = RemoveFromIndexAsync(deleted);
-        }
+            var scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, session.LiveKeys.EnumerateFrom(first), first, deleted));
+            if (deleted.Count >= MinDeletedKeysPerRemoval)
+            {
+                _ = RemoveFromIndexAsync(deleted);
+            }
 
-        return scan;
+            return scan;
+        }
+        catch (Exception error) when (KeyIndexHealth.IndicatesCorruption(error))
+        {
+            indexHealth.ReportCorruption(error.Message);
+            return null;
+        }
     }
 
-    // Scans one batch of the records table, while the index is incomplete. Each partition is a separate read, because a seek in the
-    // earlier layout reads the neighbouring large values. One read of all partitions could occupy its thread for so long that other reads
-    // time out, and the disk counts as stalled.
+    // Scans one batch of the records table, while the index is incomplete or corrupt.
     private async ValueTask<KeyScan> ScanRecordsAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
         var batch = new RecordKeyBatch(KeyScanner.FirstKeyOf(query), query.Partitions.Length, query.Limit);
-        foreach (var partition in query.Partitions)
-        {
-            await readers.ReadAsync(session => AddPartition(session, partition), cancellationToken).ConfigureAwait(false);
-        }
-
+        await RecordKeyMerger.FillAsync(batch, query.Partitions, readers, cancellationToken).ConfigureAwait(false);
         var candidates = OverlayAll(newestFirst, batch.ToSortedList(), batch.First, deleted: []);
         var scan = KeyScanner.Scan(query, space, candidates.TakeWhile(listed => !batch.EndsBefore(listed.Key)));
         var isRangeUnfinished = batch.Last is not null && KeyScanner.HasPrefix(query, batch.Last);
         return isRangeUnfinished ? scan with { ScannedUpTo = scan.ScannedUpTo ?? batch.Last } : scan;
-
-        RecordKeyBatch AddPartition(ReadSession session, int partition)
-        {
-            session.RecordKeys.AddPartitionTo(batch, partition);
-            return batch;
-        }
     }
 
     private static IEnumerable<ListedKey> OverlayAll(

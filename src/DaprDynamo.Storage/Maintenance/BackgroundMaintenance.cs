@@ -1,8 +1,8 @@
 namespace DaprDynamo.Storage.Maintenance;
 
 /// <summary>Runs a store's background tasks from its opening until its closing.</summary>
-internal sealed class BackgroundMaintenance(LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters)
-    : IAsyncDisposable
+internal sealed class BackgroundMaintenance(
+    LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters, KeyIndexVerifier verifier) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _closing = new();
     private Task _running = Task.CompletedTask;
@@ -10,8 +10,9 @@ internal sealed class BackgroundMaintenance(LayoutMigration migration, SpaceRecl
     public LayoutMigration Migration => migration;
 
     /// <summary>Starts the tasks. The store's writer threads must be running.</summary>
-    public void Start() =>
-        _running = Task.WhenAll(migration.RunAsync(_closing.Token), reclaimer.RunAsync(_closing.Token), filters.RunAsync(_closing.Token));
+    public void Start() => _running = Task.WhenAll(
+        migration.RunAsync(_closing.Token), reclaimer.RunAsync(_closing.Token), filters.RunAsync(_closing.Token),
+        verifier.RunAsync(_closing.Token));
 
     /// <summary>Stops the tasks, and waits for their current steps.</summary>
     public async ValueTask DisposeAsync()

@@ -10,18 +10,19 @@ namespace DaprDynamo.Storage.Maintenance;
 /// <summary>
 /// Migrates a database from an earlier release's layout in the background, while the store serves reads and writes. Startup therefore
 /// takes no longer, and a store opens even if its disk has no space for the migration. Each step is one small transaction (see
-/// <see cref="MigrationTable"/>), so the migration resumes after a crash.
+/// <see cref="MigrationTable"/>), so the migration resumes after a crash. A corrupt key index is rebuilt by running the migration again.
 /// </summary>
 /// <param name="start">The stored position; null if there is nothing to migrate.</param>
-/// <param name="liveKeyCount">The number of keys at startup, from which the progress is estimated.</param>
+/// <param name="readLiveKeyCount">Returns the number of keys, from which the progress is estimated.</param>
 /// <param name="space">The partition space.</param>
 /// <param name="file">The database.</param>
 /// <param name="databaseWriter">Runs the steps.</param>
+/// <param name="readers">Checks a corrupt key index before it is replaced.</param>
 /// <param name="time">Measures the pauses.</param>
 /// <param name="logger">Receives the progress.</param>
 internal sealed class LayoutMigration(
-    MigrationPosition? start, long liveKeyCount, PartitionSpace space, SqliteFile file, GroupCommitWriter<WriteSession> databaseWriter,
-    TimeProvider time, ILogger logger)
+    MigrationPosition? start, Func<long> readLiveKeyCount, PartitionSpace space, SqliteFile file,
+    GroupCommitWriter<WriteSession> databaseWriter, ReadPool readers, TimeProvider time, ILogger logger)
 {
     /// <summary>The free disk space, in bytes, below which the migration pauses and leaves the rest to the clients' writes.</summary>
     public const long MinFreeSizeBytes = 32L * 1024 * 1024;
@@ -29,39 +30,62 @@ internal sealed class LayoutMigration(
     /// <summary>The pause after each step, which leaves CPU time and disk bandwidth for requests.</summary>
     public static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(15);
 
+    /// <summary>The pause after a step has met a corrupt page or a disk error.</summary>
+    public static readonly TimeSpan CorruptionRetryInterval = TimeSpan.FromMinutes(5);
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(10);
 
     private volatile MigrationPosition? _position = start;
     private volatile string? _pauseReason;
+    private Task<string>? _loggedIndexFault;
 
-    /// <summary>Whether the database has the current layout, so that its key index is complete. Thread-safe.</summary>
-    public bool IsComplete => _position is null;
+    /// <summary>Whether the database has the current layout, and its key index is complete and usable. Thread-safe.</summary>
+    public bool IsComplete => Position is null;
 
     /// <summary>Describes the progress for an operator; null if the migration is complete. Thread-safe.</summary>
     public string? Status
     {
         get
         {
-            if (_position is not { } position)
+            if (Position is not { } position)
             {
                 return null;
             }
 
-            var progress = string.Create(CultureInfo.InvariantCulture, $"The data directory is {PercentOf(position)} % migrated.");
+            var progress = position.IsRepair
+                ? string.Create(CultureInfo.InvariantCulture, $"The key index was corrupt, and is {PercentOf(position)} % rebuilt.")
+                : string.Create(CultureInfo.InvariantCulture, $"The data directory is {PercentOf(position)} % migrated.");
             return _pauseReason is { } reason ? $"{progress} {reason}" : progress;
         }
     }
 
-    /// <summary>Runs the migration until it is complete, or finds a corrupt database page.</summary>
+    // Checks the index first, because its fault is cleared only after the position has been set.
+    private MigrationPosition? Position => file.KeyIndexHealth.IsCorrupt ? MigrationPosition.RepairStart : _position;
+
+    /// <summary>Runs the migration, and starts it again whenever the key index is found to be corrupt, until the store closes.</summary>
     /// <exception cref="OperationCanceledException">The store is closing.</exception>
     public async Task RunAsync(CancellationToken closing)
     {
-        if (IsComplete)
+        if (_position is { Stage: MigrationStage.ReplaceKeyIndex })
         {
-            return;
+            file.KeyIndexHealth.ReportCorruption("The corruption was found before the node restarted.");
         }
 
+        while (true)
+        {
+            if (_position is not null)
+            {
+                await MigrateAsync(closing).ConfigureAwait(false);
+            }
+
+            await file.KeyIndexHealth.Fault.WaitAsync(closing).ConfigureAwait(false);
+            _position = MigrationPosition.RepairStart;
+        }
+    }
+
+    private async Task MigrateAsync(CancellationToken closing)
+    {
         var startedAt = time.GetTimestamp();
         long? loggedAt = null;
         while (_position is { } position)
@@ -73,8 +97,9 @@ internal sealed class LayoutMigration(
                     "Migrating {File} in the background: {Percent} % done", file.ExceptionFactory.DatabasePath, PercentOf(position));
             }
 
+            await LogNewIndexFaultAsync().ConfigureAwait(false);
             var delay = await RunStepAsync(position).ConfigureAwait(false);
-            if (!IsComplete)
+            if (_position is not null)
             {
                 await Task.Delay(delay, time, closing).ConfigureAwait(false);
             }
@@ -98,21 +123,40 @@ internal sealed class LayoutMigration(
 
         try
         {
-            _position = await databaseWriter.WriteAsync(session => session.RunMigrationStep(position), CancellationToken.None)
+            // Check the old index on a read connection, because SQLite forbids writes in a transaction that has met corruption.
+            var canDropIndex = position.Stage == MigrationStage.ReplaceKeyIndex
+                && await readers.ReadAsync(static session => session.LiveKeys.HasIntactPages(), CancellationToken.None)
+                    .ConfigureAwait(false);
+            _position = await databaseWriter.WriteAsync(session => session.RunMigrationStep(position, canDropIndex), CancellationToken.None)
                 .ConfigureAwait(false);
             _pauseReason = null;
-            return StepInterval;
+
+            // Wait longer before starting over, so that a disk that corrupts every new index does not keep the node busy.
+            return _position == MigrationPosition.RepairStart ? RetryInterval : StepInterval;
         }
         catch (StoreCorruptException corruption)
         {
-            // Do not retry before the next start, because each attempt would also fail the other writes of its transaction.
-            Pause($"The migration has stopped until the node restarts. {corruption.Message}");
-            return Timeout.InfiniteTimeSpan;
+            // Do not skip the page, because the index would lack its keys, and listings would omit them without an error. Retry, because a
+            // disk error may be temporary.
+            Pause($"The migration cannot continue while the database is unreadable. {corruption.Message}");
+            return CorruptionRetryInterval;
         }
         catch (Exception failure) when (failure is StoreException or OutOfMemoryException)
         {
             Pause($"The migration will be retried. {failure.Message}");
             return RetryInterval;
+        }
+    }
+
+    private async Task LogNewIndexFaultAsync()
+    {
+        var fault = file.KeyIndexHealth.Fault;
+        if (fault.IsCompleted && fault != _loggedIndexFault)
+        {
+            _loggedIndexFault = fault;
+            logger.LogWarning(
+                "The key index in {File} is corrupt, and is being rebuilt. No data is lost, but check the disk. {Reason}",
+                file.ExceptionFactory.DatabasePath, await fault.ConfigureAwait(false));
         }
     }
 
@@ -133,9 +177,10 @@ internal sealed class LayoutMigration(
         var partitionFraction = position.NextKey is { } key ? (double)space.PartitionOf(key) / space.Count : 0;
         return (int)(position.Stage switch
         {
+            MigrationStage.ReplaceKeyIndex => 0,
             MigrationStage.MoveRecordValues => 45 * partitionFraction,
             MigrationStage.MoveRegisterValues => 45 + (5 * partitionFraction),
-            _ => 50 + (49 * Math.Min((double)position.IndexedKeyCount / Math.Max(liveKeyCount, 1), 1)),
+            _ => 50 + (49 * Math.Min((double)position.IndexedKeyCount / Math.Max(readLiveKeyCount(), 1), 1)),
         });
     }
 }

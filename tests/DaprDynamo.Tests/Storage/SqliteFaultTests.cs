@@ -67,30 +67,6 @@ public sealed class SqliteFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Commit_without_disk_space_is_rolled_back()
-    {
-        await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxSizeBytes = 512 * 1024 });
-        using var release = new ManualResetEventSlim();
-        var held = store.ChangeAsync(
-            Key("held"),
-            current =>
-            {
-                release.Wait();
-                return current;
-            },
-            None).AsTask();
-        var small = store.ChangeAsync(Key("small"), Write("v"), None).AsTask();
-        var large = store.ChangeAsync(Key("large"), Write(new string('x', 1024 * 1024)), None).AsTask();
-        release.Set();
-        await Assert.ThrowsAsync<StoreFullException>(() => held);
-        await Assert.ThrowsAsync<StoreFullException>(() => small);
-        await Assert.ThrowsAsync<StoreFullException>(() => large);
-        Assert.Null(await store.ReadAsync(Key("small"), None));
-        Assert.Equal((0, 0), await LiveAndHintsAsync(store));
-        Assert.Equal(1ul, Counter(await store.ChangeAsync(Key("small"), Write("v"), None)));
-    }
-
-    [Fact]
     public async Task Truncated_file_is_rejected()
     {
         await FillAsync();
@@ -130,7 +106,7 @@ public sealed class SqliteFaultTests : IDisposable
     public async Task Corrupt_small_file_is_rejected_at_startup()
     {
         await FillAsync();
-        Overwrite(_folder.DatabasePath);
+        Overwrite();
         await AssertOpenFailsAsync();
     }
 
@@ -138,7 +114,7 @@ public sealed class SqliteFaultTests : IDisposable
     public async Task Corruption_in_a_large_file_is_detected_on_read()
     {
         await FillAsync();
-        Overwrite(_folder.DatabasePath);
+        Overwrite();
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxSizeBytesForIntegrityCheck = 0 });
         var errors = 0;
         for (var i = 0; i < 100; i++)
@@ -319,16 +295,7 @@ public sealed class SqliteFaultTests : IDisposable
     }
 
     // Overwrites the database pages that contain one of the records.
-    private static void Overwrite(string path)
-    {
-        var pages = File.ReadAllBytes(path).Chunk(4096).ToList();
-        foreach (var page in pages.Where(page => page.AsSpan().IndexOf("value-k50-"u8) >= 0))
-        {
-            Array.Fill(page, (byte)0xA5);
-        }
-
-        File.WriteAllBytes(path, pages.SelectMany(page => page).ToArray());
-    }
+    private void Overwrite() => _folder.OverwritePages(static page => page.AsSpan().IndexOf("value-k50-"u8) >= 0);
 
     // Flips one bit in every occurrence of the text in the file.
     private static void Flip(string path, string text)

@@ -116,6 +116,27 @@ public sealed class SqliteGroupCommitTests : IDisposable
         Assert.True(written.IsCompletedSuccessfully);
     }
 
+    [Fact]
+    public async Task Value_that_does_not_fit_fails_no_other_change_of_its_commit()
+    {
+        await using var store = await OpenAsync(new() { Folder = _folder.FullPath, MaxSizeBytes = 512 * 1024 });
+        await store.ChangeAsync(Key("deleted"), Write(new string('x', 300 * 1024)), None);
+        using var writer = await HeldWriter.HoldAsync(store);
+        var small = store.ChangeAsync(Key("k"), Write("v"), None).AsTask();
+        var large = store.ChangeAsync(Key("k"), Write(new string('x', 1024 * 1024)), None).AsTask();
+        var seen = store.ChangeAsync(Key("k"), current => current, None).AsTask();
+        var delete = store.ChangeAsync(Key("deleted"), _ => Tombstone(), None).AsTask();
+        var inFreedSpace = store.ChangeAsync(Key("new"), Write(new string('x', 300 * 1024)), None).AsTask();
+        writer.Release();
+
+        await Task.WhenAll(small, delete, inFreedSpace);
+        await Assert.ThrowsAsync<StoreFullException>(() => large);
+        Assert.Equal("v", Value(await seen));
+        Assert.Equal(1ul, Counter(await store.ReadAsync(Key("k"), None)));
+        var statistics = await store.ReadStatisticsAsync(None);
+        Assert.Equal((2, 1), (statistics.LiveKeys, statistics.Tombstones));
+    }
+
     private static Task<SqliteRecordStore> OpenAsync(SqliteStoreOptions options) =>
         SqliteRecordStore.OpenAsync(options with { ReadConnections = 2 }, OnePartition, TimeProvider.System, NullLogger.Instance, None);
 

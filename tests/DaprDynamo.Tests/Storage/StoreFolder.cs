@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using Xunit;
 
 namespace DaprDynamo.Tests.Storage;
 
@@ -33,6 +34,16 @@ internal sealed class StoreFolder : IDisposable
         command.CommandText = sql;
 #pragma warning restore CA2100
         return command.ExecuteNonQuery();
+    }
+
+    /// <summary>Fills each page of the closed database that a predicate selects with garbage.</summary>
+    public void OverwritePages(Func<byte[], bool> isSelected)
+    {
+        var pages = File.ReadAllBytes(DatabasePath).Chunk(4096).ToList();
+        var selected = pages.Where(isSelected).ToList();
+        Assert.NotEmpty(selected);
+        selected.ForEach(page => Array.Fill(page, (byte)0xA5));
+        File.WriteAllBytes(DatabasePath, pages.SelectMany(page => page).ToArray());
     }
 
     public void Dispose() => Directory.Delete(FullPath, recursive: true);

@@ -95,6 +95,27 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
+    public async Task Small_values_that_replace_no_large_value_run_no_delete()
+    {
+        var options = new SqliteStoreOptions { Folder = _folder.FullPath, MaxLogSizeBytes = 0 };
+        await SqliteStoreFactory.Open(options, OnePartition, _time, NullLogger.Instance).DisposeAsync();
+
+        // Every statement that deletes a large value fails to compile, because it would run a trigger that refers to a missing table.
+        _folder.Execute("""
+            CREATE TRIGGER fails_records BEFORE DELETE ON large_records BEGIN DELETE FROM missing; END;
+            CREATE TRIGGER fails_registers BEFORE DELETE ON large_registers BEGIN DELETE FROM missing; END;
+            CREATE TRIGGER fails_hints BEFORE DELETE ON large_hints BEGIN DELETE FROM missing; END;
+            """);
+        await using var store = SqliteStoreFactory.Open(options, OnePartition, _time, NullLogger.Instance);
+
+        await store.ChangeRegisterAsync(Key("k"), _ => new(Record("new"), Register("new")), CancellationToken.None);
+        await store.ChangeRegisterAsync(Key("k"), _ => new(Record("changed"), Register("changed")), CancellationToken.None);
+        await store.ChangeHintAsync("node-2", Key("k"), Write("new"), CancellationToken.None);
+
+        Assert.Equal("changed", Value(Assert.Single(await store.ReadPageAsync(0, null, 10, CancellationToken.None)).Value));
+    }
+
+    [Fact]
     public async Task Store_of_an_earlier_release_shrinks_its_file_when_opened()
     {
         await using (var store = Open(_folder))

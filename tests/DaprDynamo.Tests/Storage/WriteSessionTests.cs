@@ -1,15 +1,19 @@
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
+using static DaprDynamo.Tests.Storage.StoreSamples;
 
 namespace DaprDynamo.Tests.Storage;
 
-/// <summary>Tests what a database transaction commits after one of its operations fails for a reason outside SQLite.</summary>
+/// <summary>Tests what a database transaction commits after one of its operations fails.</summary>
 public sealed class WriteSessionTests : IDisposable
 {
+    private const int MaxSizeBytes = 512 * 1024;
+
     private static readonly PartitionSpace Space = new(16);
 
     private readonly StoreFolder _folder = new();
@@ -52,12 +56,30 @@ public sealed class WriteSessionTests : IDisposable
         Assert.Equal(1, _folder.Execute("DELETE FROM metadata"));
     }
 
+    [Fact]
+    public async Task Hint_that_does_not_fit_fails_no_other_operation()
+    {
+        await using var writer = CreateWriter();
+        var kept = ChangeHintAsync("kept", Write("v"));
+        var removed = ChangeHintAsync("removed", Write("v"));
+        var large = ChangeHintAsync("large", Write(new string('x', MaxSizeBytes)));
+        var removal = ChangeHintAsync("removed", _ => null);
+        writer.Start("writer");
+
+        await Task.WhenAll(kept, removed, removal);
+        await Assert.ThrowsAsync<StoreFullException>(() => large);
+        Assert.Equal(1, writer.Session.CommittedHintCounts.Total);
+
+        Task ChangeHintAsync(string key, RecordChange change) =>
+            writer.WriteAsync(session => session.ChangeHint("node-2", Key(key), change), CancellationToken.None);
+    }
+
     private static void RunOutOfMemory(WriteSession session) => throw new InsufficientMemoryException();
 
     /// <summary>Creates a writer that is not started, so that the operations which a test queues share one transaction.</summary>
     private GroupCommitWriter<WriteSession> CreateWriter()
     {
-        var options = new SqliteStoreOptions { Folder = _folder.FullPath };
+        var options = new SqliteStoreOptions { Folder = _folder.FullPath, MaxSizeBytes = MaxSizeBytes };
         var file = new SqliteFile(options);
         var connection = file.OpenWriter();
         SqliteSchema.Create(connection, Space, generation: 1);

@@ -1,0 +1,37 @@
+using Microsoft.Data.Sqlite;
+
+namespace DaprDynamo.Storage.Database;
+
+/// <summary>
+/// Tracks whether the key index is known to be corrupt. From a report until the index is replaced, listings merge the records instead,
+/// and writes leave the index alone. The index is derived from the records, so its corruption must not fail a request. Thread-safe.
+/// </summary>
+internal sealed class KeyIndexHealth
+{
+    private volatile TaskCompletionSource<string> _fault = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>
+    /// Completes with the first fault that is reported for the current index table. A replacement gets a new task, so a reader that holds
+    /// this one can check afterwards whether the table was valid throughout its read.
+    /// </summary>
+    public Task<string> Fault => _fault.Task;
+
+    public bool IsCorrupt => Fault.IsCompleted;
+
+    /// <summary>Returns whether an error from an access to the index means that the index is corrupt.</summary>
+    public static bool IndicatesCorruption(Exception error) =>
+        error is InvalidDataException || (error is SqliteException fromSqlite && StoreExceptionFactory.IsCorruption(fromSqlite));
+
+    /// <summary>Marks the index as corrupt.</summary>
+    /// <param name="fault">Describes the corruption for the log.</param>
+    public void ReportCorruption(string fault) => _fault.TrySetResult(fault);
+
+    /// <summary>Records that the index has been replaced by an empty one. Only the database writer's thread may call this.</summary>
+    public void OnReplaced()
+    {
+        if (IsCorrupt)
+        {
+            _fault = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+    }
+}
