@@ -20,6 +20,8 @@ internal sealed class KeyLister(
     /// <summary>The maximum number of keys in a page.</summary>
     internal const int MaxKeysPerPage = 500;
 
+    private static readonly PeerFailure TimedOut = new(PeerFailureKind.Overloaded, "The node could not scan its partitions in time.");
+
     internal async Task<PeerResponse> ListAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
         if (request.Limit is < 1 or > MaxKeysPerPage || request.Partitions.Any(partition => partition < 0 || partition >= space.Count))
@@ -34,13 +36,12 @@ internal sealed class KeyLister(
 
         if (deadline.HasPassed(time))
         {
-            return new PeerFailure(PeerFailureKind.Overloaded, "The node could not scan its partitions in time.");
+            return TimedOut;
         }
 
         try
         {
-            // Use half of the remaining time, so that the response still reaches the coordinator before its deadline.
-            return await ScanAsync(request, Deadline.After(deadline.Remaining(time) / 2, time), cancellationToken);
+            return await ScanAsync(request, deadline, cancellationToken);
         }
         catch (StoreException failure)
         {
@@ -48,8 +49,12 @@ internal sealed class KeyLister(
         }
     }
 
-    private async Task<KeysListed> ScanAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
+    private async Task<PeerResponse> ScanAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
+        // Return a partial page after half of the remaining time, so that it still reaches the coordinator before its deadline. The first
+        // scan may take all the time, because there is nothing to return without it.
+        var partialPageDeadline = Deadline.After(deadline.Remaining(time) / 2, time);
+        var isFirstScan = true;
         var query = new KeyScanQuery(request.Partitions, request.Prefix, request.After, request.Limit)
         {
             MaxScannedKeys = limits.MaxKeysPerListScan,
@@ -58,7 +63,13 @@ internal sealed class KeyLister(
         var skipped = 0;
         while (true)
         {
-            var scan = await records.ScanKeysAsync(query, cancellationToken);
+            var scan = await ScanUntilAsync(query, isFirstScan ? deadline : partialPageDeadline, cancellationToken);
+            if (scan is null)
+            {
+                return isFirstScan ? TimedOut : new KeysListed(listed.DrainToImmutable(), query.After);
+            }
+
+            isFirstScan = false;
             listed.AddRange(scan.Keys);
             skipped += scan.SkippedCount;
             if (scan.ScannedUpTo is null || listed.Count == request.Limit)
@@ -66,12 +77,28 @@ internal sealed class KeyLister(
                 return new KeysListed(listed.DrainToImmutable(), ScannedUpTo: null);
             }
 
-            if (deadline.HasPassed(time) || skipped >= limits.MaxTombstonesSkippedPerPage)
+            if (partialPageDeadline.HasPassed(time) || skipped >= limits.MaxTombstonesSkippedPerPage)
             {
                 return new KeysListed(listed.DrainToImmutable(), scan.ScannedUpTo);
             }
 
             query = query with { After = scan.ScannedUpTo, Limit = request.Limit - listed.Count };
+        }
+    }
+
+    /// <summary>Runs one scan of the store, which can be slow: without its key index, a store reads from every partition.</summary>
+    /// <returns>Null if the deadline passed first. The scan is then cancelled.</returns>
+    private async Task<KeyScan?> ScanUntilAsync(KeyScanQuery query, Deadline deadline, CancellationToken cancellationToken)
+    {
+        using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        try
+        {
+            return await records.ScanKeysAsync(query, abandon.Token).AsTask().WaitAsync(deadline.Remaining(time), time, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            abandon.Cancel();
+            return null;
         }
     }
 }
