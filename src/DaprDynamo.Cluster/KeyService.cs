@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
@@ -15,12 +16,14 @@ public sealed class KeyService
     private readonly OperationRouter _router;
     private readonly BatchExecutor _batchExecutor;
     private readonly ClusterScan _scan;
+    private readonly HintCounter _hints;
 
-    internal KeyService(OperationRouter router, BatchExecutor batches, ClusterScan scan)
+    internal KeyService(OperationRouter router, BatchExecutor batches, ClusterScan scan, HintCounter hints)
     {
         _router = router;
         _batchExecutor = batches;
         _scan = scan;
+        _hints = hints;
     }
 
     /// <summary>Executes an operation on this node, or forwards it to a replica of its key.</summary>
@@ -87,6 +90,28 @@ public sealed class KeyService
     /// </summary>
     public Task<OperationResult> ReadListedAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
         _scan.ReadListedKeyAsync(key, deadline, cancellationToken);
+
+    /// <summary>Reads a key from all of its replicas that respond, so that the result includes writes that only one of them has.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>
+    /// <param name="deadline">When the client stops waiting.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The result, and the other replicas that did not contribute to it.</returns>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)> ReadFromAllReplicasAsync(
+        Key key, IReadOnlySet<string> downNodeIds, Deadline deadline, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(downNodeIds);
+        return _scan.ReadFromAllReplicasAsync(key, downNodeIds, deadline, cancellationToken);
+    }
+
+    /// <summary>
+    /// Counts the hints on all members. If there are none, a later listing with <see cref="ScanEffort.AllReplicas"/> finds every write that
+    /// was acknowledged before this call.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<PendingHintCount> CountHintsAsync(Deadline deadline, CancellationToken cancellationToken) =>
+        _hints.CountInClusterAsync(deadline, cancellationToken);
 
     /// <summary>
     /// Deletes a key returned by a listing. Unlike <see cref="ExecuteAsync"/>, it does not trust "not found" from a fallback replica.

@@ -21,6 +21,7 @@ internal sealed class PeerRequestHandler(
     LocalReplica local,
     Acceptor acceptor,
     KeyLister lister,
+    HintCounter hintCounter,
     ChangeLogServer changes,
     MemberGossip gossip,
     MemberSync memberSync,
@@ -64,6 +65,7 @@ internal sealed class PeerRequestHandler(
                 CoordinateOperation forwarded => await (bundles.TakeOmittedResponse(forwarded.Id)
                     ?? router.ExecuteForwardedAsync(forwarded, deadline, cancellationToken, bundler)),
                 ListKeys list => local.RejectIfStillCopyingPartitions(list) ?? await lister.ListAsync(list, deadline, cancellationToken),
+                CountHints => await hintCounter.CountLocallyAsync(),
                 ReadChanges read => await changes.ReadAsync(read, deadline, cancellationToken),
 
                 // Paxos requests, which this node handles as an acceptor.

@@ -78,7 +78,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var scan =
             new ClusterScan(
                 node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinMemoryBudgetAsync);
-        Keys = new KeyService(router, batches, scan);
+        var hintCounter = new HintCounter(node, local.Hints, replicas, peers.Detector);
+        Keys = new KeyService(router, batches, scan, hintCounter);
         Admin = new AdminService(
             node, local.Ledger, local.Records.Trees, local.Hints, peers, ring, maintenance, _health);
         _changeLog = changeLog;
@@ -86,7 +87,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         _peerRequestHandler = new PeerRequestHandler(
             new RingEpochGate(node.Members, backupCheck), router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
-            lister, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance, _health.Readiness);
+            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance,
+            _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [

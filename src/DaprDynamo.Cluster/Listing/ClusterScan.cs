@@ -32,8 +32,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
 
             // Return the page, unless too few replicas listed some partitions and the ring changed during the listing. In that case,
             // members with the newer ring may have rejected the request, so retry with the new ring while time remains.
-            if (page.PartitionsBelowReadQuorum.IsEmpty || node.Members.Current.RingEpoch == lease.View.RingEpoch
-                || deadline.HasPassed(node.Time))
+            var isComplete = page.PartitionsBelowReadQuorum.IsEmpty && page.UnreadReplicaIds.IsEmpty;
+            if (isComplete || node.Members.Current.RingEpoch == lease.View.RingEpoch || deadline.HasPassed(node.Time))
             {
                 return page;
             }
@@ -46,6 +46,36 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     /// </summary>
     internal Task<OperationResult> ReadListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
         ReadListedKeyAsync(node.Members.Current, key, deadline, cancellationToken);
+
+    /// <summary>Reads a key from all of its replicas that respond.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>
+    /// <param name="deadline">When to stop.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>The result, and the other replicas that did not contribute to it.</returns>
+    internal async Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)> ReadFromAllReplicasAsync(
+        Key key, IReadOnlySet<string> downNodeIds, Deadline deadline, CancellationToken cancellationToken)
+    {
+        for (var retries = 0; ; retries++)
+        {
+            // The first retry waits for all replicas again, because a fallback node may have responded in place of a replica that was only
+            // slow. Each further retry waits for one replica fewer.
+            var wanted = node.Members.Current.PreferenceListOf(key).ReplicaIds.RemoveAll(downNodeIds.Contains);
+            var quorum = Math.Max(1, wanted.Length - Math.Max(0, retries - 1));
+            var result = await execute(new ReadKey(key, quorum), deadline, cancellationToken);
+            var unread = wanted.RemoveAll(result.Responders.Contains);
+            var shouldRetry = result.Status switch
+            {
+                OperationStatus.Found or OperationStatus.NotFound => !unread.IsEmpty && retries == 0,
+                OperationStatus.QuorumNotReached => quorum > 1,
+                _ => false,
+            };
+            if (!shouldRetry || deadline.HasPassed(node.Time))
+            {
+                return (result, unread);
+            }
+        }
+    }
 
     /// <summary>Deletes a key that a listing returned. "Not found" is reported only if R of the key's own replicas confirm it.</summary>
     internal async Task<OperationResult> DeleteListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken)
@@ -92,7 +122,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     private async Task<KeyPage> ReadPageAsync(
         ClusterView view, ListKeys request, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
     {
-        var pages = await coverage.QueryAsync(view, request, isThorough: effort != ScanEffort.Quick, deadline, cancellationToken);
+        var pages = await coverage.QueryAsync(view, request, effort, deadline, cancellationToken);
         var found = pages.GetSortedKeys();
         var isTruncated = found.Count > request.Limit;
         if (isTruncated)
@@ -105,7 +135,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
             .ToImmutableSortedSet();
         var keys = ImmutableArray.CreateBuilder<ListedKey>(found.Count);
         var isTimeUnknown = false;
-        if (effort == ScanEffort.Candidates)
+        if (effort is ScanEffort.Candidates or ScanEffort.AllReplicas)
         {
             keys.AddRange(found.Select(one => one.Key));
         }
@@ -133,8 +163,17 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         {
             PartitionsBelowReadQuorum = [.. uncertain],
             IsClusterTimeUnknown = isTimeUnknown,
+            UnreadReplicaIds = effort == ScanEffort.AllReplicas ? FindUnreadReplicas(view, pages) : [],
         };
     }
+
+    private static ImmutableArray<string> FindUnreadReplicas(ClusterView view, KeyPageMerger pages) =>
+    [
+        .. Enumerable.Range(0, view.Settings.Space.Count)
+            .SelectMany(partition => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds
+                .Where(nodeId => !pages.GetMembersThatListed(partition).Contains(nodeId)))
+            .Distinct(StringComparer.Ordinal),
+    ];
 
     /// <summary>Whether R of the key's own replicas responded, so that at least one of them has seen every acknowledged write.</summary>
     private static bool IsConfirmedByReplicas(ClusterView view, Key key, OperationResult result)

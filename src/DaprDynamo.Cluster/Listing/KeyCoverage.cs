@@ -10,7 +10,8 @@ namespace DaprDynamo.Cluster.Listing;
 /// <summary>
 /// Collects the first keys of a range from R replicas of every partition, so that at least one of them has each acknowledged write. It
 /// picks a small set of members that covers all partitions, and replaces those that fail. Fallbacks are not asked: if only one replica
-/// reports a key, <see cref="ClusterScan"/> resolves it with a quorum read, which includes fallbacks.
+/// reports a key, <see cref="ClusterScan"/> resolves it with a quorum read, which includes fallbacks. For
+/// <see cref="ScanEffort.AllReplicas"/>, it asks every replica.
 /// </summary>
 internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, FailureDetector detector, KeyLister localLister)
 {
@@ -22,13 +23,13 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// </summary>
     /// <param name="view">This node's view of the cluster.</param>
     /// <param name="query">The key range and the page size. Its partitions are ignored.</param>
-    /// <param name="isThorough">Controls when members that are suspected to be down are asked too. If true, they are asked for any
-    /// partition with fewer than R responses. If false, only for partitions with no response.</param>
+    /// <param name="effort">Determines how many replicas are needed. Members that are suspected to be down are asked for any partition
+    /// with too few responses or, for <see cref="ScanEffort.Quick"/>, only for partitions with no response.</param>
     /// <param name="deadline">When to stop. Each round gets half of the remaining time, so that another member can be asked if one
     /// hangs.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     internal async Task<KeyPageMerger> QueryAsync(
-        ClusterView view, ListKeys query, bool isThorough, Deadline deadline, CancellationToken cancellationToken)
+        ClusterView view, ListKeys query, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
     {
         var pages = new KeyPageMerger(view.Settings.Space);
         var failed = new HashSet<string>(StringComparer.Ordinal);
@@ -36,7 +37,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         {
             // Choose the members to ask in this round. The loop terminates, because each chosen member either lists more partitions or is
             // excluded as failed.
-            var cover = ChooseNextMembersToAsk(view, pages, failed, isThorough);
+            var cover = ChooseNextMembersToAsk(view, pages, failed, effort);
             if (cover.Count == 0)
             {
                 break;
@@ -82,17 +83,21 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// chosen only if no other member can help.
     /// </summary>
     private SortedDictionary<string, ImmutableArray<int>> ChooseNextMembersToAsk(
-        ClusterView view, KeyPageMerger pages, HashSet<string> failed, bool isThorough)
+        ClusterView view, KeyPageMerger pages, HashSet<string> failed, ScanEffort effort)
     {
         var candidates = replicas.OrderForRead(view.MemberIds.RemoveAll(failed.Contains));
         List<string> healthy = [.. candidates.Where(nodeId => !detector.IsSuspect(nodeId))];
-        var cover = AssignPartitionsToMembers(view, pages, healthy, partition => RequiredReplicas(view, partition));
+        var cover = AssignPartitionsToMembers(view, pages, healthy, WantedReplicas);
         if (cover.Count > 0)
         {
             return cover;
         }
 
-        return AssignPartitionsToMembers(view, pages, candidates, partition => isThorough ? RequiredReplicas(view, partition) : 1);
+        return AssignPartitionsToMembers(view, pages, candidates, partition => effort == ScanEffort.Quick ? 1 : WantedReplicas(partition));
+
+        int WantedReplicas(int partition) => effort == ScanEffort.AllReplicas
+            ? view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length
+            : RequiredReplicas(view, partition);
     }
 
     /// <summary>Chooses which members to ask for their keys, for the partitions whose keys too few replicas have returned so far.</summary>

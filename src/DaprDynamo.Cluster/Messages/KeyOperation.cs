@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -69,6 +70,12 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     /// <summary>Whether the new value inherits the expiry of the values that it replaces. The key must then have a value.</summary>
     public bool KeepsExpiry { get; init; }
 
+    /// <summary>
+    /// The values that a linearizable write stores in addition to <see cref="Value"/>, as its siblings. All members must support
+    /// <see cref="Core.Membership.Feature.Backups"/>, because an older release would store only the first value.
+    /// </summary>
+    public ImmutableArray<FurtherSibling> FurtherSiblings { get; init; } = [];
+
     /// <summary>Writes the key's first value.</summary>
     public static WriteKey Create(Key key, int? quorum, ReadOnlyMemory<byte> value) =>
         new(key, quorum, value, Seen: null, Condition.NoValue);
@@ -86,6 +93,11 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     public static WriteKey Linearizable(Key key, int? quorum, ReadOnlyMemory<byte>? value, Condition expected) =>
         new(key, quorum, value, Seen: null, expected) { IsLinearizable = true };
 }
+
+/// <summary>One of the additional values of a write that stores several siblings.</summary>
+/// <param name="Value">JSON text in UTF-8.</param>
+/// <param name="ExpiresAtMs">When the value expires, in milliseconds since 1970; 0 for never.</param>
+public readonly record struct FurtherSibling(ReadOnlyMemory<byte> Value, long ExpiresAtMs);
 
 /// <summary>The kinds of operation. The numbers are sent between nodes and must not change.</summary>
 public enum Verb

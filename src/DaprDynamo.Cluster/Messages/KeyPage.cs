@@ -24,6 +24,9 @@ public sealed record KeyPage(ImmutableArray<ListedKey> Keys, Key? ContinueAfter,
     /// the <see cref="PartitionsBelowReadQuorum"/>.
     /// </summary>
     public bool IsClusterTimeUnknown { get; init; }
+
+    /// <summary>The replicas that did not list one of their partitions. Only <see cref="ScanEffort.AllReplicas"/> reports any.</summary>
+    public ImmutableArray<string> UnreadReplicaIds { get; init; } = [];
 }
 
 /// <summary>A key that has a value, as reported by one replica.</summary>

@@ -151,6 +151,7 @@ public abstract record PeerRequest
             ?? VariantField(ref f, 29, m as PullReceipts, (ref f, m) =>
                 new(f.Number(1, m?.Partition), f.Fixed64(2, m?.AfterPosition), f.Fixed64(3, m?.AfterRequestId)))
             ?? VariantField(ref f, 30, m as PushReceipts, (ref f, m) => new(f.List(1, m?.Receipts, PeerResponse.PositionedReceiptFields)))
+            ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
             ?? throw new InvalidDataException("Unknown request from a peer.");
         return m ?? request with { TraceParent = traceParent, RingEpoch = epoch };
     }
@@ -238,6 +239,8 @@ public abstract record PeerRequest
             IdempotencyIdentity = request,
             ExpiresAtMs = expiresAtMs,
             KeepsExpiry = keepsExpiry,
+            FurtherSiblings = f.List<FurtherSibling>(
+                13, m?.FurtherSiblings, (ref f, m) => new(f.Bytes(1, m.Value), f.Number(2, m.ExpiresAtMs))),
         };
     }
 

@@ -159,6 +159,9 @@ internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxE
 internal sealed record ListKeys(ImmutableArray<int> Partitions, Key? Prefix, Key? After, int Limit)
     : PeerRequest(maxEpochLag: 1, readsStoredData: true);
 
+/// <summary>Asks how many hints the receiver stores. The receiver must support <see cref="Feature.Backups"/>.</summary>
+internal sealed record CountHints() : PeerRequest(readsStoredData: true);
+
 /// <summary>
 /// Several requests in one message, each handled as if it had arrived alone. The receiver must support <see cref="Feature.ManyKeys"/>.
 /// </summary>

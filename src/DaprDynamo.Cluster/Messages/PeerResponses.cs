@@ -52,6 +52,10 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
 /// <param name="IsLastPage">Whether this is the partition's last page.</param>
 internal sealed record ReceiptsPulled(ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts, bool IsLastPage) : PeerResponse;
 
+/// <summary>The response to <see cref="CountHints"/>.</summary>
+/// <param name="Count">The number of hints, for all owners together.</param>
+internal sealed record HintsCounted(long Count) : PeerResponse;
+
 /// <summary>The response to <see cref="CoordinateOperation"/>.</summary>
 /// <param name="Result">The operation's result.</param>
 internal sealed record OperationCoordinated(OperationResult Result) : PeerResponse;

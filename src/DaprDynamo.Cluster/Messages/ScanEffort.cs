@@ -19,4 +19,10 @@ public enum ScanEffort
     /// been deleted. Meant for callers that read or delete each key anyway.
     /// </summary>
     Candidates,
+
+    /// <summary>
+    /// Like <see cref="Candidates"/>, but asks every replica instead of a read quorum, and reports those that did not respond in
+    /// <see cref="KeyPage.UnreadReplicaIds"/>. Meant for backups, which must also find writes that only one replica has.
+    /// </summary>
+    AllReplicas,
 }

@@ -25,7 +25,8 @@ internal sealed class OperationForwarder(NodeContext node, CoordinatorSelector s
     /// </summary>
     internal async Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        if (!operation.View.AllMembersSupport(Feature.DecidedOperations))
+        var feature = operation.Operation is WriteKey { FurtherSiblings.IsEmpty: false } ? Feature.Backups : Feature.DecidedOperations;
+        if (!operation.View.AllMembersSupport(feature))
         {
             return new OperationResult(OperationStatus.NotSupportedYet, node.SelfId);
         }

@@ -176,8 +176,8 @@ internal sealed class ProposalPlan
             return;
         }
 
-        LastDotCounter = Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1;
-        var dot = new Dot(_context.Actor, LastDotCounter);
+        var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
+        LastDotCounter = dot.Counter + (ulong)write.FurtherSiblings.Length;
         var proposed = new ProposedWrite(dot, write.KeepsExpiry ? NewRecord.ExpiresAtMs : write.ExpiresAtMs);
         var causalContext = _context.MayFillDotCounterGaps ? NewRecord.Context.Merge(VersionVector.Of(dot)) : NewRecord.Context.With(dot);
         _hasWriteThatKeepsExpiry |= write.KeepsExpiry && proposed.ExpiresAtMs != 0;
@@ -251,9 +251,29 @@ internal sealed class ProposalPlan
         return index >= 0 ? _receipts[index] : _context.FindReceipt(requestId);
     }
 
-    private static DottedVersionVectorSet CreateRecordAfterWrite(VersionVector context, WriteKey write, ProposedWrite written) =>
-        DottedVersionVectorSet.FromParts(
-            context, write.Value is { } value ? [new Sibling(written.Dot, value) { ExpiresAtMs = written.ExpiresAtMs }] : []);
+    /// <summary>
+    /// Returns the record that holds only a write's values. Further siblings get the dots that follow the write's own, so that one dot
+    /// still identifies the whole write when it is retried.
+    /// </summary>
+    private static DottedVersionVectorSet CreateRecordAfterWrite(VersionVector context, WriteKey write, ProposedWrite written)
+    {
+        if (write.Value is not { } value)
+        {
+            return DottedVersionVectorSet.FromParts(context, []);
+        }
+
+        var siblings = new Sibling[1 + write.FurtherSiblings.Length];
+        siblings[0] = new Sibling(written.Dot, value) { ExpiresAtMs = written.ExpiresAtMs };
+        for (var i = 1; i < siblings.Length; i++)
+        {
+            var further = write.FurtherSiblings[i - 1];
+            var dot = new Dot(written.Dot.Actor, written.Dot.Counter + (ulong)i);
+            siblings[i] = new Sibling(dot, further.Value) { ExpiresAtMs = further.ExpiresAtMs };
+            context = context.With(dot);
+        }
+
+        return DottedVersionVectorSet.FromParts(context, siblings);
+    }
 
     private static OperationStatus StatusOfRejection(WriteKey write) =>
         write is { Value: null, Expected.IsAlwaysMet: true }

@@ -162,7 +162,7 @@ public static class KeyApi
 
     /// <summary>
     /// The query parameter that, if <c>true</c>, makes a list with values read every replica instead of a quorum. Releases before 0.3.0
-    /// ignore it, so check <see cref="KeyEntryPageResponse.Coverage"/>.
+    /// ignore it, so check <see cref="KeyPageResponse{TKey}.Coverage"/>.
     /// </summary>
     public const string AllReplicasParameter = "allReplicas";
 

@@ -61,17 +61,16 @@ public record KeyPageResponse<TKey>
 
     /// <summary>Returned only on the first page. To watch for changes made after this listing, send this event ID as <c>from</c>.</summary>
     public string? ChangesFrom { get; init; }
+
+    /// <summary>Present only if the node has honored <c>allReplicas=true</c>.</summary>
+    public ReplicaCoverageResponse? Coverage { get; init; }
 }
 
 /// <summary>One page of keys, in the order of their UTF-8 bytes.</summary>
 public sealed record KeyNamePageResponse : KeyPageResponse<string>;
 
 /// <summary>One page of keys with their values, in the order of the keys' UTF-8 bytes.</summary>
-public sealed record KeyEntryPageResponse : KeyPageResponse<KeyEntryResponse>
-{
-    /// <summary>Present only if the node has honored <c>allReplicas=true</c>.</summary>
-    public ReplicaCoverageResponse? Coverage { get; init; }
-}
+public sealed record KeyEntryPageResponse : KeyPageResponse<KeyEntryResponse>;
 
 /// <summary>
 /// What a page that was requested with <c>allReplicas=true</c> could not read. If both lists are empty and no hints are pending, the page

@@ -70,6 +70,9 @@ public enum Feature
     /// includes a hash of the request and the expiry that the write set.
     /// </summary>
     Receipts = 5,
+
+    /// <summary>Linearizable writes of several siblings, and the request that counts a node's hints. Backups need both.</summary>
+    Backups = 6,
 }
 
 /// <summary>A token (ring position) that a leaving member transfers to a remaining member.</summary>
@@ -99,7 +102,7 @@ public sealed record MemberRecord(
     string NodeId, Uri Address, string Zone, MemberState State, ulong Incarnation, ulong Version, ImmutableArray<Token> Tokens)
 {
     /// <summary>The newest <see cref="Feature"/> that this release supports.</summary>
-    public const Feature NewestFeatureOfThisRelease = Feature.Receipts;
+    public const Feature NewestFeatureOfThisRelease = Feature.Backups;
 
     // The bit layout of Version, which uses only 53 bits so that a JSON number holds it exactly. From high to low: 11 bits count the
     // member's restarts with an empty disk (the disk generation), 14 bits count the record's updates within that generation, and 28 bits

@@ -124,6 +124,15 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
         : Siblings.Where((sibling, index) => !Siblings.Take(index).Any(sibling.IsRetryOf)).Select(sibling => sibling.Value);
 
     /// <summary>
+    /// The expiry of each of the <see cref="Values"/>, in Unix milliseconds; 0 for none. A value that a retry stored again lasts as long as
+    /// its last copy.
+    /// </summary>
+    public IEnumerable<long> ValueExpiriesMs => Siblings
+        .Where((sibling, index) => !Siblings.Take(index).Any(sibling.IsRetryOf))
+        .Select(sibling =>
+            Siblings.Where(sibling.IsRetryOf).Select(copy => copy.ExpiresAtMs).Aggregate(sibling.ExpiresAtMs, Sibling.LaterExpiry));
+
+    /// <summary>
     /// Returns the record without the values that have expired, which count as deleted. Returns this instance if none has expired.
     /// </summary>
     /// <param name="nowMs">The current time, in Unix milliseconds.</param>

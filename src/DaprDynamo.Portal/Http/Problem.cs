@@ -38,6 +38,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);
 
+    internal static Problem SiblingsTooLarge { get; } = new(413, ProblemTypes.TooLarge, SiblingsTooLargeDetail);
+
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
     internal static Problem UnreadableRequestBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);

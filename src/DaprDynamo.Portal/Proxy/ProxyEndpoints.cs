@@ -96,6 +96,11 @@ internal sealed class ProxyEndpoints(
             return;
         }
 
+        if (IsSiblingsWrite(context))
+        {
+            SiblingsWrites.RaiseBodySizeLimit(context.Request);
+        }
+
         byte[]? body;
         try
         {
@@ -103,7 +108,7 @@ internal sealed class ProxyEndpoints(
         }
         catch (BadHttpRequestException refused) when (refused.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
-            await TooLarge(context).WriteAsync(context);
+            await BodyLimitOf(context).TooLarge.WriteAsync(context);
             return;
         }
         catch (IOException broken) when (broken is not BadHttpRequestException)
@@ -180,11 +185,18 @@ internal sealed class ProxyEndpoints(
             return refusal;
         }
 
-        var maxSizeBytes = IsMultiKeyRequest(context) ? KeyApi.MaxBatchSizeBytes : KeyApi.MaxBodySizeBytes;
-        return context.Request.ContentLength > maxSizeBytes ? TooLarge(context) : null;
+        var (maxSizeBytes, tooLarge) = BodyLimitOf(context);
+        return context.Request.ContentLength > maxSizeBytes ? tooLarge : null;
     }
 
-    private static Problem TooLarge(HttpContext context) => IsMultiKeyRequest(context) ? Problem.BatchTooLarge : Problem.ValueTooLarge;
+    private static (int MaxSizeBytes, Problem TooLarge) BodyLimitOf(HttpContext context) => context switch
+    {
+        _ when IsMultiKeyRequest(context) => (KeyApi.MaxBatchSizeBytes, Problem.BatchTooLarge),
+        _ when IsSiblingsWrite(context) => (KeyApi.MaxSiblingsBodySizeBytes, Problem.SiblingsTooLarge),
+        _ => (KeyApi.MaxBodySizeBytes, Problem.ValueTooLarge),
+    };
+
+    private static bool IsSiblingsWrite(HttpContext context) => SiblingsWrites.IsRequested(context.Request) && !IsMultiKeyRequest(context);
 
     private static bool IsMultiKeyRequest(HttpContext context) =>
         RawTargetRouting.RawTargetOf(context) is { } target && KeyPath.IsOfManyKeys(target);

@@ -82,6 +82,11 @@ internal static class ApiDocument
                 : new OpenApiRequestBody { Required = true, Content = CreateContent(JsonMediaType, described.Body, document) },
             Responses = [],
         };
+        if (described.AlternativeBody is var (mediaType, schema))
+        {
+            operation.RequestBody!.Content![mediaType] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(schema, document) };
+        }
+
         foreach (var answer in described.Responses)
         {
             AddResponse(operation, answer, document);

@@ -20,6 +20,9 @@ public static class ApiSchemas
     /// <summary>The OpenAPI schema name of a put request's body.</summary>
     public const string PutRequestBody = "NextValue";
 
+    /// <summary>The body of a put that sets several siblings.</summary>
+    public const string SiblingsRequestBody = "Siblings";
+
     /// <summary>One page of a list.</summary>
     public const string KeyPage = "KeyPage";
 

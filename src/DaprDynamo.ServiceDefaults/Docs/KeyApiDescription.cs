@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.Net.Http.Headers;
 
@@ -155,9 +156,15 @@ public static class KeyApiDescription
         },
         new(HttpMethod.Put, Path, "putKey", Tag, "Replace the values that were read")
         {
-            Description = ConditionalWriteDescription,
+            Description = $"""
+                {ConditionalWriteDescription}
+
+                With the content type `{KeyApi.SiblingsMediaType}`, a conditional write or an overwrite stores
+                several values as siblings, each with its own expiry. The body can then be up to 12 MiB. Restoring a backup uses this.
+                """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Put)],
             Body = ApiSchemas.PutRequestBody,
+            AlternativeBody = (KeyApi.SiblingsMediaType, ApiSchemas.SiblingsRequestBody),
             Responses =
             [
                 new(

@@ -31,12 +31,16 @@ internal static class KeyApiSchemas
         new(ApiSchemas.WriteResult, typeof(KeyWriteResponse), $$"""{"message":"Written.",{{ExampleClockJson}},{{ExampleETagJson}}}"""),
         new(ApiSchemas.CreateRequestBody, typeof(KeyCreateRequest), $$"""{"value":{{ExampleValueJson}}}"""),
         new(ApiSchemas.PutRequestBody, typeof(KeyPutRequest), $$"""{"value":{{ExampleValueJson}},{{ExampleClockJson}}}"""),
+        new(ApiSchemas.SiblingsRequestBody, typeof(KeySiblingsRequest), """{"siblings":[{"value":1},{"value":2,"ttl":600}]}"""),
+        new("Sibling", typeof(SiblingRequest), $$"""{"value":{{ExampleValueJson}},"ttl":"2030-01-31T12:00:00Z"}"""),
 
         // Leave the items of a page untyped. The list operation returns either key names or keys with values, and client generators handle
         // such unions badly.
         new(ApiSchemas.KeyPage, typeof(KeyPageResponse<RawJson>),
             """{"keys":["orders/4711","orders/4712"],"next":"orders/4712","changesFrom":"AQZub2RlLTE"}"""),
         new(ApiSchemas.KeyEntry, typeof(KeyEntryResponse), $$"""{"key":"orders/4711",{{ExampleKeyStateJson}}}""", "value", "clock", "etag"),
+        new("ReplicaCoverage", typeof(ReplicaCoverageResponse),
+            """{"unreadNodes":["node-3"],"outdatedNodes":[],"pendingHints":12,"hasUnreadPartitions":false}"""),
         new(ApiSchemas.KeyCount, typeof(PrefixDeleteResponse), """{"message":"Deleted.","count":42,"next":null}"""),
         new(ApiSchemas.Batch, typeof(KeyBatchRequest),
             $$"""

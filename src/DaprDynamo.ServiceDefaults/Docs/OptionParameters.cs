@@ -76,6 +76,9 @@ internal static class OptionParameters
         KeyApi.ValuesParameter =>
             $"'true' to also return each key's values: each item of 'keys' is then a {ApiSchemas.KeyEntry}. A page holds up to 4 MiB. "
             + "It can be larger if one key's values alone exceed 4 MiB",
+        KeyApi.AllReplicasParameter =>
+            "'true', together with 'values=true', to read every replica instead of a quorum. Replicas that do not respond are then "
+            + "reported in 'coverage' instead of failing the request. Older nodes ignore this option, and send no 'coverage'",
         KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
         KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
         KeyApi.DryRunParameter => "'true' to count the keys without deleting them",

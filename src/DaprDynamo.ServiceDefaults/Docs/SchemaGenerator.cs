@@ -46,8 +46,14 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
         };
     }
 
-    private OpenApiSchema CreatePropertySchema(JsonPropertyInfo property, string? description)
+    private IOpenApiSchema CreatePropertySchema(JsonPropertyInfo property, string? description)
     {
+        if (FindReference(property.PropertyType) is { } reference)
+        {
+            reference.Description = description;
+            return reference;
+        }
+
         var schema = property.CustomConverter is NumberOrStringConverter
             ? new() { OneOf = [new OpenApiSchema { Type = JsonSchemaType.String }, new OpenApiSchema { Type = JsonSchemaType.Number }] }
             : CreateValueSchema(Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
@@ -70,15 +76,17 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
         _ when type == typeof(bool) => new() { Type = JsonSchemaType.Boolean },
         _ when type == typeof(int) || type == typeof(long) => new() { Type = JsonSchemaType.Integer },
         _ when type == typeof(DateTimeOffset) => new() { Type = JsonSchemaType.String, Format = "date-time" },
+        _ when type == typeof(DateTimeOffset?) => new() { Type = JsonSchemaType.String | JsonSchemaType.Null, Format = "date-time" },
         _ when ApiJson.Options.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Enumerable, ElementType: { } element } =>
             new() { Type = JsonSchemaType.Array, Items = CreateReferenceOrValueSchema(element) },
         _ => throw new NotSupportedException($"No OpenAPI schema is defined for properties of type {type}."),
     };
 
-    private IOpenApiSchema CreateReferenceOrValueSchema(Type type) =>
-        KeyApiSchemas.All.FirstOrDefault(record => record.Type == type) is { } published
-            ? new OpenApiSchemaReference(published.Name, document)
-            : CreateValueSchema(type);
+    private IOpenApiSchema CreateReferenceOrValueSchema(Type type) => FindReference(type) ?? (IOpenApiSchema)CreateValueSchema(type);
+
+    /// <summary>Returns a reference to the published schema of a type; null if the type has none.</summary>
+    private OpenApiSchemaReference? FindReference(Type type) =>
+        KeyApiSchemas.All.FirstOrDefault(record => record.Type == type) is { } published ? new(published.Name, document) : null;
 
     private OpenApiSchema CreateEventSchema(string[] names, Type data) => new()
     {

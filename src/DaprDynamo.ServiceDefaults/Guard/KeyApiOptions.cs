@@ -81,6 +81,7 @@ public static class KeyApiOptions
             SharesNameWithUnrelatedHeader = true,
         },
         new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
+        new(KeyApi.AllReplicasParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
         new(Atomic) { IsFlag = true },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),

@@ -32,6 +32,9 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <summary>The message for a batch that exceeds the size limit.</summary>
     protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Split it into smaller batches.";
 
+    /// <summary>The message for a write of several siblings that exceeds the size limit.</summary>
+    protected const string SiblingsTooLargeDetail = "The siblings are too large: the limit of the body is 12,582,912 bytes.";
+
     /// <summary>The message for a truncated request body.</summary>
     protected const string BrokenBodyDetail = "The body is incomplete.";
 

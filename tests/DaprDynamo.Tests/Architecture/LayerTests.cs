@@ -47,7 +47,10 @@ public partial class LayerTests
             "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.LocalCluster"] =
-            ["Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Commands"],
+        [
+            "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
+            "Commands",
+        ],
     };
 
     public static TheoryData<string> Projects => [.. Layers.Keys];

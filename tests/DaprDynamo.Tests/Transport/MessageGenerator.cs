@@ -124,6 +124,13 @@ internal sealed class MessageGenerator(ulong seed)
         {
             Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()) { SuspectIds = ListOf(NodeId) },
         },
+        new CoordinateOperation(
+            WriteKey.Linearizable(Key(), Quorum(), Value(), Condition.NoValue)
+                with { FurtherSiblings = ListOf(() => new FurtherSibling(Value(), Small())) },
+            Id(),
+            Echo()),
+        new CountHints(),
+        new HintsCounted(Small()),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>

@@ -48,6 +48,12 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         var changesFrom = request.After is null && running.Node.Watches.CanWatch
             ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken)
             : null;
+        if (request.ReadsAllReplicas)
+        {
+            var (page, failure) = await pages.ReadFromAllReplicasAsync(request, deadline, cancellationToken);
+            return (page is null ? null : page with { ChangesFrom = changesFrom?.ToString() }, failure);
+        }
+
         var (keys, next, problem) = await pages.ReadAsync(
             request, request.Limit, request.IncludesValues ? ScanEffort.Candidates : ScanEffort.Thorough, deadline, cancellationToken);
         return problem is null ? (new ScannedPage(keys, next, changesFrom?.ToString(), deadline), null) : (null, problem);
@@ -58,14 +64,14 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
     internal async Task<(ReadOnlyMemory<byte> Body, Problem? Problem)> BuildAsync(
         ListRequest request, ScannedPage page, CancellationToken cancellationToken)
     {
-        var (keys, next, changesFrom, deadline) = page;
+        var (keys, next, changesFrom, _) = page;
         var body = new ArrayBufferWriter<byte>(1024);
         using var writer = new Utf8JsonWriter(body, WriterOptions);
         writer.WriteStartObject();
         writer.WriteStartArray("keys");
         if (request.IncludesValues)
         {
-            (next, var problem) = await WriteValuesAsync(writer, keys, request.After, next, deadline, cancellationToken);
+            (next, var problem) = await WriteValuesAsync(writer, page, request.After, cancellationToken);
             if (problem is not null)
             {
                 return (default, problem);
@@ -94,6 +100,12 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             writer.WriteString("changesFrom", changesFrom);
         }
 
+        if (page.Coverage is { } coverage)
+        {
+            writer.WritePropertyName("coverage");
+            JsonSerializer.Serialize(writer, coverage.ToResponse(), ApiJson.Context.ReplicaCoverageResponse);
+        }
+
         writer.WriteEndObject();
         writer.Flush();
         return (body.WrittenMemory, null);
@@ -105,8 +117,9 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
     /// </summary>
     /// <returns>The key after which the next page starts (null after the last page), or the problem.</returns>
     private async Task<(Key? Next, Problem? Problem)> WriteValuesAsync(
-        Utf8JsonWriter writer, IReadOnlyList<ListedKey> keys, Key? after, Key? end, Deadline deadline, CancellationToken cancellationToken)
+        Utf8JsonWriter writer, ScannedPage page, Key? after, CancellationToken cancellationToken)
     {
+        var (keys, end, _, deadline) = page;
         var entry = new ArrayBufferWriter<byte>(1024);
         using var entryWriter = new Utf8JsonWriter(entry, WriterOptions);
         var written = 0;
@@ -114,9 +127,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         for (var i = 0; i < keys.Count;)
         {
             var fitting = CountKeysThatFit(keys, i, KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - SizeOf(writer));
-            var results = await Task.WhenAll(keys.Skip(i).Take(fitting)
-                .Select(listed => running.Node.Keys.ReadListedAsync(listed.Key, deadline, cancellationToken)));
-            foreach (var result in results)
+            foreach (var result in await ReadAsync(page, keys.Skip(i).Take(fitting), cancellationToken))
             {
                 var key = keys[i++].Key;
                 if (result.Status == OperationStatus.Found)
@@ -154,10 +165,53 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             entryWriter.WriteStartObject();
             entryWriter.WriteString("key", key.Utf8.Span);
             states.WriteMembers(entryWriter, key, found.Versions, found.CausalContext);
+            WriteExpiries(entryWriter, found.Versions);
             entryWriter.WriteString("etag", $"\"{RecordTag.Of(found.Versions)}\"");
             entryWriter.WriteEndObject();
             entryWriter.Flush();
         }
+    }
+
+    /// <summary>Reads keys concurrently. A listing of all replicas records those that did not contribute to a successful read.</summary>
+    private async Task<IEnumerable<OperationResult>> ReadAsync(
+        ScannedPage page, IEnumerable<ListedKey> keys, CancellationToken cancellationToken)
+    {
+        var service = running.Node.Keys;
+        if (page.Coverage is not { } coverage)
+        {
+            return await Task.WhenAll(keys.Select(listed => service.ReadListedAsync(listed.Key, page.Deadline, cancellationToken)));
+        }
+
+        var reads = await Task.WhenAll(
+            keys.Select(listed => service.ReadFromAllReplicasAsync(listed.Key, coverage.UnreadNodeIds, page.Deadline, cancellationToken)));
+        coverage.AddUnreadNodes(reads
+            .Where(static read => read.Result.Status is OperationStatus.Found or OperationStatus.NotFound)
+            .SelectMany(static read => read.UnreadReplicaIds));
+        return reads.Select(static read => read.Result);
+    }
+
+    /// <summary>Writes each value's expiry, unless <c>expiresAt</c> or its absence already applies to every value.</summary>
+    private static void WriteExpiries(Utf8JsonWriter writer, DottedVersionVectorSet versions)
+    {
+        if (versions.Siblings.Length == 1 || versions.EarliestExpiresAtMs == 0)
+        {
+            return;
+        }
+
+        writer.WriteStartArray("expiries");
+        foreach (var expiryMs in versions.ValueExpiriesMs)
+        {
+            if (expiryMs == 0)
+            {
+                writer.WriteNullValue();
+            }
+            else
+            {
+                writer.WriteStringValue(DateTimeOffset.FromUnixTimeMilliseconds(expiryMs).UtcDateTime);
+            }
+        }
+
+        writer.WriteEndArray();
     }
 
     private static Problem ProblemOf(OperationResult failure) => failure switch

@@ -12,7 +12,10 @@ using DaprDynamo.Node.PublicApi.Requests;
 
 namespace DaprDynamo.Node.PublicApi.Listing;
 
-/// <summary>Reads pages of keys for lists and for deletes by prefix. It never returns a page from which keys could be missing.</summary>
+/// <summary>
+/// Reads pages of keys for lists and for deletes by prefix. It never returns a page from which keys could be missing, except to a listing
+/// of all replicas, which reports that to the client.
+/// </summary>
 internal sealed class KeyPageReader(NodeOptions options, RunningNode running, TimeProvider time)
 {
     internal Deadline NewDeadline() => Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
@@ -57,6 +60,43 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
         }
         while (next is not null && keys.Count < limit && !IsHalfOfTimeoutUsed(deadline));
         return (keys.ToImmutable(), next, null);
+    }
+
+    /// <summary>
+    /// Reads the next page from every replica that responds. The keys may include deleted ones. The hints are counted first: a hint that is
+    /// delivered between the two steps is then found by the scan, whereas in the opposite order both steps could miss its write.
+    /// </summary>
+    /// <returns>Either the page or the problem.</returns>
+    internal async Task<(ScannedPage? Page, Problem? Problem)> ReadFromAllReplicasAsync(
+        ListRequest range, Deadline deadline, CancellationToken cancellationToken)
+    {
+        if (running.Node.NotServingReason is { } reason)
+        {
+            return (null, Problem.NotServing(reason));
+        }
+
+        var countDeadline = Deadline.After(deadline.Remaining(time) / 4, time);
+        var coverage = new ReplicaCoverage(await running.Node.Keys.CountHintsAsync(countDeadline, cancellationToken));
+        var keys = new List<ListedKey>();
+        var next = range.After;
+        do
+        {
+            var limit = Math.Min(range.Limit - keys.Count, KeyService.MaxKeysPerPage);
+            var page = await running.Node.Keys.ListKeysAsync(
+                range.Prefix, next, limit, ScanEffort.AllReplicas, deadline, cancellationToken);
+
+            // A scan to which no member responded has no position to continue from, and would look like the end of the listing.
+            if (page.MissingPartitions.Length == running.Membership.Current.Settings.Space.Count)
+            {
+                return (null, IncompletePageProblem(page));
+            }
+
+            coverage.AddScan(page);
+            keys.AddRange(page.Keys);
+            next = page.ContinueAfter;
+        }
+        while (next is not null && keys.Count < range.Limit && !IsHalfOfTimeoutUsed(deadline));
+        return (new ScannedPage(keys, next, ChangesFrom: null, deadline) { Coverage = coverage }, null);
     }
 
     private Problem IncompletePageProblem(KeyPage page)

@@ -84,6 +84,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem MissingClock { get; } = new(400, ProblemTypes.MissingClock,
         "Missing property 'clock'. Send the clock that your last read returned, or use POST to create a key.");
 
+    internal static Problem UnconditionalSiblings { get; } = BadRequest(
+        "A write of several siblings replaces all values of the key, so it needs 'overwrite=true', 'If-Match' or 'If-None-Match'.");
+
     internal static Problem MissingValue { get; } = new(400, ProblemTypes.MissingValue, "Missing property 'value'.");
 
     internal static Problem WrongContentType { get; } = new(
@@ -97,6 +100,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem IncompleteRequestBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 
     internal static Problem ValueTooLarge { get; } = new(413, ProblemTypes.TooLarge, ValueTooLargeDetail);
+
+    internal static Problem SiblingsTooLarge { get; } = new(413, ProblemTypes.TooLarge, SiblingsTooLargeDetail);
 
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
@@ -136,6 +141,12 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         + "try again after all nodes are upgraded.")
     {
         RetryAfterSeconds = 10,
+    };
+
+    internal static Problem SiblingsNotSupportedYet { get; } = NotSupportedYet with
+    {
+        Detail = "A node runs a release before 0.3.0, which cannot write several siblings at once. Nothing was changed; "
+            + "try again after all nodes are upgraded.",
     };
 
     internal static Problem Conflict(string detail) => new(409, ProblemTypes.Conflict, detail);

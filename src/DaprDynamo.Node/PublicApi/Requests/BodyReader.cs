@@ -99,6 +99,7 @@ internal static class BodyReader
 
         var isUtf8 = !type.Charset.HasValue
             || HeaderUtilities.RemoveQuotes(type.Charset).Equals("utf-8", StringComparison.OrdinalIgnoreCase);
-        return type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase) && isUtf8;
+        var isJson = type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase) || SiblingsWrites.IsRequested(request);
+        return isJson && isUtf8;
     }
 }

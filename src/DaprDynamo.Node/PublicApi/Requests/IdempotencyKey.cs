@@ -47,6 +47,19 @@ internal static class IdempotencyKey
         return new(isShared ? sharedId : ownId, FingerprintOf(content), legacyId) { AlternateRequestId = isShared ? ownId : sharedId };
     }
 
+    /// <summary>Computes the request ID and fingerprint of a write that sets several siblings.</summary>
+    /// <param name="idempotencyKey">A valid idempotency key.</param>
+    /// <param name="write">The write, without its values.</param>
+    /// <param name="siblings">The values and their TTLs, as the client sent them.</param>
+    internal static RequestIdentity ComputeIdentityOfSiblingsWrite(
+        string idempotencyKey, WriteKey write, IReadOnlyList<SiblingItem> siblings)
+    {
+        // Hash the write as if its only value were an array with one hash for each sibling and its TTL.
+        var hashes = siblings.Select(static each => Hash(ExpiryTime.Normalize(each.TimeToLive) ?? "", JsonFingerprint.Of(each.Value.Span)));
+        var summary = write with { Value = Encoding.ASCII.GetBytes($"[{string.Join(',', hashes)}]") };
+        return ComputeRequestIdentity(idempotencyKey, isShared: false, HttpMethods.Put, summary, timeToLive: null);
+    }
+
     /// <summary>Computes a distinct request ID for one of several identical writes that share the idempotency key of their batch.</summary>
     /// <param name="shared">The request ID and fingerprint that the identical writes have in common.</param>
     /// <param name="index">This write's position among the identical writes, from 0.</param>

@@ -45,6 +45,11 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
                 request.Method, write, options, new WriteBody(Value: null, clock.Count == 0 ? null : clock.ToString()));
         }
 
+        if (SiblingsWrites.IsRequested(request))
+        {
+            return await ReadSiblingsAsync(request, write, options);
+        }
+
         (var bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
         if (bytes is null)
         {
@@ -89,6 +94,36 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         }
 
         return problem is null && key is not null;
+    }
+
+    /// <summary>Reads the body of a PUT that sets several siblings. Such a body may be as large as the largest record.</summary>
+    private async Task<(ParsedOperation? Asked, Problem? Problem)> ReadSiblingsAsync(
+        HttpRequest request, WriteKey write, OperationOptions options)
+    {
+        if (!write.IsLinearizable)
+        {
+            return (null, Problem.UnconditionalSiblings);
+        }
+
+        if (options.TimeToLive is not null)
+        {
+            return (null, Problem.BadRequest("'ttl' is not valid as a query parameter here. Set the JSON property 'ttl' on each sibling."));
+        }
+
+        try
+        {
+            SiblingsWrites.RaiseBodySizeLimit(request);
+            var (bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
+            return bytes is null ? (null, problem) : rules.ApplySiblingsToWrite(write, options, SiblingsBody.Parse(bytes));
+        }
+        catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return (null, Problem.SiblingsTooLarge);
+        }
+        catch (JsonException malformed)
+        {
+            return (null, Problem.BadJson(malformed));
+        }
     }
 
     private static KeyEndpoint EndpointOf(string method) => method switch

@@ -23,6 +23,9 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     /// <summary>Whether the list includes the values.</summary>
     internal bool IncludesValues { get; private init; }
 
+    /// <summary>Whether the list reads every replica instead of a quorum, and reports what it could not read.</summary>
+    internal bool ReadsAllReplicas { get; private init; }
+
     /// <summary>Whether a delete only counts the keys.</summary>
     internal bool IsDryRun { get; private init; }
 
@@ -71,8 +74,18 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, BadFlag(KeyApi.ValuesParameter));
         }
 
+        if (!TryReadFlag(parameters, KeyApi.AllReplicasParameter, out var readsAll))
+        {
+            return (null, BadFlag(KeyApi.AllReplicasParameter));
+        }
+
+        if (readsAll && !hasValues)
+        {
+            return (null, Problem.BadRequest("'allReplicas' is not valid without 'values=true'."));
+        }
+
         return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
-            ? (new(prefix, after) { Limit = limit, IncludesValues = hasValues, IsDryRun = isDryRun }, null)
+            ? (new(prefix, after) { Limit = limit, IncludesValues = hasValues, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
             : (null, BadFlag(KeyApi.DryRunParameter));
     }
 

@@ -113,6 +113,43 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         return ApplyTimeToLive(write, options);
     }
 
+    /// <summary>Adds several values, their expiries and the idempotency identity to a linearizable PUT.</summary>
+    /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
+    /// <param name="options">The request's options.</param>
+    /// <param name="siblings">The values, of which there is at least one.</param>
+    /// <returns>Either the operation or the problem.</returns>
+    internal (ParsedOperation? Asked, Problem? Problem) ApplySiblingsToWrite(
+        WriteKey write, OperationOptions options, IReadOnlyList<SiblingItem> siblings)
+    {
+        if (!IdempotencyKey.IsValid(options.IdempotencyKey))
+        {
+            return (null, Problem.BadIdempotencyKey);
+        }
+
+        // Validate each sibling as if it were the only value of the write.
+        var singleWrites = new List<WriteKey>(siblings.Count);
+        foreach (var (value, ttl) in siblings)
+        {
+            var (single, problem) = ValueSize.IsWithinLimit(value.Span)
+                ? ApplyTimeToLive(write with { Value = value }, options with { TimeToLive = ttl })
+                : (null, Problem.ValueTooLarge);
+            if (single is null)
+            {
+                return (null, problem);
+            }
+
+            singleWrites.Add((WriteKey)single.Operation);
+        }
+
+        write = singleWrites[0] with
+        {
+            FurtherSiblings = [.. singleWrites.Skip(1).Select(static each => new FurtherSibling(each.Value!.Value, each.ExpiresAtMs))],
+            IdempotencyIdentity =
+                options.IdempotencyKey is [{ } key] ? IdempotencyKey.ComputeIdentityOfSiblingsWrite(key, write, siblings) : default,
+        };
+        return (new(write, options.Conditions), null);
+    }
+
     /// <summary>
     /// Applies the <c>ttl</c> option to a read or write, and returns either the operation, now ready to execute, or the validation error.
     /// </summary>

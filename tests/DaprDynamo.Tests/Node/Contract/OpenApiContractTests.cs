@@ -80,6 +80,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
         Validate(await nodes.Degraded.CallAsync("POST /v1", Batch("""{"get":"KEYa","quorum":2}""")), 200);
         var first = await CheckAsync(200, $"GET /v1?prefix={_prefix}&limit=1");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&after={first["next"]}");
+        await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true&allReplicas=true");
         var entries = (await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true")).Json["keys"]!.AsArray();
         await CheckAsync(200, $"DELETE /v1?prefix={_prefix}");
         await CheckAsync(400, "DELETE /v1");
@@ -151,7 +152,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key")]
     [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key")]
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key")]
-    [InlineData("listKeys", "prefix after limit values from Last-Event-ID")]
+    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas")]
     [InlineData("deleteKeys", "prefix after dryRun")]
     [InlineData("sendBatch", "Idempotency-Key")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(

@@ -75,7 +75,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "quorum" => 2,
         "encoding" => "base64url",
         "consistency" => "strong",
-        "overwrite" or "values" or "dryRun" or "atomic" => true,
+        "overwrite" or "values" or "allReplicas" or "dryRun" or "atomic" => true,
         "ttl" or "expiresIn" => 90_000,
         "expiresAt" => "2099-01-02T03:04:05Z",
         "wait" => 50,
@@ -140,6 +140,11 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         if (Verb == "put")
         {
             operation["clock"] = _staleClock;
+        }
+
+        if (endpoint == KeyEndpoint.List && option.Name == "allReplicas")
+        {
+            _query["values"] = "true";
         }
 
         if (endpoint == KeyEndpoint.Watch)

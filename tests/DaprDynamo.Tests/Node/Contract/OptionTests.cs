@@ -9,7 +9,7 @@ namespace DaprDynamo.Tests.Node.Contract;
 [Collection(ContractNodesCollection.Name)]
 public sealed class OptionTests(ContractNodes nodes)
 {
-    private const string ListOptions = ".prefix .after .limit .values .from";
+    private const string ListOptions = ".prefix .after .limit .values .from .allReplicas";
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
     private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
@@ -29,7 +29,7 @@ public sealed class OptionTests(ContractNodes nodes)
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key",
         ListOptions + ExpiryProperties)]
     [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", ExpiryAnywhere)]
-    [InlineData(KeyEndpoint.List, "?prefix ?after ?limit ?values", "If-None-Match Idempotency-Key " + ExpiryAnywhere)]
+    [InlineData(KeyEndpoint.List, "?prefix ?after ?limit ?values ?allReplicas", "If-None-Match Idempotency-Key " + ExpiryAnywhere)]
     [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.DeletePrefix, "?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.Batch, "Idempotency-Key", "")]

@@ -1,0 +1,43 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Listing;
+
+/// <summary>
+/// Counts the hints on all members. A listing scans only replicas, so it misses an acknowledged write that exists only as hints. A hint is
+/// deleted only after a replica has stored it. So if no member has any, a later scan of all replicas finds every earlier write.
+/// </summary>
+internal sealed class HintCounter(NodeContext node, HintStore hints, ReplicaClient replicas, FailureDetector detector)
+{
+    /// <summary>Asks every member for its current number of hints. The counts in heartbeats are too old to prove anything.</summary>
+    internal async Task<PendingHintCount> CountInClusterAsync(Deadline deadline, CancellationToken cancellationToken)
+    {
+        var view = node.Members.Current;
+        var asked = view.MemberIds.RemoveAll(nodeId => view.Members[nodeId].NewestSupportedFeature < Feature.Backups);
+        var responses = await Task.WhenAll(asked.Select(nodeId => nodeId == node.SelfId
+            ? CountLocallyAsync()
+            : replicas.WaitUntilSuspectAsync(
+                nodeId, replicas.RequestAsync(view, nodeId, new CountHints(), deadline, cancellationToken), detector.MaxHedgeDelay)));
+        return new PendingHintCount(
+            responses.OfType<HintsCounted>().Sum(static response => response.Count),
+            [.. asked.Where((_, index) => responses[index] is not HintsCounted)],
+            [.. view.MemberIds.Except(asked, StringComparer.Ordinal)]);
+    }
+
+    /// <summary>Responds to <see cref="CountHints"/>.</summary>
+    internal async Task<PeerResponse> CountLocallyAsync()
+    {
+        try
+        {
+            return new HintsCounted((await hints.CountAsync()).Values.Sum());
+        }
+        catch (StoreException failure)
+        {
+            return LocalReplica.FailureOf(failure);
+        }
+    }
+}

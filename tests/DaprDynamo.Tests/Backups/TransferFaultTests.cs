@@ -1,0 +1,170 @@
+using System.Net;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+using static DaprDynamo.Tests.Backups.Samples;
+
+namespace DaprDynamo.Tests.Backups;
+
+/// <summary>Tests how reading and writing entries react to a cluster that fails, with a fake client and a fake clock.</summary>
+public sealed class TransferFaultTests
+{
+    private static readonly ReplicaCoverageResponse Complete =
+        new() { UnreadNodes = [], OutdatedNodes = [], PendingHints = 0, HasUnreadPartitions = false };
+
+    private readonly SkippingClock _clock = new();
+    private readonly FakeStore _store = new();
+
+    [Fact]
+    public async Task Source_waits_for_hints_before_the_first_page_only()
+    {
+        _store.Pages.Enqueue(() => Page("stale", "stale", Complete with { PendingHints = 3 }));
+        _store.Pages.Enqueue(() => Page("a", "a", Complete));
+        _store.Pages.Enqueue(() => Page("b", null, Complete with { PendingHints = 3 }));
+
+        Assert.Equal(["a", "b"], await ReadKeysAsync(Source(ReadScope.AllReplicas)));
+        Assert.Equal(["", "", "a"], _store.RequestedPositions);
+    }
+
+    [Fact]
+    public async Task Source_repeats_a_page_that_failed_or_lacks_a_replica()
+    {
+        _store.Pages.Enqueue(() => Page("a", "a", Complete));
+        _store.Pages.Enqueue(() => throw new DaprDynamoUnavailableException("The node is gone."));
+        _store.Pages.Enqueue(() => Page("stale", null, Complete with { UnreadNodes = ["node-2"] }));
+        _store.Pages.Enqueue(() => Page("b", null, Complete));
+        var source = Source(ReadScope.AllReplicas);
+
+        Assert.Equal(["a", "b"], await ReadKeysAsync(source));
+        Assert.Empty(source.Warnings);
+    }
+
+    [Theory]
+    [InlineData("ignored", "A node runs a release before 0.3.0", false, false)]
+    [InlineData("outdated", "node-2 runs a release before 0.3.0", false, false)]
+    [InlineData("down", "node-2 could not be read. Some keys are missing", true, false)]
+    [InlineData("hints", "1 write has not reached every replica", true, true)]
+    public async Task Gap_fails_a_complete_reading_and_marks_a_degraded_one(string gap, string reason, bool waits, bool degradedWaits)
+    {
+        _store.LastPage = Page("a", null, gap switch
+        {
+            "outdated" => Complete with { OutdatedNodes = ["node-2"] },
+            "down" => Complete with { UnreadNodes = ["node-2"], HasUnreadPartitions = true },
+            "hints" => Complete with { PendingHints = 1 },
+            _ => null,
+        });
+        var degraded = Source(ReadScope.ReachableReplicas);
+
+        var failure = await Assert.ThrowsAsync<DegradedClusterException>(() => ReadKeysAsync(Source(ReadScope.AllReplicas)));
+        Assert.Equal(waits, _store.RequestedPositions.Count > 1);
+        _store.RequestedPositions.Clear();
+        Assert.Equal(["a"], await ReadKeysAsync(degraded));
+
+        Assert.StartsWith(reason, failure.Message, StringComparison.Ordinal);
+        Assert.Equal((failure.Message, degradedWaits), (string.Join(' ', degraded.Warnings), _store.RequestedPositions.Count > 1));
+    }
+
+    [Fact]
+    public async Task Source_fails_immediately_if_the_cluster_was_never_reached()
+    {
+        _store.Pages.Enqueue(() => throw new DaprDynamoUnavailableException("Connection refused."));
+
+        await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => ReadKeysAsync(Source(ReadScope.AllReplicas)));
+    }
+
+    [Fact]
+    public async Task Write_with_a_lost_response_is_retried_and_counted_as_written()
+    {
+        _store.Values["k00001"] = Value("\"other\"").Json;
+        var attempts = new HashSet<string>();
+        _store.FailureAfterWrite = key => attempts.Add(key) ? new QuorumNotReachedException("Too slow.", 2, 1, 3) : null;
+
+        var report = await Writer().WriteAsync(Numbered("k", 3).ToAsyncEnumerable());
+
+        Assert.Equal(new WriteReport { Written = 2, Existing = 1 }, report);
+    }
+
+    [Theory]
+    [InlineData(HttpStatusCode.InsufficientStorage, 0)]
+    [InlineData(HttpStatusCode.InternalServerError, TransferOptions.DefaultRetryTimeoutSeconds)]
+    public async Task Lasting_write_failure_stops_the_writer_and_keeps_its_totals(HttpStatusCode status, int retrySeconds)
+    {
+        _store.FailureAfterWrite = key => key == "k00002" ? new DaprDynamoException("Failed.", status) : null;
+        var writer = Writer();
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(() => writer.WriteAsync(Numbered("k", 3).ToAsyncEnumerable()));
+
+        Assert.Equal((status, 2), (failure.Status, writer.Report.Written));
+        Assert.InRange(_clock.Skipped.TotalSeconds, retrySeconds, retrySeconds * 1.05);
+    }
+
+    [Fact]
+    public async Task Rate_limit_paces_reading_and_writing()
+    {
+        var options = new SourceOptions { Time = _clock, MaxKeysPerSecond = 10 };
+        foreach (var number in Enumerable.Range(0, 21))
+        {
+            _store.Pages.Enqueue(() => Page($"k{number}", number < 20 ? "next" : null, coverage: null));
+        }
+
+        var entries = await new EntrySource(_store, options).ReadAsync().ToListAsync();
+        var afterReading = _clock.Skipped;
+        await new EntryWriter(_store, new WriteOptions { Time = _clock, MaxKeysPerSecond = 5 }).WriteAsync(entries.ToAsyncEnumerable());
+
+        Assert.Equal((21, 2, 6), (_store.Values.Count, afterReading.TotalSeconds, _clock.Skipped.TotalSeconds));
+    }
+
+    private static KeyEntryPage<RawJson> Page(string key, string? next, ReplicaCoverageResponse? coverage) =>
+        new([new(key, [new(Value("1").Json)])], next, coverage);
+
+    private static async Task<List<string>> ReadKeysAsync(EntrySource source) =>
+        await source.ReadAsync().Select(entry => entry.Key).ToListAsync();
+
+    private EntrySource Source(ReadScope scope) => new(_store, new SourceOptions { Scope = scope, Time = _clock });
+
+    private EntryWriter Writer() => new(_store, new WriteOptions { Time = _clock });
+
+    /// <summary>A clock on which every delay ends immediately, because starting it advances the time.</summary>
+    private sealed class SkippingClock : FakeTimeProvider
+    {
+        internal TimeSpan Skipped => GetUtcNow() - Start;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Advance(dueTime);
+            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
+        }
+    }
+
+    private sealed class FakeStore : IDaprDynamoClient
+    {
+        internal Queue<Func<KeyEntryPage<RawJson>>> Pages { get; } = new();
+
+        /// <summary>The page that is returned whenever <see cref="Pages"/> is empty.</summary>
+        internal KeyEntryPage<RawJson>? LastPage { get; set; }
+
+        internal List<string> RequestedPositions { get; } = [];
+
+        internal Dictionary<string, RawJson> Values { get; } = [];
+
+        internal Func<string, DaprDynamoException?> FailureAfterWrite { get; set; } = _ => null;
+
+        public Task<KeyEntryPage<T>> ListPageAsync<T>(
+            string prefix, string after, int limit, bool readsAllReplicas, CancellationToken cancellationToken)
+        {
+            RequestedPositions.Add(after);
+            return Task.FromResult((KeyEntryPage<T>)(object)(Pages.TryDequeue(out var page) ? page() : LastPage!));
+        }
+
+        public Task<CreateResult<T>> TryCreateAsync<T>(
+            string key, T value, ValueExpiry expiry, int? quorum, CancellationToken cancellationToken)
+        {
+            var isCreated = Values.TryAdd(key, (RawJson)(object)value!);
+            return FailureAfterWrite(key) is { } failure
+                ? throw failure
+                : Task.FromResult(new CreateResult<T>(isCreated, new([(T)(object)Values[key]], "clock", null)));
+        }
+    }
+}
