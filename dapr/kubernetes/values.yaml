@@ -6,7 +6,7 @@ enabled: true
 fullnameOverride: ""
 
 image:
-  # Optional prefix of nodes.image.repository and portal.image.repository, such as registry.example/team.
+  # Optional prefix of the image.repository of nodes, portal and backup, such as registry.example/team.
   registry: ""
   # If empty, the chart's appVersion is used.
   tag: ""
@@ -102,6 +102,28 @@ portal:
   service:
     type: ClusterIP
     annotations: {}
+  podLabels: {}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+
+backup:
+  # Whether to create a CronJob that runs "daprdynamo backup". See src/docs/backup.md.
+  enabled: false
+  # An existing persistent volume claim for the backup files; required. The job never deletes a backup.
+  existingClaim: ""
+  schedule: "0 3 * * *"
+  # The time zone of the schedule, such as Europe/Berlin. If empty, the time zone of the Kubernetes control plane is used.
+  timeZone: ""
+  # Additional arguments of the command, such as ["--rate=2000"].
+  arguments: []
+  image:
+    repository: daprdynamo-tool
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 512Mi}
   podLabels: {}
   podAnnotations: {}
   nodeSelector: {}

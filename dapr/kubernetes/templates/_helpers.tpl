@@ -33,7 +33,7 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version | replace "+" "_" }
 {{- end }}
 
 {{- define "daprdynamo.image" -}}
-{{- $values := eq .component "node" | ternary .root.Values.nodes .root.Values.portal }}
+{{- $values := get (dict "node" .root.Values.nodes "portal" .root.Values.portal "tool" .root.Values.backup) .component }}
 {{- $repository := ($values.image).repository | default (printf "daprdynamo-%s" .component) }}
 {{- with .root.Values.image.registry }}{{ trimSuffix "/" . }}/{{ end }}{{ $repository }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}
 {{- end }}

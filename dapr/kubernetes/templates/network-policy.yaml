@@ -23,5 +23,9 @@ spec:
         {{- end }}
       {{- with .Values.networkPolicy.clients }}
       from: {{- toYaml . | nindent 8 }}
+        {{- if ($.Values.backup).enabled }}
+        - podSelector:
+            matchLabels: {{- include "daprdynamo.selector" (dict "root" $ "component" "backup") | nindent 14 }}
+        {{- end }}
       {{- end }}
 {{- end }}

@@ -84,6 +84,8 @@ internal static class ToolCommands
             DeleteCommand.Create(set),
             ListCommand.Create(set),
             WatchCommand.Create(set),
+            BackupCommand.Create(set),
+            RestoreCommand.Create(set),
             MembersCommand.Create(set),
             OkToStopCommand.Create(set),
             JoinCommand.Create(set),

@@ -11,11 +11,19 @@ internal static class StandardOutput
 {
     private const int FileDescriptor = 1;
 
-    internal static TextWriter Open()
+    internal static TextWriter Open() => OpenIfPipe() is { } pipe
+        ? TextWriter.Synchronized(new StreamWriter(pipe, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true })
+        : Console.Out;
+
+    /// <summary>Opens standard output for bytes, without a buffer.</summary>
+    internal static Stream OpenBinary() => OpenIfPipe() ?? Console.OpenStandardOutput();
+
+    /// <returns>Null on Windows, and if standard output is not a pipe.</returns>
+    private static FileStream? OpenIfPipe()
     {
         if (OperatingSystem.IsWindows() || !Console.IsOutputRedirected)
         {
-            return Console.Out;
+            return null;
         }
 
         FileStream? pipe = null;
@@ -24,18 +32,17 @@ internal static class StandardOutput
             pipe = new FileStream(new SafeFileHandle(FileDescriptor, ownsHandle: false), FileAccess.Write, bufferSize: 0);
             if (!pipe.CanSeek)
             {
-                var utf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
-                return TextWriter.Synchronized(new StreamWriter(pipe, utf8) { AutoFlush = true });
+                return pipe;
             }
         }
         catch (Exception other) when (other is IOException or ArgumentException or UnauthorizedAccessException)
         {
-            // The descriptor cannot be opened as a stream, so fall back to Console.Out.
+            // The descriptor cannot be opened as a stream, so the caller falls back to the console.
         }
 
-        // Use Console.Out if the output is a file. A FileStream tracks its own position, and would overwrite what other writers, such as
+        // Use the console if the output is a file. A FileStream tracks its own position, and would overwrite what other writers, such as
         // standard error, append to that file.
         pipe?.Dispose();
-        return Console.Out;
+        return null;
     }
 }

@@ -29,6 +29,9 @@ internal sealed record Terminal
     /// <summary>Opens standard input as bytes, for content whose encoding has to be detected.</summary>
     internal Func<Stream> OpenInput { get; init; } = static () => Stream.Null;
 
+    /// <summary>Opens standard output as bytes, for content that is not text or has its own encoding.</summary>
+    internal Func<Stream> OpenOutput { get; init; } = static () => Stream.Null;
+
     /// <summary>Reads an environment variable; null when it is not set.</summary>
     internal Func<string, string?> GetVariable { get; init; } = static _ => null;
 
@@ -53,6 +56,7 @@ internal sealed record Terminal
         Error = Console.Error,
         In = Console.In,
         OpenInput = Console.OpenStandardInput,
+        OpenOutput = StandardOutput.OpenBinary,
         GetVariable = Environment.GetEnvironmentVariable,
         IsStdoutTerminal = !Console.IsOutputRedirected,
         IsStderrTerminal = !Console.IsErrorRedirected,

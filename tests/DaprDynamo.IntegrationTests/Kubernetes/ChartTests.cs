@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using DaprDynamo.IntegrationTests.Tool;
+using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.Node;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -50,6 +52,29 @@ public sealed class ChartTests
         // Applications reach any node through the app ID that equals the chart's full name, so exactly one resource must have it.
         Assert.Single(
             workloads.Select(AppIdOf).Concat(chart.All("HTTPEndpoint").Select(endpoint => (string?)endpoint["metadata"]!["name"])), Name);
+    }
+
+    [Fact]
+    public async Task Backup_job_runs_a_valid_command_and_may_reach_the_nodes()
+    {
+        var chart = await RenderedChart.RenderAsync(
+            "backup.enabled=true", "backup.existingClaim=backups", "backup.arguments={--rate=2000,--allow-degraded}",
+            "networkPolicy.enabled=true", "networkPolicy.clients[0].podSelector.matchLabels.app=shop");
+
+        var pod = chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!["spec"]!["template"]!;
+        var container = pod["spec"]!["containers"]![0]!;
+        string[] arguments = [.. container["args"]!.AsArray().Select(argument => (string)argument!)];
+        var variables = container["env"]!.AsArray().ToDictionary(variable => (string)variable!["name"]!);
+        var clients = chart.One("NetworkPolicy", Name)["spec"]!["ingress"]![1]!["from"]!.AsArray();
+
+        Assert.Equal(["backup", "/backups/$(JOB_NAME).backup", "--rate=2000", "--allow-degraded"], arguments);
+        Assert.Empty(ToolRun.CreateCommandTree().Parse(arguments).Errors);
+        Assert.Equal($"daprdynamo-tool:{NodeHost.Version}", (string?)container["image"]);
+        Assert.Equal(["JOB_NAME", ClusterConnectionSettings.AddressVariable, ClusterConnectionSettings.ApiTokenVariable], variables.Keys);
+        Assert.Equal($"http://{Name}.shop.svc:5081", (string?)variables[ClusterConnectionSettings.AddressVariable]!["value"]);
+        Assert.Equal("backups", (string?)pod["spec"]!["volumes"]![0]!["persistentVolumeClaim"]!["claimName"]);
+        Assert.Contains(clients, client => JsonNode.DeepEquals(client!["podSelector"]!["matchLabels"], pod["metadata"]!["labels"]));
+        Assert.Empty((await RenderedChart.RenderAsync()).All("CronJob"));
     }
 
     [Theory]
@@ -154,6 +179,7 @@ public sealed class ChartTests
 
     [Theory]
     [InlineData("enabled=false", "only works in a parent chart")]
+    [InlineData("backup.enabled=true", "requires backup.existingClaim")]
     [InlineData("serviceAccount.annotations.role=reader", "requires serviceAccount.create=true")]
     [InlineData(@"nodes.podLabels.app\.kubernetes\.io/name=other", "podLabels cannot set app.kubernetes.io/name")]
     public async Task Helm_value_that_cannot_take_effect_is_rejected_with_a_message(string value, string message)

@@ -33,6 +33,9 @@ internal sealed class ToolRun : IDisposable
     /// <summary>The options of the cluster that <c>start</c> would have run; null if it was not invoked. No cluster is started.</summary>
     public LocalClusterOptions? StartedCluster { get; private set; }
 
+    /// <summary>The bytes that the last command wrote to standard output as a stream.</summary>
+    public byte[] BinaryOutput { get; private set; } = [];
+
     /// <summary>A temporary folder for the test's files.</summary>
     public string Folder => _folder.Path;
 
@@ -57,16 +60,19 @@ internal sealed class ToolRun : IDisposable
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         using var output = StopsAfterFirstLine ? new StoppingWriter(stop) : new StringWriter();
         using var error = new StringWriter();
+        using var binaryOutput = new MemoryStream();
         var terminal = new Terminal
         {
             Out = StopsAfterFirstLine ? output : TextWriter.Synchronized(output),
             Error = TextWriter.Synchronized(error),
             In = new StringReader(Encoding.UTF8.GetString(input)),
             OpenInput = () => new MemoryStream(input),
+            OpenOutput = () => binaryOutput,
             GetVariable = Environment.GetValueOrDefault,
             IsStdoutTerminal = IsOutTerminal,
         };
         var exitCode = await ToolCommands.RunAsync(ToolCommands.Create(terminal, RecordStartAsync, stop.Token), arguments, terminal);
+        BinaryOutput = binaryOutput.ToArray();
         return new ToolResult(exitCode, output.ToString(), error.ToString());
     }
 

@@ -18,6 +18,9 @@ internal static class CommandSpecs
     // The confirmation flag took effect if the command succeeds: standard input is not a terminal, so a command that prompts would fail.
     private static readonly OptionSpec Yes = Flag(t => t.Result.ExitCode == ExitCodes.Success);
 
+    /// <summary>An option that matters only if the cluster or the file is faulty. The tests of backups cover its effect.</summary>
+    private static readonly OptionSpec FaultFlag = Flag(t => t.Result.ExitCode == ExitCodes.Success);
+
     /// <summary>The expected behavior of each command, by its space-separated name. The root command has the empty name.</summary>
     public static Dictionary<string, CommandSpec> All { get; } = new(StringComparer.Ordinal)
     {
@@ -28,6 +31,8 @@ internal static class CommandSpecs
         ["delete"] = Delete(),
         ["list"] = List(),
         ["watch"] = Watch(),
+        ["backup"] = Backup(),
+        ["restore"] = Restore(),
         ["bench"] = Bench(),
         ["members"] = new(
             ForMembers(new() { ["--all"] = Flag(t => t.Prints(RecordingNode.FormerMemberId)) }),
@@ -136,6 +141,30 @@ internal static class CommandSpecs
             ["--from"] = new(t => t.Position!, t => t.KeyRequests.First().Header(KeyApi.LastEventIdHeader) == t.Position),
         }),
         new CommandForm(t => [t.Prefix], t => t.Prints(t.Prefix)));
+
+    private static CommandSpec Backup() => new(
+        ForKeys(new()
+        {
+            ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
+            ["--allow-degraded"] = FaultFlag,
+            ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
+            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+        }),
+        new CommandForm(t => [t.BackupFile], t => File.Exists(t.BackupFile) && t.SentQuery("allReplicas=true")) { Always = ["--prefix"] });
+
+    private static CommandSpec Restore() => new(
+        ForKeys(new()
+        {
+            ["--prefix"] = new(t => $"{t.Prefix}z", t => !t.Keys.Contains($"{t.Prefix}y")),
+            ["--overwrite"] = Flag(t => t.Has("--dry-run") ? t.Prints("replacing") : t.Has("--prefix") || IsWritten(t)),
+            ["--dry-run"] = Flag(t => t.Keys.Count == 3 && t.After.ETag == t.Before.ETag),
+            ["--salvage"] = FaultFlag,
+            ["--rate"] = new(_ => "19", t => t.KeyRequests.Count() == (t.Has("--prefix") ? 1 : 3)),
+            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+        }),
+        new CommandForm(
+            t => [t.WriteBackup()],
+            t => t.Keys.Contains($"{t.Prefix}z") != t.Has("--dry-run") && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag)));
 
     private static CommandSpec Bench() => new(
         ForKeys(new()

@@ -1,5 +1,9 @@
+using System.Text;
 using System.Text.Json;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Settings;
 using Xunit;
@@ -15,6 +19,8 @@ internal sealed class Trial(RecordingNode node) : IDisposable
 
     public static readonly SavedSettings OldSettings = new(ApiToken: "saved");
 
+    private byte[] _backup = [];
+
     public ToolRun Tool { get; } = new() { IsOutTerminal = true };
 
     public RecordingNode Node => node;
@@ -25,6 +31,9 @@ internal sealed class Trial(RecordingNode node) : IDisposable
     public string Key => $"{Prefix}a";
 
     public string File => Path.Combine(Tool.Folder, "value.json");
+
+    /// <summary>A path for a backup. No file exists there unless a command or <see cref="WriteBackup"/> writes it.</summary>
+    public string BackupFile => Path.Combine(Tool.Folder, "keys.backup");
 
     /// <summary>The options that the command gets.</summary>
     public IReadOnlyCollection<string> Options { get; private set; } = [];
@@ -68,6 +77,7 @@ internal sealed class Trial(RecordingNode node) : IDisposable
 
         Before = await node.Client.GetAsync<JsonElement>(Key);
         await System.IO.File.WriteAllTextAsync(File, FileValue);
+        _backup = await CreateBackupAsync();
         new SettingsFile(Tool.SettingsPath).Write(OldSettings);
 
         // When testing --address or --port, put an invalid address in the environment, so that the command fails if it ignores the option.
@@ -93,6 +103,14 @@ internal sealed class Trial(RecordingNode node) : IDisposable
         Keys = await node.Client.ListAsync(Prefix).ToListAsync();
     }
 
+    /// <summary>Writes a backup in which <see cref="Key"/> and two absent keys, ending in y and z, have <see cref="NewValue"/>.</summary>
+    /// <returns>The path of the file.</returns>
+    public string WriteBackup()
+    {
+        System.IO.File.WriteAllBytes(BackupFile, _backup);
+        return BackupFile;
+    }
+
     /// <summary>Asserts that the command contacted no node, started no cluster and saved no setting.</summary>
     public void ShouldHaveChangedNothing()
     {
@@ -103,6 +121,19 @@ internal sealed class Trial(RecordingNode node) : IDisposable
     }
 
     public void Dispose() => Tool.Dispose();
+
+    private async Task<byte[]> CreateBackupAsync()
+    {
+        using var file = new MemoryStream();
+        await using var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, prefix: "");
+        foreach (var name in "ayz")
+        {
+            await writer.WriteAsync(new Entry(Prefix + name, [new EntryValue(new RawJson(Encoding.UTF8.GetBytes(NewValue)))]));
+        }
+
+        await writer.CompleteAsync([]);
+        return file.ToArray();
+    }
 
     private Task WriteUntilEndedAsync(Task watch) => Poll.UntilAsync(
         async () =>

@@ -1,0 +1,63 @@
+using DaprDynamo.Backup.Files;
+using DaprDynamo.LocalCluster.Output;
+
+namespace DaprDynamo.LocalCluster.Transfers;
+
+/// <summary>Opens the file that a command's argument names, or a standard stream if the argument is <c>-</c>.</summary>
+internal static class DataFiles
+{
+    /// <summary>The argument that selects standard input or standard output.</summary>
+    internal const string StandardStream = "-";
+
+    /// <summary>Opens a file or standard input for reading.</summary>
+    /// <exception cref="ToolException">The file cannot be opened, or standard input is a terminal.</exception>
+    internal static Stream OpenInput(Terminal terminal, string path)
+    {
+        if (path == StandardStream)
+        {
+            return terminal.IsStdinTerminal
+                ? throw new ToolException("Standard input is a terminal. Pipe the data in, or name a file.", ExitCodes.BadArguments)
+                : terminal.OpenInput();
+        }
+
+        try
+        {
+            return Directory.Exists(path) ? throw new IOException("It is a folder.") : File.OpenRead(path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new ToolException($"Cannot read '{path}'. {Explain(failure)}", ExitCodes.BadArguments);
+        }
+    }
+
+    /// <summary>Writes a file or standard output. A file gets its name only once it is complete.</summary>
+    /// <exception cref="ToolException">The output could not be written. A closed pipe counts, because the reader has lost data.</exception>
+    internal static async Task<T> WriteOutputAsync<T>(Terminal terminal, string path, Func<Stream, Task<T>> write)
+    {
+        try
+        {
+            if (path == StandardStream)
+            {
+                await using var output = terminal.OpenOutput();
+                return await write(output);
+            }
+
+            await using var file = ReplacementFile.Create(path);
+            var result = await write(file.Stream);
+            await file.CommitAsync();
+            return result;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new ToolException($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {Explain(failure)}");
+        }
+    }
+
+    private static string Explain(Exception failure) => failure switch
+    {
+        FileNotFoundException => "There is no such file.",
+        DirectoryNotFoundException => "Its folder does not exist.",
+        UnauthorizedAccessException => "Permission is denied.",
+        _ => $"{failure.Message.TrimEnd('.')}.",
+    };
+}

@@ -1,0 +1,78 @@
+using DaprDynamo.IntegrationTests.Tool;
+using DaprDynamo.IntegrationTests.Tool.Options;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Transfers;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Backups;
+
+/// <summary>Tests the messages and exit codes of <c>backup</c> and <c>restore</c>.</summary>
+public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<RecordingNode>, IDisposable
+{
+    private readonly ToolRun _tool = new((ClusterConnectionSettings.AddressVariable, node.Address.ToString()));
+    private readonly string _prefix = $"{Guid.NewGuid():N}/";
+
+    private string FilePath => Path.Combine(_tool.Folder, "a.backup");
+
+    [Fact]
+    public async Task Backup_to_standard_output_is_restored_from_standard_input()
+    {
+        await node.Client.CreateAsync($"{_prefix}a", 1);
+        await node.Client.CreateAsync($"{_prefix}b", 2);
+
+        var backup = (await _tool.RunAsync("backup", "-", "--prefix", _prefix)).ShouldSucceed();
+        await node.Client.DeleteAsync($"{_prefix}a");
+        var restore = (await _tool.PipeAsync(_tool.BinaryOutput, ["restore", "-"])).ShouldSucceed();
+
+        Assert.Equal(("", $"Backed up 2 keys with the prefix '{_prefix}'."), (backup.Output, backup.Messages.TrimEnd().Split('\n')[^1]));
+        Assert.Equal("Restored 1 key. Skipped 1 key that already existed; --overwrite replaces them.", restore.Output.TrimEnd());
+        Assert.Equal(1, (await node.Client.GetAsync<int>($"{_prefix}a")).Value);
+    }
+
+    [Fact]
+    public async Task Damaged_file_writes_nothing_and_salvaging_it_still_exits_with_1()
+    {
+        await node.Client.CreateAsync($"{_prefix}a", 1);
+        (await _tool.RunAsync("backup", FilePath, "--prefix", _prefix)).ShouldSucceed();
+        await node.Client.DeleteAsync($"{_prefix}a");
+        await File.WriteAllBytesAsync(FilePath, (await File.ReadAllBytesAsync(FilePath))[..^20]);
+
+        var rejected = (await _tool.RunAsync("restore", FilePath)).ShouldEndWith(ExitCodes.Failed);
+        Assert.False((await node.Client.GetAsync<int>($"{_prefix}a")).Exists);
+        var salvaged = (await _tool.RunAsync("restore", FilePath, "--salvage")).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.Contains("Nothing was written. Add --salvage", rejected.Messages, StringComparison.Ordinal);
+        Assert.Equal("Restored 1 key.", salvaged.Output.TrimEnd());
+    }
+
+    [Theory]
+    [InlineData("backup - --json", ExitCodes.BadArguments, "--json cannot be used with '-'")]
+    [InlineData("backup -", ExitCodes.BadArguments, "A backup is binary")]
+    [InlineData("backup FOLDER", ExitCodes.Failed, "The path is a folder")]
+    [InlineData("backup FOLDER/missing/a.backup", ExitCodes.Failed, "Its folder does not exist")]
+    [InlineData("restore FOLDER", ExitCodes.BadArguments, "It is a folder")]
+    [InlineData("restore FOLDER/a.backup", ExitCodes.BadArguments, "There is no such file")]
+    [InlineData("restore -", ExitCodes.Failed, "The file is empty or truncated. Nothing was written.")]
+    public async Task Unusable_file_is_reported_before_any_request(string line, int exitCode, string cause)
+    {
+        _tool.IsOutTerminal = true;
+        node.Requests.Clear();
+        var words = line.Split(' ').Select(word => word.Replace("FOLDER", _tool.Folder, StringComparison.Ordinal));
+
+        var result = await _tool.RunAsync([.. words]);
+
+        Assert.Contains(cause, result.ShouldEndWith(exitCode).Messages, StringComparison.Ordinal);
+        Assert.Empty(node.Requests);
+    }
+
+    [Theory]
+    [InlineData(0, null, "Restoring")]
+    [InlineData(250, null, "Restoring: 250 keys, 125 per second")]
+    [InlineData(250, 1000L, "Restoring [#####---------------] 25 %, 250 of 1,000 keys, 125 per second")]
+    [InlineData(250, 200L, "Restoring [####################] 100 %, 250 of 250 keys, 125 per second")]
+    public void Progress_line_has_a_bar_if_the_total_is_known(long keyCount, long? totalKeys, string expected) =>
+        Assert.Equal(expected, KeyProgress.Format("Restoring", keyCount, totalKeys, TimeSpan.FromSeconds(2)));
+
+    public void Dispose() => _tool.Dispose();
+}
