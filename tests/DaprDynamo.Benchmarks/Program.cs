@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Benchmarks.Absent;
+using DaprDynamo.Benchmarks.Backups;
 using DaprDynamo.Benchmarks.Baseline;
 using DaprDynamo.Benchmarks.Codecs;
 using DaprDynamo.Benchmarks.Compare;
@@ -260,6 +261,16 @@ Command absent = new(
 absent.SetAction((parsed, _) => new AbsentRun(new AbsentOptions(
     parsed.GetValue(threeNodes), parsed.GetValue(missingKeys), parsed.GetValue(connections), parsed.GetValue(grace))).RunAsync());
 
+Option<int> backupKeys = new("--keys") { Description = "How many keys are backed up", DefaultValueFactory = _ => 1_000_000 };
+Option<int> loadRate = new("--rate") { Description = "How many requests per second run beside the backup", DefaultValueFactory = _ => 500 };
+Command backup = new(
+    "backup", "Back up five nodes under load and restore into three; exit code 1 if a key differs, a rate halves or the memory grows")
+{
+    backupKeys, valueSize, loadRate,
+};
+backup.SetAction((parsed, _) =>
+    new BackupRun(new BackupOptions(parsed.GetValue(backupKeys), parsed.GetValue(valueSize), parsed.GetValue(loadRate))).RunAsync());
+
 Option<int> reads = new("--reads") { Description = "How many replica reads each measurement takes", DefaultValueFactory = _ => 200_000 };
 Command peers = new("peers", "Measure the CPU cost of a replica read on each carrier, without a store") { reads };
 peers.SetAction((parsed, _) => new PeerRun(parsed.GetValue(reads)).RunAsync());
@@ -295,6 +306,6 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
-    listing, neighbours, codecs, bare,
+    listing, neighbours, backup, codecs, bare,
 };
 return await root.Parse(args).InvokeAsync();
