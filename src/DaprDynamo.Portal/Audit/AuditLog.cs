@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Formatting;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Audit;
@@ -93,7 +94,7 @@ public sealed class AuditLog : IChangeSource
     public Task<IReadOnlyList<AuditEntry>> ReadLatestAsync(int count) => _disk.RunAsync(() => ReadLatest(count), usesDisk: true);
 
     /// <summary>Truncates a long key for use in an entry.</summary>
-    internal static string TruncateKey(string key) => key.Length <= MaxShownKeyLength ? key : key[..MaxShownKeyLength] + "…";
+    internal static string TruncateKey(string key) => TextExcerpt.Of(key, start: 0, MaxShownKeyLength).ToString();
 
     internal async Task WriteAsync(AuditEntry entry)
     {

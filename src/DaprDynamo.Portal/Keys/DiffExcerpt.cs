@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Portal.Formatting;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -40,19 +41,15 @@ internal static class DiffExcerpt
 
         if (!IsChanged(line))
         {
-            return [line with { Text = text[..AlignToCharacter(text, MaxLineLength)] + "…" }];
+            return [line with { Text = TextExcerpt.Of(text, start: 0, MaxLineLength).ToString() }];
         }
 
         var similar = shown.Where(other => IsChanged(other) && other.Kind != line.Kind).Select(other => other.Text)
             .MaxBy(other => text.AsSpan().CommonPrefixLength(other)) ?? "";
-        var start = AlignToCharacter(text, Math.Max(0, text.AsSpan().CommonPrefixLength(similar) - ContextLength));
-        var end = AlignToCharacter(text, Math.Min(text.Length, start + MaxLineLength));
-        var warning = similar.AsSpan().EndsWith(text.AsSpan(end)) ? "" : "More changes follow. ";
-        var range = string.Create(CultureInfo.InvariantCulture, $"Shown: characters {start + 1:N0} to {end:N0} of {text.Length:N0}.");
-        var excerpt = $"{(start > 0 ? "…" : "")}{text[start..end]}{(end < text.Length ? "…" : "")}";
-        return [line with { Text = excerpt }, new(DiffKind.Gap, warning + range)];
+        var excerpt = TextExcerpt.Of(text, Math.Max(0, text.AsSpan().CommonPrefixLength(similar) - ContextLength), MaxLineLength);
+        var warning = similar.AsSpan().EndsWith(text.AsSpan(excerpt.End)) ? "" : "More changes follow. ";
+        var range = string.Create(
+            CultureInfo.InvariantCulture, $"Shown: characters {excerpt.Start + 1:N0} to {excerpt.End:N0} of {text.Length:N0}.");
+        return [line with { Text = excerpt.ToString() }, new(DiffKind.Gap, warning + range)];
     }
-
-    private static int AlignToCharacter(string text, int index) =>
-        index > 0 && index < text.Length && char.IsLowSurrogate(text[index]) ? index - 1 : index;
 }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Formatting;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -23,8 +24,7 @@ public sealed record SiblingField(string Path, IReadOnlyList<string?> Values, st
         var others = Values.OfType<string>().Where(other => other != value);
         var firstDifference = others.Select(other => value.AsSpan().CommonPrefixLength(other)).DefaultIfEmpty().Max();
         var start = firstDifference < MaxExcerptLength - ExcerptContextLength ? 0 : firstDifference - ExcerptContextLength;
-        var end = Math.Min(value.Length, start + MaxExcerptLength);
-        return $"{(start > 0 ? "…" : "")}{value[start..end]}{(end < value.Length ? "…" : "")}";
+        return TextExcerpt.Of(value, start, MaxExcerptLength).ToString();
     }
 }
 

@@ -46,5 +46,17 @@ public sealed class SiblingChoiceTests
         Assert.Equal([$"…{same[..40]}a\"", $"…{same[..40]}b\""], field.Values.Select(value => field.ExcerptOf(value!)));
     }
 
+    [Fact]
+    public void Excerpt_of_a_long_value_splits_no_surrogate_pair()
+    {
+        // The odd offsets of the difference and of the rest put both ends of the excerpt within a pair.
+        var value = $"{Faces(500)}-a-{Faces(500)}";
+        var field = new SiblingField("", [value, value.Replace('a', 'b')], Merged: null);
+
+        Assert.Equal($"…{Faces(20)}-a-{Faces(128)}…", field.ExcerptOf(value));
+
+        static string Faces(int count) => string.Concat(Enumerable.Repeat("\U0001F600", count));
+    }
+
     private static SiblingChoice Of(string siblings) => new([.. siblings.Split('|').Select(text => JsonElement.Parse(text))]);
 }

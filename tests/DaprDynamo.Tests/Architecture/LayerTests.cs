@@ -43,7 +43,7 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Portal"] =
         [
-            "Configuration", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Restarts", "Hubs",
+            "Configuration", "Formatting", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Restarts", "Hubs",
             "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.LocalCluster"] =
