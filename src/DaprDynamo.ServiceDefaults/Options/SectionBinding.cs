@@ -36,7 +36,7 @@ internal static class SectionBinding
     {
         if (!properties.TryGetValue(key.Key, out var type))
         {
-            var nearest = properties.Keys.MinBy(name => LevenshteinDistance(key.Key, name))!;
+            var nearest = properties.Keys.MinBy(name => EditDistance.Between(key.Key, name))!;
             return $"unknown setting '{key.Path}' (did you mean '{nearest}'?)";
         }
 
@@ -47,25 +47,5 @@ internal static class SectionBinding
         }
 
         return key.GetChildren().Any() ? $"'{key.Path}' is a single value, not a section" : null;
-    }
-
-    /// <summary>Returns the case-insensitive Levenshtein distance between two names.</summary>
-    private static int LevenshteinDistance(string left, string right)
-    {
-        var row = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (var i = 1; i <= left.Length; i++)
-        {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= right.Length; j++)
-            {
-                var cost = char.ToUpperInvariant(left[i - 1]) == char.ToUpperInvariant(right[j - 1]) ? 0 : 1;
-                var above = row[j];
-                row[j] = Math.Min(Math.Min(above, row[j - 1]) + 1, diagonal + cost);
-                diagonal = above;
-            }
-        }
-
-        return row[right.Length];
     }
 }
