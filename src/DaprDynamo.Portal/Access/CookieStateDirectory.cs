@@ -1,4 +1,5 @@
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Access;
 
@@ -8,10 +9,8 @@ namespace DaprDynamo.Portal.Access;
 /// </summary>
 internal sealed class CookieStateDirectory
 {
-    private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>Creates the directory and checks that it is writable.</summary>
-    public CookieStateDirectory(PortalOptions options, ILogger<CookieStateDirectory> logger)
+    public CookieStateDirectory(PortalOptions options, TimeProvider time, ILogger<CookieStateDirectory> logger)
     {
         if (options.Token.Length == 0)
         {
@@ -20,29 +19,37 @@ internal sealed class CookieStateDirectory
         }
 
         var path = System.IO.Path.Combine(options.EffectiveDataDirectory, "keys");
+        string? failure;
         try
         {
-            // Use another thread, so that a hanging disk cannot prevent the portal from starting.
-            Task.Run(() => CreateAndProbe(path)).WaitAsync(DiskTimeout).GetAwaiter().GetResult();
-            Path = path;
+            // Use a gate, so that a hanging disk cannot prevent the portal from starting.
+            var disk = new DiskGate("The directory of cookie keys", time, logger);
+            Path = disk.RunUnlessStalledAsync(() => CreateAndProbe(path), usesDisk: true, CancellationToken.None).GetAwaiter().GetResult();
+            failure = Path is null ? "The disk is not responding." : null;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            failure = error.Message;
+        }
+
+        if (failure is not null)
         {
             logger.LogWarning(
                 "Users will be signed out when the portal restarts, because {Folder} is not writable. "
                 + "Set Portal:DataDirectory to a writable directory. {Failure}",
                 path,
-                failure.Message);
+                failure);
         }
     }
 
     /// <summary>The directory's path; null if it is not writable or sign-in is disabled.</summary>
     internal string? Path { get; }
 
-    private static void CreateAndProbe(string path)
+    private static string CreateAndProbe(string path)
     {
         Create(path);
         File.Create(System.IO.Path.Combine(path, System.IO.Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
+        return path;
     }
 
     private static void Create(string path)

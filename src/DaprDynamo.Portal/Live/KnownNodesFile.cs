@@ -8,52 +8,42 @@ namespace DaprDynamo.Portal.Live;
 /// Persists the members' addresses in <c>nodes.json</c>, so that a restarted portal can find the cluster when all configured seeds are
 /// down. A missing or unreadable file is treated as empty. A hanging disk delays the caller for a limited time.
 /// </summary>
-internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFile> logger)
+internal sealed class KnownNodesFile(PortalOptions options, TimeProvider time, ILogger<KnownNodesFile> logger)
 {
     // The name under which the cluster ID is stored among the node entries. Earlier releases skip this entry, because its name is not a
     // valid node ID and its value is not an address.
     private const string ClusterIdPropertyName = "$clusterId";
 
-    private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(2);
-
     private readonly string _file = Path.Combine(options.EffectiveDataDirectory, "nodes.json");
-    private IReadOnlyList<NodeAddress>? _nodes;
-    private Task<IReadOnlyList<NodeAddress>>? _loading;
-    private Task _saving = Task.CompletedTask;
+    private readonly DiskGate _disk = new("The file of known nodes", time, logger);
+    private volatile IReadOnlyList<NodeAddress>? _nodes;
 
-    /// <summary>Returns the last saved members.</summary>
-    internal async Task<IReadOnlyList<NodeAddress>> ReadAsync(CancellationToken cancellationToken)
-    {
-        if (_loading is null)
-        {
-            _loading = Task.Run(() => LoadAsync(cancellationToken), cancellationToken);
-            await WaitForDiskAsync(_loading, cancellationToken);
-        }
-
-        return _nodes ?? (_loading.IsCompleted ? await _loading : []);
-    }
+    /// <summary>Returns the last saved members; none if the disk hangs before they have been loaded.</summary>
+    internal async Task<IReadOnlyList<NodeAddress>> ReadAsync(CancellationToken cancellationToken) =>
+        _nodes ?? await _disk.RunUnlessStalledAsync(LoadOnce, usesDisk: options.RememberNodes, cancellationToken) ?? [];
 
     /// <summary>Saves the members if they have changed. Their order does not matter.</summary>
     internal async Task WriteAsync(IEnumerable<NodeAddress> nodes, CancellationToken cancellationToken)
     {
         List<NodeAddress> next = [.. nodes.OrderBy(node => node.Name, StringComparer.Ordinal)];
         var saved = await ReadAsync(cancellationToken);
-
-        // Skip the write while the previous one hangs. The caller offers the members again after each poll.
-        if (!options.RememberNodes || !_saving.IsCompleted || next.SequenceEqual(saved))
+        if (options.RememberNodes && !next.SequenceEqual(saved))
         {
-            return;
+            // The gate skips the write while the disk hangs. The caller offers the members again after each poll.
+            await _disk.RunUnlessStalledAsync(() => Replace(next), usesDisk: true, cancellationToken);
         }
-
-        _nodes = next;
-        _saving = Task.Run(() => SaveAsync(next, cancellationToken), cancellationToken);
-        await WaitForDiskAsync(_saving, cancellationToken);
     }
 
-    private static async Task WaitForDiskAsync(Task operation, CancellationToken cancellationToken) =>
-        await operation.WaitAsync(DiskTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private IReadOnlyList<NodeAddress> LoadOnce() => _nodes ??= Load();
 
-    private async Task SaveAsync(List<NodeAddress> next, CancellationToken cancellationToken)
+    private bool Replace(List<NodeAddress> next)
+    {
+        _nodes = next;
+        Save(next);
+        return true;
+    }
+
+    private void Save(List<NodeAddress> next)
     {
         try
         {
@@ -62,7 +52,7 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
             var temporaryPath = _file + ".new";
             var entries = next.ToDictionary(node => node.Name, string? (node) => node.Uri.OriginalString);
             entries[ClusterIdPropertyName] = next.FirstOrDefault()?.ClusterId;
-            await File.WriteAllTextAsync(temporaryPath, JsonSerializer.Serialize(entries), cancellationToken);
+            File.WriteAllText(temporaryPath, JsonSerializer.Serialize(entries));
             File.Move(temporaryPath, _file, overwrite: true);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -71,7 +61,7 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
         }
     }
 
-    private async Task<IReadOnlyList<NodeAddress>> LoadAsync(CancellationToken cancellationToken)
+    private List<NodeAddress> Load()
     {
         if (!options.RememberNodes || !File.Exists(_file))
         {
@@ -80,7 +70,7 @@ internal sealed class KnownNodesFile(PortalOptions options, ILogger<KnownNodesFi
 
         try
         {
-            var nodes = JsonSerializer.Deserialize<Dictionary<string, Uri>>(await File.ReadAllTextAsync(_file, cancellationToken)) ?? [];
+            var nodes = JsonSerializer.Deserialize<Dictionary<string, Uri>>(File.ReadAllText(_file)) ?? [];
             var clusterId = nodes.GetValueOrDefault(ClusterIdPropertyName)?.OriginalString;
             return
             [

@@ -20,7 +20,7 @@ public sealed class SignInRegistryTests
         var time = new FakeTimeProvider();
         var expiry = time.GetUtcNow().AddHours(1);
         var options = new PortalOptions { DataDirectory = folder.Path, Token = "secret" };
-        var directory = new CookieStateDirectory(options, NullLogger<CookieStateDirectory>.Instance);
+        var directory = new CookieStateDirectory(options, time, NullLogger<CookieStateDirectory>.Instance);
         var signIns = new SignInRegistry(directory, time, disk);
         await signIns.RegisterSignInAsync(UserWith("ended"), expiry);
 

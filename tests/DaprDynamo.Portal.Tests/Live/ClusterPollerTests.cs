@@ -87,7 +87,7 @@ public sealed class ClusterPollerTests
             options,
             api,
             new LiveStores(cluster, traces, new EventLog(), new ActivityLog()),
-            new KnownNodesFile(options, NullLogger<KnownNodesFile>.Instance),
+            new KnownNodesFile(options, TimeProvider.System, NullLogger<KnownNodesFile>.Instance),
             TimeProvider.System,
             NullLogger<ClusterPoller>.Instance);
     }

@@ -6,6 +6,7 @@ using DaprDynamo.Portal.Tests.Access;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;
@@ -21,13 +22,27 @@ public sealed class KnownNodesFileTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Hanging_read_does_not_block_the_caller()
+    public async Task Hanging_disk_blocks_no_caller_and_is_written_when_it_responds()
     {
         using var disk = new HangingLogger<KnownNodesFile>();
+        var time = new FakeTimeProvider();
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "nodes.json"), "corrupt");
-        var file = new KnownNodesFile(new PortalOptions { DataDirectory = _folder.Path }, disk);
+        var file = new KnownNodesFile(new PortalOptions { DataDirectory = _folder.Path }, time, disk);
 
-        Assert.Empty(await Task.Run(() => file.ReadAsync(CancellationToken.None)).WaitAsync(TestTimeout.Current));
+        var read = file.ReadAsync(CancellationToken.None);
+        await disk.Blocked.WaitAsync(TestTimeout.Current);
+        time.Advance(DiskGate.StallTimeout);
+
+        Assert.Empty(await read.WaitAsync(TestTimeout.Current));
+        await file.WriteAsync([First], CancellationToken.None).WaitAsync(TestTimeout.Current);
+        disk.Release();
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await file.WriteAsync([First], CancellationToken.None);
+                return (await CreateFile().ReadAsync(CancellationToken.None)).SequenceEqual([First]);
+            },
+            () => "The members were not saved.");
     }
 
     [Fact]
@@ -106,6 +121,7 @@ public sealed class KnownNodesFileTests : IDisposable
         Assert.Empty(await CreateFile().ReadAsync(CancellationToken.None));
     }
 
-    private KnownNodesFile CreateFile(bool isEnabled = true) =>
-        new(new PortalOptions { DataDirectory = _folder.Path, RememberNodes = isEnabled }, NullLogger<KnownNodesFile>.Instance);
+    private KnownNodesFile CreateFile(bool isEnabled = true) => new(
+        new PortalOptions { DataDirectory = _folder.Path, RememberNodes = isEnabled }, TimeProvider.System,
+        NullLogger<KnownNodesFile>.Instance);
 }
