@@ -9,6 +9,7 @@ using DaprDynamo.Portal.Tests.Access;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Wire;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -157,23 +158,16 @@ public sealed class WatchProxyTests
     [Fact]
     public async Task Watcher_that_does_not_read_does_not_block_shutdown()
     {
-        var isBlocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var node = await ScriptedNode.StartAsync(async context =>
+        await using var node = await ScriptedNode.StartAsync(static async context =>
         {
-            while (!context.RequestAborted.IsCancellationRequested)
-            {
-                var write = ScriptedNode.WritePositionAsync(context, new string('p', 64 * 1024));
-                if (await Task.WhenAny(write, Task.Delay(200)) != write)
-                {
-                    isBlocked.TrySetResult();
-                }
-
-                await write;
-            }
+            await ScriptedNode.WritePositionAsync(context, "p1");
+            await Task.Delay(Timeout.Infinite, context.RequestAborted);
         });
-        await using var portal = await StartAsync(node.Address);
+        var flood = new ResponseFlood();
+        await using var portal = await StartAsync(services => services.AddSingleton<IStartupFilter>(flood), [node.Address]);
         using var stream = await WatchResponse.OpenAsync(portal.Http);
-        await isBlocked.Task.WaitAsync(TestTimeout.Current);
+        var write = await flood.StartedWrite.WaitAsync(TestTimeout.Current);
+        Assert.False(write.IsCompleted);
 
         await portal.Host.StopAsync().WithTimeoutAsync(() => "The portal waits for the watcher.");
     }
@@ -208,11 +202,14 @@ public sealed class WatchProxyTests
         Assert.Contains(reason, notice.Data, StringComparison.Ordinal);
     }
 
+    private static Task<PortalUnderTest> StartAsync(params string[] nodes) => StartAsync(static services => services, nodes);
+
     /// <summary>Starts a portal with very long timeouts, so that a timeout cannot hide a request that blocks shutdown.</summary>
-    private static Task<PortalUnderTest> StartAsync(params string[] nodes) => PortalUnderTest.StartAsync(
-        services => services.Configure<HostOptions>(host => host.ShutdownTimeout = TestTimeout.Max * 2),
-        [
-            "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000",
-            .. nodes.Select((node, index) => $"--Portal:Nodes:{index}={node}"),
-        ]);
+    private static Task<PortalUnderTest> StartAsync(Func<IServiceCollection, IServiceCollection> addServices, string[] nodes) =>
+        PortalUnderTest.StartAsync(
+            services => addServices(services).Configure<HostOptions>(host => host.ShutdownTimeout = TestTimeout.Max * 2),
+            [
+                "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000",
+                .. nodes.Select((node, index) => $"--Portal:Nodes:{index}={node}"),
+            ]);
 }
