@@ -14,6 +14,7 @@ using DaprDynamo.Benchmarks.Peers;
 using DaprDynamo.Benchmarks.Replication;
 using DaprDynamo.Benchmarks.Routing;
 using DaprDynamo.Benchmarks.Tail;
+using DaprDynamo.Benchmarks.WarmUp;
 using DaprDynamo.Benchmarks.Watchers;
 
 if (args is [SingleInvocationNode.Command, .. var settings])
@@ -106,6 +107,14 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(baselines)!,
     parsed.GetValue(excludedSystems)!,
     parsed.GetValue(json))).RunAsync());
+
+Option<int> loadSeconds = new("--seconds") { Description = "How long each cluster is under load", DefaultValueFactory = _ => 45 };
+Command coldStart = new("warm-up", "Measure how soon a new cluster reaches its full speed")
+{
+    baselines, loadSeconds, connections, valueSize,
+};
+coldStart.SetAction((parsed, _) => new WarmUpRun(
+    parsed.GetValue(baselines)!, parsed.GetValue(loadSeconds), parsed.GetValue(connections), parsed.GetValue(valueSize)).RunAsync());
 
 Option<int> manyKeys = new("--keys") { Description = "How many keys the cluster grows to", DefaultValueFactory = _ => 1_000_000 };
 Option<string?> cache = new("--cache") { Description = "A folder in which loaded data directories are kept for later runs" };
@@ -306,6 +315,6 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
-    listing, neighbours, backup, codecs, bare,
+    listing, neighbours, coldStart, backup, codecs, bare,
 };
 return await root.Parse(args).InvokeAsync();
