@@ -73,11 +73,6 @@ Option<Workload[]> requests = new("--requests")
     AllowMultipleArgumentsPerToken = true,
     DefaultValueFactory = _ => Enum.GetValues<Workload>(),
 };
-Option<int> workloadWarmUp = new("--warm-up")
-{
-    Description = "How many seconds to warm up each workload on each system that compiles just in time",
-    DefaultValueFactory = _ => 12,
-};
 Option<OptionalSystem[]> excludedSystems = new("--without")
 {
     Description = "The systems to leave out",
@@ -93,7 +88,7 @@ Option<string[]> baselines = new("--baseline")
 Command compare = new(
     "compare", "Compare reads, writes and conditional writes with a bare endpoint, and with etcd, Redis and Garnet if they are installed")
 {
-    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, workloadWarmUp, baselines, excludedSystems, json,
+    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, baselines, excludedSystems, json,
 };
 compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(requests)!,
@@ -103,7 +98,6 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(connectionCounts)!,
     parsed.GetValue(keyCount),
     parsed.GetValue(valueSize),
-    parsed.GetValue(workloadWarmUp),
     parsed.GetValue(baselines)!,
     parsed.GetValue(excludedSystems)!,
     parsed.GetValue(json))).RunAsync());

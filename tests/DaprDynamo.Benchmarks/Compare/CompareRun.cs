@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DaprDynamo.Benchmarks.Load;
 
 namespace DaprDynamo.Benchmarks.Compare;
 
@@ -12,14 +13,13 @@ internal sealed record CompareOptions(
     IReadOnlyList<int> Connections,
     int Keys,
     int ValueSizeBytes,
-    int WarmUpSeconds,
     IReadOnlyList<string> Baselines,
     IReadOnlyList<OptionalSystem> ExcludedSystems,
     bool PrintsJson);
 
 /// <summary>
-/// Compares DaprDynamo with other key-value stores and with a bare HTTP endpoint. The systems are measured in alternating rounds, so that
-/// other load on the machine affects all of them. Such load changes the absolute numbers much more than the ratios.
+/// Compares DaprDynamo with other key-value stores and with a bare HTTP endpoint. The systems take short turns within each round, so
+/// that other load on the machine affects all of them. Such load changes the absolute numbers much more than the ratios.
 /// </summary>
 internal sealed class CompareRun(CompareOptions options)
 {
@@ -66,12 +66,17 @@ internal sealed class CompareRun(CompareOptions options)
             await foreach (var system in new SystemLauncher(options, connections).StartAsync())
             {
                 systems.Add(system);
-                await system.PrepareAsync(options.Requests, TimeSpan.FromSeconds(options.WarmUpSeconds));
+                await system.PrepareAsync(options.Requests);
             }
 
+            await JitWarmUp.RunAsync(
+                () => SendBurstAsync(systems), () => systems.Aggregate(TimeSpan.Zero, static (sum, system) => sum + system.ProcessorTime));
             for (var round = 1; round <= options.Rounds; round++)
             {
-                await MeasureRoundAsync(systems, round);
+                foreach (var requests in options.Requests)
+                {
+                    await MeasureRoundAsync(systems.FindAll(system => system.Supports(requests)), requests, round);
+                }
             }
 
             return
@@ -92,17 +97,30 @@ internal sealed class CompareRun(CompareOptions options)
         }
     }
 
-    private async Task MeasureRoundAsync(List<ComparedSystem> systems, int round)
+    private async Task SendBurstAsync(List<ComparedSystem> systems)
     {
         foreach (var requests in options.Requests)
         {
-            foreach (var system in systems)
+            foreach (var system in systems.Where(system => system.Supports(requests)))
             {
-                var description = await system.MeasureAsync(requests, TimeSpan.FromSeconds(options.Seconds));
-                if (description is not null && !options.PrintsJson)
-                {
-                    Console.WriteLine($"round {round}: {description}");
-                }
+                await system.SendAsync(requests, JitWarmUp.BurstDuration);
+            }
+        }
+    }
+
+    private async Task MeasureRoundAsync(List<ComparedSystem> systems, Workload requests, int round)
+    {
+        var before = await Task.WhenAll(systems.Select(static system => system.ReadUsageAsync()));
+        var tallies = await InterleavedLoad.MeasureAsync(
+            systems.ConvertAll<Func<TimeSpan, Task<RequestStatistics>>>(system => duration => system.SendAsync(requests, duration)),
+            TimeSpan.FromSeconds(options.Seconds));
+        var after = await Task.WhenAll(systems.Select(static system => system.ReadUsageAsync()));
+        foreach (var (index, system) in systems.Index())
+        {
+            var description = system.AddRound(requests, tallies[index], after[index] - before[index]);
+            if (!options.PrintsJson)
+            {
+                Console.WriteLine($"round {round}: {description}");
             }
         }
     }

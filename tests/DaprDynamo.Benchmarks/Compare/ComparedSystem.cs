@@ -6,25 +6,25 @@ namespace DaprDynamo.Benchmarks.Compare;
 /// <summary>One system in the comparison, with its processes, its clients and its results.</summary>
 /// <param name="name">The system's name in the result table.</param>
 /// <param name="load">The clients that generate its load.</param>
-/// <param name="readConsumptionAsync">Reads the CPU time and allocations of its processes since they started.</param>
+/// <param name="readUsage">Reads the CPU time and memory of its processes.</param>
 /// <param name="processes">The processes and folders to dispose with it.</param>
-internal sealed class ComparedSystem(
-    string name, StoreLoad load, Func<Task<ResourceUsage>> readConsumptionAsync,
-    IReadOnlyList<IAsyncDisposable> processes) : IAsyncDisposable
+internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceUsage> readUsage, IReadOnlyList<IAsyncDisposable> processes)
+    : IAsyncDisposable
 {
-    private static readonly TimeSpan PrecompiledWarmUp = TimeSpan.FromSeconds(1);
-
     private readonly Dictionary<Workload, WorkloadRounds> _rounds = Enum.GetValues<Workload>()
         .ToDictionary(requests => requests, _ => new WorkloadRounds());
 
     /// <summary>Whether the system supports writes. It is false for the baseline, an HTTP endpoint without storage.</summary>
     public bool SupportsWrites { get; init; } = true;
 
-    /// <summary>Whether the system is compiled ahead of time, and so needs hardly any warm-up.</summary>
-    public bool IsPrecompiled { get; init; }
+    /// <summary>Reads how many bytes the system has allocated on the managed heap; null if it does not report them.</summary>
+    public Func<Task<long>>? ReadAllocatedSizeBytesAsync { get; init; }
 
-    /// <summary>Creates the keys that the workloads need, then warms up the system with unmeasured requests of each workload.</summary>
-    public async Task PrepareAsync(IReadOnlyList<Workload> workloads, TimeSpan warmUp)
+    /// <summary>The CPU time that the system's processes have used.</summary>
+    public TimeSpan ProcessorTime => readUsage().ProcessorTime;
+
+    /// <summary>Creates the keys that the workloads need.</summary>
+    public async Task PrepareAsync(IReadOnlyList<Workload> workloads)
     {
         var supported = workloads.Where(Supports).ToList();
         if (SupportsWrites && supported.Exists(static workload => workload != Workload.Creates && !UsesSessionKeys(workload)))
@@ -36,25 +36,19 @@ internal sealed class ComparedSystem(
         {
             await load.CreateSessionsAsync();
         }
-
-        foreach (var workload in supported)
-        {
-            await SendAsync(workload, IsPrecompiled ? PrecompiledWarmUp : warmUp);
-        }
     }
 
-    /// <summary>Measures one round of a workload.</summary>
-    /// <returns>A description of the round; null if the system does not support the workload.</returns>
-    public async Task<string?> MeasureAsync(Workload requests, TimeSpan duration)
+    /// <summary>Reads the resources that the system has used since it started.</summary>
+    public async Task<ResourceUsage> ReadUsageAsync()
     {
-        if (!Supports(requests))
-        {
-            return null;
-        }
+        var allocatedSizeBytes = ReadAllocatedSizeBytesAsync is null ? 0 : await ReadAllocatedSizeBytesAsync();
+        return readUsage() with { AllocatedSizeBytes = allocatedSizeBytes };
+    }
 
-        var before = await readConsumptionAsync();
-        var tally = await SendAsync(requests, duration);
-        var used = await readConsumptionAsync() - before;
+    /// <summary>Adds one round of a workload to the results.</summary>
+    /// <returns>A description of the round.</returns>
+    public string AddRound(Workload requests, RequestStatistics tally, ResourceUsage used)
+    {
         _rounds[requests].Add(tally, used);
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -69,7 +63,8 @@ internal sealed class ComparedSystem(
         requests == Workload.OneKey ? Math.Min(connections, StoreLoad.MaxContendingClients) : connections,
         IsBatch(requests) ? load.BatchSize!.Value : 1);
 
-    private bool Supports(Workload requests) => requests switch
+    /// <summary>Whether the system can execute a workload.</summary>
+    public bool Supports(Workload requests) => requests switch
     {
         Workload.Gets => true,
         Workload.Puts or Workload.Mixed => SupportsWrites,
@@ -79,7 +74,8 @@ internal sealed class ComparedSystem(
         _ => SupportsWrites && load.SupportsSessions,
     };
 
-    private Task<RequestStatistics> SendAsync(Workload requests, TimeSpan duration) => requests switch
+    /// <summary>Sends the requests of a workload for the given time.</summary>
+    public Task<RequestStatistics> SendAsync(Workload requests, TimeSpan duration) => requests switch
     {
         Workload.Creates => load.MeasureSessionsAsync(duration, static client => client.CreateNewKeyAsync()),
         Workload.Puts => load.MeasurePutsAsync(duration),

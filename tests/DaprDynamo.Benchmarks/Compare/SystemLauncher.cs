@@ -87,17 +87,16 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
                 MoreArguments = InfrequentHeartbeats,
                 ThroughDapr = throughDapr,
             });
-        return new(name, KeyLoadOf([.. cluster.Nodes.Select(node => node.Address)]), () => ReadConsumptionAsync(cluster), [cluster]);
+        return new(name, KeyLoadOf([.. cluster.Nodes.Select(node => node.Address)]), () => ReadUsage(cluster), [cluster])
+        {
+            ReadAllocatedSizeBytesAsync = () => NodeMetrics.ReadAllocatedSizeBytesAsync(cluster),
+        };
     }
 
-    private static async Task<ResourceUsage> ReadConsumptionAsync(NodeCluster cluster)
-    {
-        var allocatedSizeBytes = await NodeMetrics.ReadAllocatedSizeBytesAsync(cluster);
-        return new(
-            Sum(cluster.Nodes.Select(node => node.ProcessorTime + (node.Sidecar?.ProcessorTime ?? TimeSpan.Zero))),
-            allocatedSizeBytes,
-            cluster.Nodes.Max(node => node.MemorySizeBytes));
-    }
+    private static ResourceUsage ReadUsage(NodeCluster cluster) => new(
+        Sum(cluster.Nodes.Select(node => node.ProcessorTime + (node.Sidecar?.ProcessorTime ?? TimeSpan.Zero))),
+        AllocatedSizeBytes: 0,
+        cluster.Nodes.Max(node => node.MemorySizeBytes));
 
     private StoreLoad KeyLoadOf(IReadOnlyList<Uri> addresses) =>
         StoreLoad.OfKeyApi(addresses, connections, options.Keys, options.ValueSizeBytes);
@@ -105,9 +104,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     private async Task<ComparedSystem> StartBareAsync()
     {
         var server = await BareEndpoint.StartAsync(options.ValueSizeBytes);
-        return new(
-            BareEndpointName, KeyLoadOf([server.Address]), () => ReadConsumptionAsync(server.Process), [server])
-        { SupportsWrites = false };
+        return new(BareEndpointName, KeyLoadOf([server.Address]), () => ReadUsage(server.Process), [server]) { SupportsWrites = false };
     }
 
     private async Task<ComparedSystem> StartEtcdAsync(string program)
@@ -140,9 +137,8 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
         return new(
             "etcd, three members",
             new StoreLoad([.. clients]),
-            () => ReadConsumptionAsync([.. members]),
-            [.. members, new AsyncDisposableFolder(folder)])
-        { IsPrecompiled = true };
+            () => ReadUsage([.. members]),
+            [.. members, new AsyncDisposableFolder(folder)]);
     }
 
     private async Task<ComparedSystem> StartRespAsync(string name, string program, Func<string, string[]> arguments)
@@ -156,7 +152,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
             return await client.PutAsync() == 200;
         });
         var clients = Enumerable.Range(0, connections).Select(number => new RespClient(port, number, KeysPerClient, Value));
-        return new(name, new StoreLoad([.. clients]), () => ReadConsumptionAsync(server), [server, new AsyncDisposableFolder(folder)]);
+        return new(name, new StoreLoad([.. clients]), () => ReadUsage(server), [server, new AsyncDisposableFolder(folder)]);
     }
 
     private int KeysPerClient => options.Keys / connections;
@@ -182,11 +178,10 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
         },
         () => server.Output.ToString());
 
-    private static Task<ResourceUsage> ReadConsumptionAsync(params IEnumerable<ChildProcess> processes)
+    private static ResourceUsage ReadUsage(params IEnumerable<ChildProcess> processes)
     {
         var usages = processes.Select(process => process.Usage).ToList();
-        return Task.FromResult(new ResourceUsage(
-            Sum(usages.Select(usage => usage.ProcessorTime)), AllocatedSizeBytes: 0, usages.Max(usage => usage.MemorySizeBytes)));
+        return new(Sum(usages.Select(usage => usage.ProcessorTime)), AllocatedSizeBytes: 0, usages.Max(usage => usage.MemorySizeBytes));
     }
 
     private static TimeSpan Sum(IEnumerable<TimeSpan> times) => times.Aggregate(TimeSpan.Zero, static (sum, time) => sum + time);

@@ -14,8 +14,6 @@ internal sealed class GrowthRun(LoadedClusterOptions options, int seconds, int r
 {
     private const int FewKeys = 10_000;
 
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(8);
-
     /// <summary>Runs the benchmark. Returns exit code 0 if every measured request succeeded.</summary>
     public async Task<int> RunAsync()
     {
@@ -50,27 +48,22 @@ internal sealed class GrowthRun(LoadedClusterOptions options, int seconds, int r
         string workload, (NodeCluster Cluster, StoreLoad Load) few, (NodeCluster Cluster, StoreLoad Load) many,
         Func<StoreLoad, TimeSpan, Task<RequestStatistics>> sendAsync)
     {
-        await sendAsync(few.Load, WarmUp);
-        await sendAsync(many.Load, WarmUp);
         var sides = new[] { few, many };
-        var requests = new long[sides.Length];
+        var loads = Array.ConvertAll(sides, Func<TimeSpan, Task<RequestStatistics>> (side) => time => sendAsync(side.Load, time));
+        await JitWarmUp.RunAsync(
+            () => InterleavedLoad.MeasureAsync(loads, JitWarmUp.BurstDuration),
+            () => ProcessorTimeOf(few.Cluster) + ProcessorTimeOf(many.Cluster));
         var usedBefore = Array.ConvertAll(sides, side => ProcessorTimeOf(side.Cluster));
-        var failures = 0L;
-        for (var turn = 0; turn < rounds * sides.Length; turn++)
-        {
-            var statistics = await sendAsync(sides[turn % sides.Length].Load, TimeSpan.FromSeconds(seconds));
-            requests[turn % sides.Length] += statistics.Requests;
-            failures += statistics.Failures;
-        }
-
-        var costs = sides.Select((side, i) => (ProcessorTimeOf(side.Cluster) - usedBefore[i]).TotalMicroseconds / requests[i]).ToList();
+        var results = await InterleavedLoad.MeasureAsync(loads, TimeSpan.FromSeconds(rounds * seconds));
+        var failures = results.Sum(static result => result.Failures);
         foreach (var (i, keys) in new[] { FewKeys, options.Keys }.Index())
         {
-            Console.WriteLine(
-                Invariant($"{workload}, {keys:N0} keys: {requests[i] / (rounds * seconds):N0}/s, {costs[i]:0} µs of CPU each"));
+            var costUs = (ProcessorTimeOf(sides[i].Cluster) - usedBefore[i]).TotalMicroseconds / results[i].Requests;
+            Console.WriteLine(Invariant($"{workload}, {keys:N0} keys: {results[i].RequestsPerSecond:N0}/s, {costUs:0} µs of CPU each"));
         }
 
-        Console.WriteLine(Invariant($"{workload} keep {(double)requests[1] / requests[0]:0.00} of their rate; {failures} failed"));
+        var ratio = results[1].RequestsPerSecond / results[0].RequestsPerSecond;
+        Console.WriteLine(Invariant($"{workload} keep {ratio:0.00} of their rate; {failures} failed"));
         return failures;
     }
 }

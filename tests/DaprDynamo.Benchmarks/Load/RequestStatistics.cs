@@ -11,12 +11,29 @@ internal sealed class RequestStatistics
     public const int NoResponseStatus = 0;
 
     private readonly ConcurrentDictionary<int, long> _byStatus = new();
-    private readonly ConcurrentBag<List<long>> _ticks = [];
+    private readonly ConcurrentQueue<List<long>> _ticks = [];
     private readonly long _started = Stopwatch.GetTimestamp();
     private TimeSpan? _duration;
 
     /// <summary>The duration of the measurement, or the time so far if it has not been stopped.</summary>
     public TimeSpan Duration => _duration ?? Stopwatch.GetElapsedTime(_started);
+
+    /// <summary>Adds up stopped measurements of the same clients.</summary>
+    public static RequestStatistics Combine(IReadOnlyList<RequestStatistics> parts)
+    {
+        var all = new RequestStatistics { _duration = TimeSpan.FromTicks(parts.Sum(static part => part.Duration.Ticks)) };
+        foreach (var client in parts.SelectMany(static part => part._ticks.Index()).GroupBy(static client => client.Index))
+        {
+            all._ticks.Enqueue([.. client.SelectMany(static part => part.Item)]);
+        }
+
+        foreach (var status in parts.SelectMany(static part => part._byStatus).GroupBy(static pair => pair.Key))
+        {
+            all._byStatus[status.Key] = status.Sum(static pair => pair.Value);
+        }
+
+        return all;
+    }
 
     /// <summary>Counts one response with this status.</summary>
     public void RecordStatus(int status) => _byStatus.AddOrUpdate(status, 1, static (_, count) => count + 1);
@@ -27,7 +44,7 @@ internal sealed class RequestStatistics
     public List<long> CreateLatencyList()
     {
         var ticks = new List<long>();
-        _ticks.Add(ticks);
+        _ticks.Enqueue(ticks);
         return ticks;
     }
 

@@ -1,0 +1,29 @@
+namespace DaprDynamo.Benchmarks.Load;
+
+/// <summary>
+/// Runs several loads in turns that are much shorter than a second. A virtual machine's speed can halve and recover within a second, when
+/// another tenant uses the same core. Longer turns would attribute that to one of the systems.
+/// </summary>
+internal static class InterleavedLoad
+{
+    private static readonly TimeSpan TurnDuration = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Measures each load for the given total time.</summary>
+    /// <param name="loads">Functions that each send requests for a given time.</param>
+    /// <param name="duration">How long each load runs in all.</param>
+    /// <returns>The statistics of each load.</returns>
+    public static async Task<IReadOnlyList<RequestStatistics>> MeasureAsync(
+        IReadOnlyList<Func<TimeSpan, Task<RequestStatistics>>> loads, TimeSpan duration)
+    {
+        var turns = loads.Select(static _ => new List<RequestStatistics>()).ToList();
+        for (var elapsed = TimeSpan.Zero; elapsed < duration; elapsed += TurnDuration)
+        {
+            foreach (var (index, sendAsync) in loads.Index())
+            {
+                turns[index].Add(await sendAsync(TurnDuration));
+            }
+        }
+
+        return turns.ConvertAll(RequestStatistics.Combine);
+    }
+}
