@@ -16,13 +16,11 @@ internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
 
     public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken)
     {
-        // Answer from memory if the database can add nothing: it has none of these receipts, and it is known whether the key has any. That
-        // is the usual case, because most requests are not retries.
+        // Answer from memory if the database has none of these receipts. That is the usual case, because most requests are not retries.
         var keyHash = key.RingPosition;
         var logged = FindInMemTables(keyHash, requestIds);
-        var isComplete = !MayDatabaseContainAny(keyHash, requestIds) && (logged.KeyHasAnyReceipt || !Filter.MayContain(keyHash));
-        return isComplete && !cancellationToken.IsCancellationRequested
-            ? ValueTask.FromResult(logged)
+        return !MayDatabaseContainAny(keyHash, requestIds) && !cancellationToken.IsCancellationRequested
+            ? ValueTask.FromResult(logged with { KeyHasAnyReceipt = logged.KeyHasAnyReceipt || Filter.MayContain(keyHash) })
             : parts.Readers.ReadAsync(session => Find(session, keyHash, requestIds), cancellationToken);
     }
 

@@ -58,7 +58,10 @@ public sealed record StoredReceipt(ulong Position, Receipt Receipt, long StoredA
 
 /// <summary>The result of looking up a key's receipts (stored outcomes of idempotent writes).</summary>
 /// <param name="Matches">The receipts with the requested IDs.</param>
-/// <param name="KeyHasAnyReceipt">Whether the key has any receipt, requested or not.</param>
+/// <param name="KeyHasAnyReceipt">
+/// False only if the key has no receipt at all, requested or not. A store may answer true to avoid a disk read. That is safe: it only makes
+/// the proposer ask a majority for receipts.
+/// </param>
 public readonly record struct ReceiptLookup(ImmutableArray<Receipt> Matches, bool KeyHasAnyReceipt);
 
 /// <summary>

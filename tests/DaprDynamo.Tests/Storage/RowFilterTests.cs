@@ -65,6 +65,19 @@ public sealed class RowFilterTests : IDisposable
     }
 
     [Fact]
+    public async Task New_request_for_a_key_with_receipts_is_answered_from_memory()
+    {
+        await using var store = await OpenAsync(maxLogSizeBytes: 0);
+        await store.Receipts.AddAsync([ReceiptAt(Key("k").RingPosition, StoredRequestId)], None);
+        await BuildFiltersAsync(store);
+
+        var lookups = Enumerable.Range(100, 50).Select(id => store.Receipts.FindAsync(Key("k"), [(ulong)id], None).AsTask()).ToList();
+
+        Assert.All(lookups, lookup => Assert.True(lookup.IsCompleted));
+        Assert.All(await Task.WhenAll(lookups), found => Assert.True(found is { Matches.IsEmpty: true, KeyHasAnyReceipt: true }));
+    }
+
+    [Fact]
     public async Task Closed_store_answers_no_lookup_from_its_filters()
     {
         var store = await OpenAsync(maxLogSizeBytes: 0);
