@@ -6,6 +6,10 @@ namespace DaprDynamo.Storage;
 /// <summary>
 /// A thread-safe cache of committed records and Paxos registers, with approximate LRU eviction. It also caches the fact that a key has no
 /// record or no register.
+/// <para>
+/// A key is admitted only when a read misses it for the second time. Imports, backups and other scans use each key once, so they
+/// neither evict the keys that are in use nor leave objects that only a full garbage collection can free.
+/// </para>
 /// </summary>
 /// <param name="maxSizeBytes">The estimated memory limit, in bytes; 0 disables the cache.</param>
 internal sealed class RecordCache(long maxSizeBytes)
@@ -20,7 +24,7 @@ internal sealed class RecordCache(long maxSizeBytes)
     /// <summary>Looks up a key's committed record and Paxos register in the cache.</summary>
     /// <param name="key">The key.</param>
     /// <param name="writeCount">The number of writes to the key's cache shard so far. After a miss, pass it to
-    /// <see cref="AddIfNoConcurrentWrite"/> with the state read from disk, so that a concurrent write is detected.</param>
+    /// <see cref="Offer"/> with the state read from disk, so that a concurrent write is detected.</param>
     public CachedKeyState Find(Key key, out long writeCount)
     {
         var shard = ShardOf(key);
@@ -32,29 +36,45 @@ internal sealed class RecordCache(long maxSizeBytes)
     }
 
     /// <summary>
-    /// Caches a key's state that was read from disk. Does nothing if the key's cache shard has been written since <see cref="Find"/>
-    /// returned <paramref name="writeCount"/>, because the state may then be stale.
+    /// Caches a key's state that was read after a miss, if the key is cached already or has missed recently. Does nothing if the key's
+    /// cache shard has been written since <see cref="Find"/> returned <paramref name="writeCount"/>, because the state may then be stale.
     /// </summary>
-    public void AddIfNoConcurrentWrite(Key key, CachedKeyState read, long writeCount)
+    public void Offer(Key key, CachedKeyState read, long writeCount)
     {
         var shard = ShardOf(key);
         lock (shard)
         {
-            if (shard.WriteCount == writeCount)
+            var isRepeatedMiss = shard.Misses.Add(key);
+            if (shard.WriteCount == writeCount && (isRepeatedMiss || shard.Contains(key)))
             {
                 shard.Set(key, read);
             }
         }
     }
 
-    /// <summary>Caches a committed write. Call it before the write is acknowledged, so that later reads see it.</summary>
-    public void SetCommittedState(Key key, CachedKeyState written)
+    /// <summary>Caches a key's committed state, even on the key's first use. Only the thread that commits may call it.</summary>
+    public void Add(Key key, CachedKeyState committed)
+    {
+        var shard = ShardOf(key);
+        lock (shard)
+        {
+            shard.Set(key, committed);
+        }
+    }
+
+    /// <summary>
+    /// Applies a committed write to the key's entry, if it has one. Call it before the write is acknowledged, so that later reads see it.
+    /// </summary>
+    public void OnCommitted(Key key, CachedKeyState written)
     {
         var shard = ShardOf(key);
         lock (shard)
         {
             shard.WriteCount++;
-            shard.Set(key, written);
+            if (shard.Contains(key))
+            {
+                shard.Set(key, written);
+            }
         }
     }
 
@@ -72,6 +92,11 @@ internal sealed class RecordCache(long maxSizeBytes)
 
         public long WriteCount { get; set; }
 
+        /// <summary>Remembers about as many keys as the shard can hold.</summary>
+        public RecentMisses Misses { get; } = new((int)Math.Clamp(2 * halfSizeBytes / RecordOverheadSizeBytes, 1, int.MaxValue / 2));
+
+        public bool Contains(Key key) => _youngGeneration.ContainsKey(key) || _oldGeneration.ContainsKey(key);
+
         public CachedKeyState Find(Key key)
         {
             if (_youngGeneration.TryGetValue(key, out var state))
@@ -79,7 +104,7 @@ internal sealed class RecordCache(long maxSizeBytes)
                 return state;
             }
 
-            if (_oldGeneration.Remove(key, out state))
+            if (_oldGeneration.TryGetValue(key, out state))
             {
                 Set(key, state);
             }
@@ -89,16 +114,10 @@ internal sealed class RecordCache(long maxSizeBytes)
 
         public void Set(Key key, CachedKeyState newer)
         {
-            if (_youngGeneration.Remove(key, out var state))
-            {
-                _youngGenerationSizeBytes -= SizeBytesOf(key, state);
-            }
-
-            state = newer.OverlayOn(state);
+            var state = newer.OverlayOn(Take(key));
             var sizeBytes = SizeBytesOf(key, state);
             if (sizeBytes > halfSizeBytes)
             {
-                _oldGeneration.Remove(key);
                 return;
             }
 
@@ -110,6 +129,22 @@ internal sealed class RecordCache(long maxSizeBytes)
                 _youngGeneration = [];
                 _youngGenerationSizeBytes = 0;
             }
+        }
+
+        /// <summary>Removes a key's entry and returns it; the default if there is none.</summary>
+        private CachedKeyState Take(Key key)
+        {
+            var wasYoung = _youngGeneration.Remove(key, out var state);
+            if (wasYoung)
+            {
+                _youngGenerationSizeBytes -= SizeBytesOf(key, state);
+            }
+            else
+            {
+                _oldGeneration.Remove(key, out state);
+            }
+
+            return state;
         }
 
         private static long SizeBytesOf(Key key, CachedKeyState state) => RecordOverheadSizeBytes + key.Utf8.Length + state.SizeBytes;

@@ -63,7 +63,7 @@ internal sealed class RecordSession(
         Volatile.Write(ref _committedCounts, _uncommittedCounts);
         foreach (var (key, changed) in _uncommittedKeys)
         {
-            cache.SetCommittedState(key, changed);
+            cache.OnCommitted(key, changed);
         }
     }
 
@@ -99,7 +99,7 @@ internal sealed class RecordSession(
 
     public StoredRecord? UpdateRegisterAndRecord(Key key, RecordChange change)
     {
-        var before = Find(key);
+        var before = FindRecord(key);
         var after = change(before);
         if (!ReferenceEquals(before, after))
         {
@@ -112,7 +112,7 @@ internal sealed class RecordSession(
     /// <summary>Atomically updates a key's Paxos register, its stored record and its receipts (outcomes of idempotent writes).</summary>
     public StoredKey UpdateRegisterAndRecord(Key key, RegisterChange change)
     {
-        var before = new StoredKey(Find(key), FindRegister(key));
+        var before = new StoredKey(FindRecord(key), FindRegister(key));
         var after = change(before);
         if (!ReferenceEquals(before.Record, after.Record))
         {
@@ -140,7 +140,7 @@ internal sealed class RecordSession(
     {
         try
         {
-            Find(key);
+            FindRecord(key);
             return false;
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
@@ -179,32 +179,48 @@ internal sealed class RecordSession(
         WrittenSizeBytes += key.Utf8.Length + changed.SizeBytes;
     }
 
-    private StoredRecord? Find(Key key) => Find(
-        key,
-        static state => state.IsRecordCached,
-        static (filters, database, key) => CachedKeyState.Of(filters.FindRecord(database, key))).Record;
-
-    private StoredRegister? FindRegister(Key key) => Find(
-        key,
-        static state => state.IsRegisterCached,
-        static (filters, database, key) => CachedKeyState.Of(filters.FindRegister(database, key))).Register;
-
-    private CachedKeyState Find(Key key, Func<CachedKeyState, bool> isKnown, Func<RowFilters, ReadSession, Key, CachedKeyState> read)
+    private StoredRecord? FindRecord(Key key)
     {
-        var state = _uncommittedKeys.GetValueOrDefault(key);
-        if (isKnown(state))
+        if (_uncommittedKeys.GetValueOrDefault(key) is { IsRecordCached: true } uncommitted)
         {
-            return state;
+            return uncommitted.Record;
         }
 
-        state = cache.Find(key, out var writes);
-        if (!isKnown(state))
+        if (cache.Find(key, out var writeCount) is { IsRecordCached: true } cached)
         {
-            state = log.Find(key);
-            state = isKnown(state) ? state : read(filters, database, key);
-            cache.AddIfNoConcurrentWrite(key, state, writes);
+            return cached.Record;
         }
 
-        return state;
+        if (log.Find(key) is { IsRecordCached: true } logged)
+        {
+            return logged.Record;
+        }
+
+        var record = filters.FindRecord(database, key);
+        if (record is not null)
+        {
+            cache.Offer(key, CachedKeyState.Of(record), writeCount);
+        }
+
+        return record;
+    }
+
+    private StoredRegister? FindRegister(Key key)
+    {
+        if (_uncommittedKeys.GetValueOrDefault(key) is { IsRegisterCached: true } uncommitted)
+        {
+            return uncommitted.Register;
+        }
+
+        if (cache.Find(key, out _) is { IsRegisterCached: true } cached)
+        {
+            return cached.Register;
+        }
+
+        // Always cache the register that a transaction may change. A reader that found the new register in the log or the database could
+        // otherwise combine it with the old record from the cache, which is updated last.
+        var register = log.Find(key) is { IsRegisterCached: true } logged ? logged.Register : filters.FindRegister(database, key);
+        cache.Add(key, CachedKeyState.Of(register));
+        return register;
     }
 }

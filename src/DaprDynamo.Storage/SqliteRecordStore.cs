@@ -98,7 +98,7 @@ public sealed class SqliteRecordStore : IRecordStore
         if (!state.IsRecordCached && _components.Log.Find(key) is { IsRecordCached: true } logged)
         {
             state = logged;
-            _components.Cache.AddIfNoConcurrentWrite(key, state, writeCount);
+            _components.Cache.Offer(key, state, writeCount);
         }
 
         var isKnown = state.IsRecordCached || !_components.File.Filters.Records.MayContain(key.RingPosition);
@@ -128,12 +128,12 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var cached = _components.Cache.Find(key, out _);
+        var cached = _components.Cache.Find(key, out var writeCount);
         var isKnown = cached.IsRegisterCached
             || (!_components.Log.Find(key).IsRegisterCached && !_components.File.Filters.Registers.MayContain(key.RingPosition));
         return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(cached.Register)
-            : _components.Readers.ReadAsync(session => ReadRegisterFromDisk(session, key), cancellationToken);
+            : _components.Readers.ReadAsync(session => ReadRegisterFromDisk(session, key, writeCount), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -251,14 +251,17 @@ public sealed class SqliteRecordStore : IRecordStore
 
     private StoredRecord? ReadFromDisk(ReadSession session, Key key, long writeCount)
     {
-        var state = _components.Log.Find(key) is { IsRecordCached: true } logged
-            ? logged
-            : CachedKeyState.Of(_components.File.Filters.FindRecord(session, key));
-        _components.Cache.AddIfNoConcurrentWrite(key, state, writeCount);
-        return state.Record;
+        if (_components.Log.Find(key) is { IsRecordCached: true } logged)
+        {
+            return logged.Record;
+        }
+
+        var record = _components.File.Filters.FindRecord(session, key);
+        _components.Cache.Offer(key, CachedKeyState.Of(record), writeCount);
+        return record;
     }
 
-    private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key)
+    private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key, long writeCount)
     {
         var stored = _components.Log.Find(key) is { IsRegisterCached: true } logged
             ? logged.Register
@@ -266,7 +269,13 @@ public sealed class SqliteRecordStore : IRecordStore
 
         // Prefer the cached Paxos register to the one just read, to stay consistent with the cached record that the caller reads next. A
         // commit updates the write-ahead log before the cache, so the register just read could be newer than that record.
-        return _components.Cache.Find(key, out _) is { IsRegisterCached: true } cached ? cached.Register : stored;
+        if (_components.Cache.Find(key, out _) is { IsRegisterCached: true } cached)
+        {
+            return cached.Register;
+        }
+
+        _components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount);
+        return stored;
     }
 
     private void ValidatePageArguments(int partition, int limit)

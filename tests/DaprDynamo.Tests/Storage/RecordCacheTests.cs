@@ -14,20 +14,64 @@ public sealed class RecordCacheTests
     private readonly RecordCache _cache = new(SizeBytes);
 
     [Fact]
-    public void Cache_returns_a_record_after_it_is_committed()
+    public void Write_updates_a_cached_key_and_admits_no_other()
     {
-        var record = Record("v");
+        var record = Record("new");
+        _cache.Add(Key("cached"), CachedKeyState.Of(Record("old")));
 
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(record));
+        _cache.OnCommitted(Key("cached"), CachedKeyState.Of(record));
+        _cache.OnCommitted(Key("other"), CachedKeyState.Of(record));
 
-        Assert.Same(record, _cache.Find(Key("k"), out _).Record);
+        Assert.Same(record, _cache.Find(Key("cached"), out _).Record);
+        Assert.False(IsCached(Key("other")));
+    }
+
+    [Fact]
+    public void Scan_does_not_evict_the_keys_in_use()
+    {
+        Read(Key("used"));
+        Read(Key("used"));
+        var scanned = Enumerable.Range(0, 20_000).Select(number => Key($"scanned/{number}")).ToList();
+
+        scanned.ForEach(Read);
+
+        Assert.True(IsCached(Key("used")));
+        Assert.InRange(scanned.Count(IsCached), 0, 5);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Cache_never_returns_an_outdated_record_whatever_it_admits_or_evicts(int seed)
+    {
+        var random = new Random(seed);
+        var small = new RecordCache(64 * 1024);
+        var committed = new Dictionary<Key, StoredRecord>();
+        var hits = 0;
+        for (var step = 0; step < 20_000; step++)
+        {
+            var key = Key($"key/{random.Next(200)}");
+            var cached = small.Find(key, out var writeCount);
+            var read = committed.GetValueOrDefault(key);
+            Assert.True(!cached.IsRecordCached || ReferenceEquals(cached.Record, read));
+            hits += cached.IsRecordCached ? 1 : 0;
+            if (random.Next(3) == 0)
+            {
+                committed[key] = Record("v");
+                small.OnCommitted(key, CachedKeyState.Of(committed[key]));
+            }
+
+            small.Offer(key, CachedKeyState.Of(read), writeCount);
+        }
+
+        Assert.InRange(hits, 1000, 19_000);
     }
 
     [Fact]
     public void Removed_record_is_cached_as_absent()
     {
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(Record("v")));
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of((StoredRecord?)null));
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
+        _cache.OnCommitted(Key("k"), CachedKeyState.Of((StoredRecord?)null));
 
         Assert.True(IsCached(Key("k")));
         Assert.Null(_cache.Find(Key("k"), out _).Record);
@@ -36,11 +80,12 @@ public sealed class RecordCacheTests
     [Fact]
     public void Stale_read_does_not_overwrite_a_concurrent_write()
     {
+        _cache.Add(Key("k"), CachedKeyState.Of(Register("r")));
         Assert.False(_cache.Find(Key("k"), out var writes).IsRecordCached);
         var written = Record("new");
 
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(written));
-        _cache.AddIfNoConcurrentWrite(Key("k"), CachedKeyState.Of(Record("old")), writes);
+        _cache.OnCommitted(Key("k"), CachedKeyState.Of(written));
+        _cache.Offer(Key("k"), CachedKeyState.Of(Record("old")), writes);
 
         Assert.Same(written, _cache.Find(Key("k"), out _).Record);
     }
@@ -49,10 +94,10 @@ public sealed class RecordCacheTests
     public void Stored_value_and_Paxos_state_are_cached_independently()
     {
         var register = new StoredRegister(new byte[] { 1 });
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(register));
+        _cache.Add(Key("k"), CachedKeyState.Of(register));
         Assert.False(IsCached(Key("k")));
 
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(Record("v")));
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
 
         Assert.True(IsCached(Key("k")));
         Assert.Same(register, _cache.Find(Key("k"), out _).Register);
@@ -62,12 +107,12 @@ public sealed class RecordCacheTests
     public void Cache_stays_within_its_size_limit_and_keeps_recently_used_records()
     {
         var used = Key("used");
-        _cache.SetCommittedState(used, CachedKeyState.Of(Record("v")));
+        _cache.Add(used, CachedKeyState.Of(Record("v")));
         var others = Enumerable.Range(0, 20_000).Select(number => Key($"other/{number}")).ToList();
 
         foreach (var other in others)
         {
-            _cache.SetCommittedState(other, CachedKeyState.Of(Record("v")));
+            _cache.Add(other, CachedKeyState.Of(Record("v")));
             Assert.True(IsCached(used));
         }
 
@@ -78,8 +123,8 @@ public sealed class RecordCacheTests
     [Fact]
     public void Record_larger_than_the_cache_is_not_cached_and_evicts_its_old_version()
     {
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(Record("v")));
-        _cache.SetCommittedState(Key("k"), CachedKeyState.Of(Record(new string('x', SizeBytes))));
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
+        _cache.OnCommitted(Key("k"), CachedKeyState.Of(Record(new string('x', SizeBytes))));
 
         Assert.False(IsCached(Key("k")));
     }
@@ -89,9 +134,15 @@ public sealed class RecordCacheTests
     {
         var none = new RecordCache(0);
 
-        none.SetCommittedState(Key("k"), CachedKeyState.Of(Record("v")));
+        none.Add(Key("k"), CachedKeyState.Of(Record("v")));
 
         Assert.False(none.Find(Key("k"), out _).IsRecordCached);
+    }
+
+    private void Read(Key key)
+    {
+        _cache.Find(key, out var writeCount);
+        _cache.Offer(key, CachedKeyState.Of(Record("v")), writeCount);
     }
 
     private bool IsCached(Key key) => _cache.Find(key, out _).IsRecordCached;
