@@ -15,6 +15,10 @@ public static class RegisterCodec
     private const byte LegacyFormat = 1;
     private const byte CurrentFormat = 2;
 
+    // Holds everything but the record. It stays small, because the number of receipts in a register is limited.
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _headerBuffer;
+
     /// <summary>Serializes one acceptor's Paxos state for one key.</summary>
     public static byte[] Encode(Register register)
     {
@@ -22,7 +26,8 @@ public static class RegisterCodec
         var format = AllHaveLegacyFormat(register.Receipts) && AllHaveLegacyFormat(register.Accepted?.Receipts ?? [])
             ? LegacyFormat
             : CurrentFormat;
-        var to = new ArrayBufferWriter<byte>(512);
+        var to = _headerBuffer ??= new(256);
+        to.ResetWrittenCount();
         to.Write([format]);
         Write(to, register.PromisedBallot);
         Write(to, register.LastCommittedProposalId);
@@ -32,10 +37,10 @@ public static class RegisterCodec
         {
             Write(to, accepted.Id);
             Write(to, accepted.Receipts, format);
-            to.Write(accepted.NewRecord.IsEmpty ? [] : RecordCodec.Encode(accepted.NewRecord).Span);
         }
 
-        return to.WrittenSpan.ToArray();
+        var record = register.Accepted is { NewRecord: { IsEmpty: false } proposed } ? RecordCodec.Encode(proposed).Span : [];
+        return [.. to.WrittenSpan, .. record];
     }
 
     /// <summary>Deserializes a key's Paxos acceptor state (register).</summary>

@@ -11,6 +11,10 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> message)
     private readonly ReadOnlySpan<byte> _bytes = message.Span;
     private int _position;
 
+    // The number of the field at the current position if a search has already seen it, and otherwise 0. A message has one of many
+    // alternative fields, and each alternative would otherwise parse that field again.
+    private ulong _nextNumber;
+
     internal readonly bool IsAtEnd => _position == _bytes.Length;
 
     internal ulong NumericValue { get; private set; }
@@ -22,8 +26,9 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> message)
     /// <returns>False if there is no such field.</returns>
     internal bool TryReadField(int number)
     {
-        while (!IsAtEnd)
+        while (!IsAtEnd && _nextNumber <= (ulong)number)
         {
+            _nextNumber = 0;
             var start = _position;
             var next = ReadField();
             if (next == (ulong)number)
@@ -34,7 +39,7 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> message)
             if (next > (ulong)number)
             {
                 _position = start;
-                return false;
+                _nextNumber = next;
             }
         }
 
