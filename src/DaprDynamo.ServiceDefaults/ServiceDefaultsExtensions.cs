@@ -10,7 +10,6 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Serilog;
 
 namespace DaprDynamo.ServiceDefaults;
 
@@ -69,11 +68,10 @@ public static class ServiceDefaultsExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         var services = app.ApplicationServices;
-        app.UseHeadAsGet().UseCorrelationId().UseSerilogRequestLogging(RequestLogging.Configure(services));
+        var log = new RequestLog(services.GetRequiredService<Serilog.ILogger>());
         IKeyRequestObserver[] observers = [.. services.GetServices<IKeyRequestObserver>()];
-        return observers.Length == 0
-            ? app
-            : app.Use(next => new KeyRequestMiddleware(next, observers, services.GetRequiredService<TimeProvider>()).InvokeAsync);
+        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        return app.UseHeadAsGet().UseCorrelationId().Use(next => new RequestCompletionMiddleware(next, log, observers, time).InvokeAsync);
     }
 
     /// <summary>Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, and <c>/metrics</c> where the host collects them.</summary>

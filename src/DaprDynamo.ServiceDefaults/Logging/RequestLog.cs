@@ -3,28 +3,37 @@ using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Serilog.AspNetCore;
 using Serilog.Events;
 
 namespace DaprDynamo.ServiceDefaults.Logging;
 
 /// <summary>Logs one event per request. It contains the route pattern instead of the path, because the path contains the key.</summary>
-internal static class RequestLogging
+internal sealed class RequestLog(Serilog.ILogger hostLogger)
 {
-    internal static Action<RequestLoggingOptions> Configure(IServiceProvider services) => options =>
+    private readonly Serilog.ILogger _logger =
+        hostLogger.ForContext(Serilog.Core.Constants.SourceContextPropertyName, "DaprDynamo.Requests");
+
+    /// <summary>Logs a request that has ended.</summary>
+    /// <param name="context">The request.</param>
+    /// <param name="duration">How long it took.</param>
+    /// <param name="failure">The exception that left the request pipeline; null for none.</param>
+    internal void Write(HttpContext context, TimeSpan duration, Exception? failure)
     {
-        options.Logger = services.GetRequiredService<Serilog.ILogger>()
-            .ForContext(Serilog.Core.Constants.SourceContextPropertyName, "DaprDynamo.Requests");
-        options.MessageTemplate = "{RequestMethod} {Route} responded {StatusCode} in {Elapsed:0.0} ms";
-        options.GetMessageTemplateProperties = static (context, _, elapsedMs, status) =>
-        [
-            new("RequestMethod", new ScalarValue(context.Request.Method)),
-            new("Route", new ScalarValue(RouteOf(context))),
-            new("StatusCode", new ScalarValue(status)),
-            new("Elapsed", new ScalarValue(elapsedMs)),
-        ];
-        options.GetLevel = static (context, _, failure) => LevelOf(context, failure);
-    };
+        var level = LevelOf(context, failure);
+        if (!_logger.IsEnabled(level))
+        {
+            return;
+        }
+
+        _logger.Write(
+            level,
+            failure,
+            "{RequestMethod} {Route} responded {StatusCode} in {Elapsed:0.0} ms",
+            context.Request.Method,
+            RouteOf(context),
+            failure is null ? context.Response.StatusCode : StatusCodes.Status500InternalServerError,
+            duration.TotalMilliseconds);
+    }
 
     private static LogEventLevel LevelOf(HttpContext context, Exception? failure) => context.Response.StatusCode switch
     {
