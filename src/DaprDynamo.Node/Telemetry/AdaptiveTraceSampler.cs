@@ -20,7 +20,14 @@ internal sealed class AdaptiveTraceSampler(TimeProvider time, int targetPerSecon
     private long _currentSecond;
     private long _requestsThisSecond;
     private int _sampledThisSecond;
+    private long _requestsInPreviousSecond;
     private volatile int _probabilityHalvings;
+
+    /// <summary>The number of requests in the previous second; 0 if the current second has had none yet.</summary>
+    internal long RecentRequestsPerSecond =>
+        Volatile.Read(ref _currentSecond) == Second ? Volatile.Read(ref _requestsInPreviousSecond) : 0;
+
+    private long Second => time.GetTimestamp() / time.TimestampFrequency;
 
     /// <summary>Returns whether a trace is sampled at the current probability, without counting it.</summary>
     internal bool IsSampled(ActivityTraceId traceId) => BitOperations.TrailingZeroCount(HashOf(traceId)) >= _probabilityHalvings;
@@ -33,7 +40,7 @@ internal sealed class AdaptiveTraceSampler(TimeProvider time, int targetPerSecon
     {
         lock (_lock)
         {
-            AdvanceWindow(time.GetTimestamp() / time.TimestampFrequency);
+            AdvanceWindow(Second);
             _requestsThisSecond++;
             if (!IsSampled(traceId) || _sampledThisSecond >= targetPerSecond * MaxMultipleOfTargetRate)
             {
@@ -63,6 +70,7 @@ internal sealed class AdaptiveTraceSampler(TimeProvider time, int targetPerSecon
         _probabilityHalvings = expected <= targetPerSecond
             ? 0
             : Math.Min(MaxProbabilityHalvings, BitOperations.Log2((ulong)((expected - 1) / targetPerSecond)) + 1);
+        _requestsInPreviousSecond = expected;
         _currentSecond = second;
         _requestsThisSecond = 0;
         _sampledThisSecond = 0;

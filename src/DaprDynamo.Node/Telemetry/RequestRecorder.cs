@@ -11,8 +11,8 @@ namespace DaprDynamo.Node.Telemetry;
 /// <summary>
 /// Turns completed operations into telemetry events, after waiting briefly for replica calls that are still in flight. Two rate limits keep
 /// the overhead small. Above <see cref="SampledEventsPerSecond"/>, only a sample of the requests is recorded, plus the failed and slow
-/// ones. Above <see cref="TracedRequestsPerSecond"/>, replica calls are traced only for that sample, so the event of a failed or slow
-/// request may list no replica calls.
+/// ones. <see cref="CallTracingPolicy"/> limits the other requests whose replica calls are traced, so the event of a failed or slow request
+/// may list no replica calls.
 /// </summary>
 internal sealed class RequestRecorder(
     NodeOptions options, EventViews events, LoggedTraces logged, TimeProvider time, ILogger<RequestRecorder> logger)
@@ -24,7 +24,6 @@ internal sealed class RequestRecorder(
     // The target number of requests per second that are recorded as events, not counting failed and slow requests. The portal retains a
     // limited number of events from all nodes, so at a higher rate it would discard them within seconds.
     private const int SampledEventsPerSecond = 100;
-    private const int TracedRequestsPerSecond = 1000;
     private const int ExtraRowsPerSecond = 200;
 
     // The maximum number of completed operations that wait to be published as events. It equals the event buffer's capacity, because the
@@ -40,7 +39,7 @@ internal sealed class RequestRecorder(
     private static readonly TimeSpan MaxWaitForReplicaCalls = TimeSpan.FromMilliseconds(300);
 
     private readonly AdaptiveTraceSampler _sampler = new(time, SampledEventsPerSecond);
-    private readonly PerSecondRateLimiter _callTracingLimit = new(time, TracedRequestsPerSecond);
+    private readonly CallTracingPolicy _callTracing = new(time);
     private readonly PerSecondRateLimiter _extraRowLimit = new(time, ExtraRowsPerSecond);
     private readonly ConcurrentQueue<CompletedOperation> _completedOperations = [];
     private readonly SemaphoreSlim _publishLoopSignal = new(0);
@@ -58,12 +57,17 @@ internal sealed class RequestRecorder(
     /// </summary>
     internal long UnrecordedOperationCount => Interlocked.Read(ref _unrecordedCount);
 
-    public bool ShouldRecordCalls() => _sampler.IsSampled(CurrentTraceId) || _callTracingLimit.TryAcquire();
+    public bool ShouldRecordCalls() => _sampler.IsSampled(CurrentTraceId) || _callTracing.TryTrace(_sampler.RecentRequestsPerSecond);
 
     public void OnCompleted(OperationTrace trace)
     {
         var traceId = CurrentTraceId;
         var isNotable = trace.Duration >= SlowThreshold || RequestOutcome.Of(trace).IsFailure;
+        if (isNotable)
+        {
+            _callTracing.OnFailedOrSlowRequest();
+        }
+
         var isSampled = isNotable || _sampler.TrySample(traceId);
         var isPublished = isSampled && HasCapacity(_unpublishedOperationCount, isNotable);
         if (!isPublished)
