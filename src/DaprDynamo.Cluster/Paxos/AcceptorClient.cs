@@ -11,12 +11,13 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// Sends a proposer's requests to all acceptors of a key: directly to the local one, and through the transport to the others.
+/// Sends a proposer's requests to the acceptors of a key: directly to the local one, and through the transport to the others.
 /// </summary>
 internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, ReplicaClient replicas, FailureDetector detector)
 {
     /// <summary>
-    /// Starts Paxos phase 1 by sending the prepare request to the key's acceptors. A request without a ballot only reads their state.
+    /// Starts Paxos phase 1 by sending the prepare request to the key's acceptors. A request without a ballot only reads the state
+    /// of a majority.
     /// </summary>
     /// <param name="context">The key and the deadline.</param>
     /// <param name="request">The request.</param>
@@ -68,14 +69,28 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
 
     private AcceptorRound StartRound(RoundContext context, PaxosPhase phase, Func<string, Task<PeerResponse>> send)
     {
-        var round = new AcceptorRound(node, detector, context.View, context.Key, isVote: phase is PaxosPhase.Prepare or PaxosPhase.Accept);
-        round.SendToAll(nodeId => context.Traces.IsEmpty ? send(nodeId) : SendAndTraceAsync(context.Traces, phase, nodeId, send));
+        var round = new AcceptorRound(
+            node,
+            detector,
+            context.View,
+            context.Key,
+            isVote: phase is PaxosPhase.Prepare or PaxosPhase.Accept,
+            (nodeId, isHedge) => context.Traces.IsEmpty ? send(nodeId) : SendAndTraceAsync(context.Traces, phase, nodeId, isHedge, send));
+        if (phase == PaxosPhase.Read)
+        {
+            round.SendToMajority(replicas.OrderForRead(round.AcceptorIds));
+        }
+        else
+        {
+            round.SendToAll();
+        }
+
         return round;
     }
 
     /// <summary>Sends one request, and records it as a call in the trace of every operation that depends on it.</summary>
     private static async Task<PeerResponse> SendAndTraceAsync(
-        ImmutableArray<TracedCalls> traces, PaxosPhase phase, string nodeId, Func<string, Task<PeerResponse>> send)
+        ImmutableArray<TracedCalls> traces, PaxosPhase phase, string nodeId, bool isHedge, Func<string, Task<PeerResponse>> send)
     {
         var kind = phase switch
         {
@@ -83,7 +98,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
             PaxosPhase.WriteBack => CallKind.Repair,
             _ => CallKind.Write,
         };
-        var calls = traces.Select(trace => trace.Begin(nodeId, kind, fallbackForId: null, isHedge: false, phase)!).ToList();
+        var calls = traces.Select(trace => trace.Begin(nodeId, kind, fallbackForId: null, isHedge, phase)!).ToList();
         try
         {
             var response = await send(nodeId);

@@ -8,8 +8,13 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
 
+/// <summary>Sends a round's request to one acceptor.</summary>
+/// <param name="nodeId">The acceptor.</param>
+/// <param name="isHedge">Whether the request is sent because another acceptor is slow.</param>
+internal delegate Task<PeerResponse> AcceptorCall(string nodeId, bool isHedge);
+
 /// <summary>
-/// Sends one request to all acceptors of a key, and collects their responses until a majority has granted it. Fallback nodes take no part,
+/// Sends one request to the acceptors of a key, and collects their responses until a majority has granted it. Fallback nodes take no part,
 /// and an acceptor that is suspected to be down is awaited only for the maximum hedge delay. Only one task may wait at a time.
 /// </summary>
 internal sealed class AcceptorRound
@@ -30,6 +35,11 @@ internal sealed class AcceptorRound
     private readonly ResponseSignal _responseSignal;
     private readonly long _sentAt;
     private readonly Deadline _voteDeadline;
+    private readonly AcceptorCall _send;
+
+    // The acceptors that are contacted only if another one fails or is slow, best first.
+    private List<string> _spares = [];
+    private Deadline _hedgeDeadline = Deadline.Never;
 
     /// <summary>Creates a round of requests to a key's Paxos acceptors.</summary>
     /// <param name="node">The proposing node.</param>
@@ -37,8 +47,10 @@ internal sealed class AcceptorRound
     /// <param name="view">The proposer's view of the cluster.</param>
     /// <param name="key">The key.</param>
     /// <param name="isVote">Whether the acceptors are asked to promise or accept, so that <see cref="VoteTimeout"/> applies.</param>
-    internal AcceptorRound(NodeContext node, FailureDetector detector, ClusterView view, Key key, bool isVote)
+    /// <param name="send">Sends the request to one acceptor.</param>
+    internal AcceptorRound(NodeContext node, FailureDetector detector, ClusterView view, Key key, bool isVote, AcceptorCall send)
     {
+        _send = send;
         _node = node;
         _detector = detector;
         _view = view;
@@ -67,16 +79,28 @@ internal sealed class AcceptorRound
     internal Ballot HighestRejectingBallot =>
         Responses.Where(static response => !response.IsGranted).Select(static response => response.Promised).DefaultIfEmpty().Max();
 
-    /// <summary>Sends the request to all acceptors concurrently. Call it once, before waiting.</summary>
-    /// <param name="send">Sends the request to one acceptor.</param>
-    internal void SendToAll(Func<string, Task<PeerResponse>> send)
+    /// <summary>The IDs of the acceptors in all <see cref="ReplicaSets"/>.</summary>
+    internal ImmutableArray<string> AcceptorIds => ReplicaSets is [var only]
+        ? only
+        : [.. ReplicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
+
+    /// <summary>Sends the request to all acceptors concurrently. Call it or <see cref="SendToMajority"/> once, before waiting.</summary>
+    internal void SendToAll()
     {
-        foreach (var nodeId in ReplicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal))
+        foreach (var nodeId in AcceptorIds)
         {
-            var response = send(nodeId);
-            _pending.Add((nodeId, response));
-            _responseSignal.RaiseOnCompletion(response);
+            Send(nodeId, isHedge: false);
         }
+    }
+
+    /// <summary>
+    /// Sends a read to as few acceptors as a majority needs. While the caller waits, further acceptors replace those that fail or are slow.
+    /// </summary>
+    /// <param name="acceptorIds">All acceptors, in the order in which to contact them. The round takes ownership of the list.</param>
+    internal void SendToMajority(List<string> acceptorIds)
+    {
+        _spares = acceptorIds;
+        SendUntilQuorumIsPossible(needed: 1);
     }
 
     /// <summary>Returns an acceptor's response; null if the request to it has failed or is still pending.</summary>
@@ -129,13 +153,22 @@ internal sealed class AcceptorRound
                 return true;
             }
 
-            var isPossible = Majority.IsReachedBy(ReplicaSets, nodeId => HasGranted(nodeId) || IsPending(nodeId), needed);
-            if (!isPossible || deadline.HasPassed(_node.Time))
+            if (deadline.HasPassed(_node.Time))
             {
                 return false;
             }
 
-            await _responseSignal.WaitAsync(deadline.Min(Deadline.After(FailureDetector.PollInterval, _node.Time)));
+            SendUntilQuorumIsPossible(needed);
+            HedgeIfDue();
+            if (!IsQuorumPossible(needed))
+            {
+                return false;
+            }
+
+            if (!_pending.Exists(static pending => pending.Response.IsCompleted))
+            {
+                await _responseSignal.WaitAsync(deadline.Min(_hedgeDeadline).Min(Deadline.After(FailureDetector.PollInterval, _node.Time)));
+            }
         }
     }
 
@@ -145,7 +178,7 @@ internal sealed class AcceptorRound
     /// </summary>
     internal async Task<PeerResponse?> WaitForResponseOfAsync(string nodeId)
     {
-        if (_pending.Find(pending => pending.NodeId == nodeId).Response is { } inFlight)
+        if (PendingResponseOf(nodeId) is { } inFlight)
         {
             return await inFlight;
         }
@@ -153,9 +186,57 @@ internal sealed class AcceptorRound
         return _responses.GetValueOrDefault(nodeId);
     }
 
+    private void Send(string nodeId, bool isHedge)
+    {
+        var response = _send(nodeId, isHedge);
+        _pending.Add((nodeId, response));
+        _responseSignal.RaiseOnCompletion(response);
+    }
+
+    private void SendUntilQuorumIsPossible(int needed)
+    {
+        while (_spares.Count > 0 && !IsQuorumPossible(needed))
+        {
+            SendToNextSpare(isHedge: false);
+        }
+    }
+
+    private void HedgeIfDue()
+    {
+        if (_hedgeDeadline.HasPassed(_node.Time))
+        {
+            _node.Statistics.CountHedge();
+            SendToNextSpare(isHedge: true);
+        }
+    }
+
+    private void SendToNextSpare(bool isHedge)
+    {
+        var nodeId = _spares[0];
+        _spares.RemoveAt(0);
+        _hedgeDeadline = _spares.Count == 0 ? Deadline.Never : Deadline.After(_detector.HedgeDelay(nodeId), _node.Time);
+        Send(nodeId, isHedge);
+    }
+
+    private bool IsQuorumPossible(int needed) =>
+        Majority.IsReachedBy(ReplicaSets, nodeId => HasGranted(nodeId) || IsPending(nodeId), needed);
+
     private bool HasGranted(string nodeId) => GrantingResponseOf(nodeId) is not null;
 
-    private bool IsPending(string nodeId) => _pending.Exists(pending => pending.NodeId == nodeId);
+    private bool IsPending(string nodeId) => PendingResponseOf(nodeId) is not null;
+
+    private Task<PeerResponse>? PendingResponseOf(string nodeId)
+    {
+        foreach (var pending in _pending)
+        {
+            if (pending.NodeId == nodeId)
+            {
+                return pending.Response;
+            }
+        }
+
+        return null;
+    }
 
     private async Task CollectResponsesAsync()
     {

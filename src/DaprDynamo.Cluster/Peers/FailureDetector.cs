@@ -38,14 +38,17 @@ internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay,
     /// <param name="nodeId">The peer.</param>
     /// <param name="response">The response or failure.</param>
     /// <param name="startedAt">The timestamp at which the request was sent.</param>
-    internal void Observe(string nodeId, PeerResponse response, long startedAt)
+    /// <param name="isPaxosRead">Whether the request read an acceptor's state without a ballot, and so did not wait for a write.</param>
+    internal void Observe(string nodeId, PeerResponse response, long startedAt, bool isPaxosRead = false)
     {
         if (response is PeerFailure { WasNeverSent: true })
         {
             return;
         }
 
-        var observation = new Observation(response, startedAt, time.GetTimestamp(), time.GetElapsedTime(startedAt).TotalMilliseconds);
+        var isSingleRead = response is ReplicaRead || (isPaxosRead && response is AcceptorResponse);
+        var observation =
+            new Observation(response, isSingleRead, startedAt, time.GetTimestamp(), time.GetElapsedTime(startedAt).TotalMilliseconds);
         _peers.AddOrUpdate(
             nodeId,
             static (_, observation) => PeerState.Unknown.WithObservation(observation),
@@ -87,7 +90,7 @@ internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay,
 
     private PeerState StateOf(string nodeId) => _peers.GetValueOrDefault(nodeId, PeerState.Unknown);
 
-    private readonly record struct Observation(PeerResponse Response, long StartedAt, long EndedAt, double DurationMs);
+    private readonly record struct Observation(PeerResponse Response, bool IsSingleRead, long StartedAt, long EndedAt, double DurationMs);
 
     private sealed record PeerState(
         double MeanMs,
@@ -128,9 +131,9 @@ internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay,
 
             // Update the read latency estimate only from single reads. Other requests, including bundles of reads, vary too much in
             // duration, and the estimate determines when a read is hedged.
-            var errorMs = observation.Response is ReplicaRead ? observation.DurationMs - MeanMs : 0;
-            var deviation = observation.Response is ReplicaRead ? DeviationMs + ((Math.Abs(errorMs) - DeviationMs) / 4) : DeviationMs;
-            var readAt = observation.Response is ReplicaRead ? observation.EndedAt : ReadAt;
+            var errorMs = observation.IsSingleRead ? observation.DurationMs - MeanMs : 0;
+            var deviation = observation.IsSingleRead ? DeviationMs + ((Math.Abs(errorMs) - DeviationMs) / 4) : DeviationMs;
+            var readAt = observation.IsSingleRead ? observation.EndedAt : ReadAt;
             var next = new PeerState(
                 MeanMs + (errorMs / 8), deviation, readAt, WriteMs, WroteAt, Suspicion: 0, SuspectSince: null,
                 LastResponseAt: observation.EndedAt);

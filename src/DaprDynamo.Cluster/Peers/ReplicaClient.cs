@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -198,7 +199,7 @@ internal sealed class ReplicaClient(
         else
         {
             response = await transport.SendAsync(target, sent, deadline, cancellationToken);
-            detector.Observe(nodeId, response, started);
+            detector.Observe(nodeId, response, started, isPaxosRead: request is PrepareRequest prepare && prepare.Ballot == Ballot.None);
         }
 
         if (response is Pong pong)

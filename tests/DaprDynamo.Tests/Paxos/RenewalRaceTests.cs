@@ -21,7 +21,7 @@ public class RenewalRaceTests
     {
         using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
 
-        var races = Enumerable.Range(0, 20).Select(i => Race(scenario, Key.FromText($"lock {i}"), renewsEarlyByMs: 3 * i)).ToList();
+        var races = Enumerable.Range(0, 20).Select(i => Race(scenario, Key.FromText($"lock {i}"), renewsEarlyByMs: 6 * i)).ToList();
 
         Assert.DoesNotContain((IsRenewed: true, IsAcquired: true), races);
         Assert.DoesNotContain((IsRenewed: false, IsAcquired: false), races);
