@@ -11,7 +11,7 @@ namespace DaprDynamo.Storage.Database;
 internal sealed class SqliteFile
 {
     private const int BusyTimeoutSeconds = 5;
-    private const int WriterCacheKiB = 16 * 1024;
+    private const int WriterCacheKiB = 4 * 1024;
     private const int AutoCheckpointPageCount = 1000;
 
     private readonly SqliteStoreOptions _options;
