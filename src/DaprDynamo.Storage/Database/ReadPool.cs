@@ -4,15 +4,16 @@ namespace DaprDynamo.Storage.Database;
 /// A fixed pool of SQLite read connections, each with its own thread. Reads run concurrently and never block the caller on the disk, which
 /// matters because the caller may be a thread pool thread or the loop that receives a peer's requests.
 /// </summary>
-internal sealed class ReadPool : IAsyncDisposable
+internal sealed class ReadPool : IThreadPoolWorkItem, IAsyncDisposable
 {
-    // The reads that wait for a thread. This object is also the lock that guards the queue and _isClosed. Idle threads block on it in
+    // The reads that wait for a thread. This object is also the lock that guards the queue and the flags. Idle threads block on it in
     // Monitor.Wait, which uses no CPU.
     private readonly Queue<QueuedRead> _queue = new();
     private readonly StoreExceptionFactory _exceptions;
     private readonly TaskCompletionSource _allThreadsExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _runningThreadCount;
     private bool _isClosed;
+    private bool _isWakeUpScheduled;
 
     public ReadPool(IReadOnlyCollection<ReadSession> sessions, StoreExceptionFactory exceptions)
     {
@@ -41,7 +42,7 @@ internal sealed class ReadPool : IAsyncDisposable
             }
 
             _queue.Enqueue(pending);
-            Monitor.Pulse(_queue);
+            ScheduleWakeUp();
         }
 
         return new(cancellationToken.CanBeCanceled ? pending.Done.WaitAsync(cancellationToken) : pending.Done);
@@ -62,6 +63,30 @@ internal sealed class ReadPool : IAsyncDisposable
         }
 
         return new(_allThreadsExited.Task);
+    }
+
+    /// <summary>Wakes one idle thread for each waiting read.</summary>
+    void IThreadPoolWorkItem.Execute()
+    {
+        lock (_queue)
+        {
+            _isWakeUpScheduled = false;
+            for (var i = Math.Min(_queue.Count, _runningThreadCount); i > 0; i--)
+            {
+                Monitor.Pulse(_queue);
+            }
+        }
+    }
+
+    // Wakes the threads only after the thread pool's pending work, which will probably queue more reads. A thread switch costs more than a
+    // read from the operating system's cache, so those reads should share one. The caller must hold the lock.
+    private void ScheduleWakeUp()
+    {
+        if (!_isWakeUpScheduled)
+        {
+            _isWakeUpScheduled = true;
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
     }
 
     private void Run(ReadSession session)
