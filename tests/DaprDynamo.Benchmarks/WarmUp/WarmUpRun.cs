@@ -53,8 +53,8 @@ internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, in
         var rates = intervals.Select(static interval => Invariant($"{interval.RequestsPerSecond:N0}"));
         Console.WriteLine(Invariant($"{name}: ready after {startupTime.TotalSeconds:0.0} s"));
         Console.WriteLine($"  requests per second, every {IntervalSeconds} s: {string.Join("  ", rates)}");
-        Console.WriteLine(Invariant(
-            $"  {intervals.Sum(static interval => interval.Requests):N0} requests in all; each node compiled for {jitTime.TotalSeconds:0.0} s"));
+        var requestCount = intervals.Sum(static interval => interval.Requests);
+        Console.WriteLine(Invariant($"  {requestCount:N0} requests in all; each node compiled for {jitTime.TotalSeconds:0.0} s"));
         return intervals.Sum(static interval => interval.Failures);
     }
 }

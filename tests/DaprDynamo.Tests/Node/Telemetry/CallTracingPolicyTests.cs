@@ -30,5 +30,6 @@ public sealed class CallTracingPolicyTests
         Assert.Equal(0, CountTracedOf(BusyRate));
     }
 
-    private int CountTracedOf(int requestsPerSecond) => Enumerable.Repeat<long>(requestsPerSecond, requestsPerSecond).Count(_policy.TryTrace);
+    private int CountTracedOf(int requestsPerSecond) =>
+        Enumerable.Repeat<long>(requestsPerSecond, requestsPerSecond).Count(_policy.TryTrace);
 }
