@@ -10,6 +10,11 @@ namespace DaprDynamo.Storage;
 /// A key is admitted only when a read misses it for the second time. Imports, backups and other scans use each key once, so they
 /// neither evict the keys that are in use nor leave objects that only a full garbage collection can free.
 /// </para>
+/// <para>
+/// A commit reaches the write-ahead log or the database before the cache. In between, reads must not go back from the new state to the old
+/// one, or combine the new register with the old record. From <see cref="BeginCommit"/> on, the key's entry therefore takes no offers, and
+/// a reader prefers that entry to what it has read elsewhere.
+/// </para>
 /// </summary>
 /// <param name="maxSizeBytes">The estimated memory limit, in bytes; 0 disables the cache.</param>
 internal sealed class RecordCache(long maxSizeBytes)
@@ -36,19 +41,26 @@ internal sealed class RecordCache(long maxSizeBytes)
     }
 
     /// <summary>
-    /// Caches a key's state that was read after a miss, if the key is cached already or has missed recently. Does nothing if the key's
-    /// cache shard has been written since <see cref="Find"/> returned <paramref name="writeCount"/>, because the state may then be stale.
+    /// Caches a key's state that was read after a miss, if the key is cached already or has missed recently. Caches nothing if the state
+    /// may be stale: while the key is being committed, or if its cache shard has been written since <see cref="Find"/> returned
+    /// <paramref name="writeCount"/>.
     /// </summary>
-    public void Offer(Key key, CachedKeyState read, long writeCount)
+    /// <returns>The state that the reader must use: what is cached by now, completed with <paramref name="read"/>.</returns>
+    public CachedKeyState Offer(Key key, CachedKeyState read, long writeCount)
     {
         var shard = ShardOf(key);
         lock (shard)
         {
             var isRepeatedMiss = shard.Misses.Add(key);
-            if (shard.WriteCount == writeCount && (isRepeatedMiss || shard.Contains(key)))
+            var cached = shard.Find(key);
+            var state = cached.OverlayOn(read);
+            var isCurrent = shard.WriteCount == writeCount && !shard.CommittingKeys.Contains(key);
+            if (isCurrent && (isRepeatedMiss || cached.IsRecordCached || cached.IsRegisterCached))
             {
-                shard.Set(key, read);
+                shard.Set(key, state);
             }
+
+            return state;
         }
     }
 
@@ -63,6 +75,34 @@ internal sealed class RecordCache(long maxSizeBytes)
     }
 
     /// <summary>
+    /// Announces a write before it becomes visible in the write-ahead log or the database. Follow it with <see cref="OnCommitted"/> or
+    /// <see cref="OnCommitFailed"/>.
+    /// </summary>
+    public void BeginCommit(Key key, CachedKeyState written)
+    {
+        var shard = ShardOf(key);
+        lock (shard)
+        {
+            shard.CommittingKeys.Add(key);
+            if (written.IsRegisterCached && !shard.Find(key).IsRegisterCached)
+            {
+                // Drop the cached record, because a reader would combine it with the new register from the log or the database.
+                shard.Take(key);
+            }
+        }
+    }
+
+    /// <summary>Ends a write that has changed nothing.</summary>
+    public void OnCommitFailed(Key key)
+    {
+        var shard = ShardOf(key);
+        lock (shard)
+        {
+            shard.CommittingKeys.Remove(key);
+        }
+    }
+
+    /// <summary>
     /// Applies a committed write to the key's entry, if it has one. Call it before the write is acknowledged, so that later reads see it.
     /// </summary>
     public void OnCommitted(Key key, CachedKeyState written)
@@ -70,6 +110,7 @@ internal sealed class RecordCache(long maxSizeBytes)
         var shard = ShardOf(key);
         lock (shard)
         {
+            shard.CommittingKeys.Remove(key);
             shard.WriteCount++;
             if (shard.Contains(key))
             {
@@ -91,6 +132,9 @@ internal sealed class RecordCache(long maxSizeBytes)
         private long _youngGenerationSizeBytes;
 
         public long WriteCount { get; set; }
+
+        /// <summary>The keys of the commit that is in progress.</summary>
+        public HashSet<Key> CommittingKeys { get; } = [];
 
         /// <summary>Remembers about as many keys as the shard can hold.</summary>
         public RecentMisses Misses { get; } = new((int)Math.Clamp(2 * halfSizeBytes / RecordOverheadSizeBytes, 1, int.MaxValue / 2));
@@ -132,7 +176,7 @@ internal sealed class RecordCache(long maxSizeBytes)
         }
 
         /// <summary>Removes a key's entry and returns it; the default if there is none.</summary>
-        private CachedKeyState Take(Key key)
+        public CachedKeyState Take(Key key)
         {
             var wasYoung = _youngGeneration.Remove(key, out var state);
             if (wasYoung)

@@ -56,6 +56,11 @@ internal sealed class RecordSession(
             return;
         }
 
+        foreach (var (key, changed) in _uncommittedKeys)
+        {
+            cache.BeginCommit(key, changed);
+        }
+
         log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts)
         {
             GrowthSizeBytes = _uncommittedGrowthSizeBytes,
@@ -67,9 +72,13 @@ internal sealed class RecordSession(
         }
     }
 
-    /// <summary>Does nothing: uncommitted changes exist only in this object, and <see cref="Begin"/> clears them.</summary>
+    /// <summary>Ends a failed commit in the cache. Its changes exist only in this object, and <see cref="Begin"/> clears them.</summary>
     public void Rollback()
     {
+        foreach (var key in _uncommittedKeys.Keys)
+        {
+            cache.OnCommitFailed(key);
+        }
     }
 
     /// <summary>Does nothing, because <see cref="CanContinueAfter"/> does not depend on the operation.</summary>
@@ -217,8 +226,7 @@ internal sealed class RecordSession(
             return cached.Register;
         }
 
-        // Always cache the register that a transaction may change. A reader that found the new register in the log or the database could
-        // otherwise combine it with the old record from the cache, which is updated last.
+        // Cache the register on its first use, because the next Paxos phase needs it again.
         var register = log.Find(key) is { IsRegisterCached: true } logged ? logged.Register : filters.FindRegister(database, key);
         cache.Add(key, CachedKeyState.Of(register));
         return register;

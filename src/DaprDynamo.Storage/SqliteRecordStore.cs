@@ -97,8 +97,7 @@ public sealed class SqliteRecordStore : IRecordStore
         var state = _components.Cache.Find(key, out var writeCount);
         if (!state.IsRecordCached && _components.Log.Find(key) is { IsRecordCached: true } logged)
         {
-            state = logged;
-            _components.Cache.Offer(key, state, writeCount);
+            state = _components.Cache.Offer(key, logged, writeCount);
         }
 
         var isKnown = state.IsRecordCached || !_components.File.Filters.Records.MayContain(key.RingPosition);
@@ -251,14 +250,10 @@ public sealed class SqliteRecordStore : IRecordStore
 
     private StoredRecord? ReadFromDisk(ReadSession session, Key key, long writeCount)
     {
-        if (_components.Log.Find(key) is { IsRecordCached: true } logged)
-        {
-            return logged.Record;
-        }
-
-        var record = _components.File.Filters.FindRecord(session, key);
-        _components.Cache.Offer(key, CachedKeyState.Of(record), writeCount);
-        return record;
+        var stored = _components.Log.Find(key) is { IsRecordCached: true } logged
+            ? logged.Record
+            : _components.File.Filters.FindRecord(session, key);
+        return _components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Record;
     }
 
     private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key, long writeCount)
@@ -266,16 +261,7 @@ public sealed class SqliteRecordStore : IRecordStore
         var stored = _components.Log.Find(key) is { IsRegisterCached: true } logged
             ? logged.Register
             : _components.File.Filters.FindRegister(session, key);
-
-        // Prefer the cached Paxos register to the one just read, to stay consistent with the cached record that the caller reads next. A
-        // commit updates the write-ahead log before the cache, so the register just read could be newer than that record.
-        if (_components.Cache.Find(key, out _) is { IsRegisterCached: true } cached)
-        {
-            return cached.Register;
-        }
-
-        _components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount);
-        return stored;
+        return _components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Register;
     }
 
     private void ValidatePageArguments(int partition, int limit)

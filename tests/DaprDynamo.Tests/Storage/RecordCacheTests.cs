@@ -91,6 +91,55 @@ public sealed class RecordCacheTests
     }
 
     [Fact]
+    public void Slow_reader_cannot_cache_the_old_record_during_a_commit()
+    {
+        var written = CachedKeyState.Of(Record("new"));
+        _cache.Find(Key("k"), out var writes);
+        _cache.BeginCommit(Key("k"), written);
+
+        _cache.Offer(Key("k"), written, writes);
+        _cache.Offer(Key("k"), CachedKeyState.Of(Record("old")), writes);
+
+        Assert.False(IsCached(Key("k")));
+    }
+
+    [Fact]
+    public void Reader_gets_the_cached_record_until_the_commit_reaches_the_cache()
+    {
+        var written = CachedKeyState.Of(Record("new"));
+        _cache.Find(Key("k"), out var writes);
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("old")));
+        _cache.BeginCommit(Key("k"), written);
+
+        Assert.Equal("old", Value(_cache.Offer(Key("k"), written, writes).Record));
+
+        _cache.OnCommitted(Key("k"), written);
+        Assert.Equal("new", Value(_cache.Find(Key("k"), out _).Record));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Key_is_admitted_again_after_its_commit_has_ended(bool isCommitted)
+    {
+        var written = CachedKeyState.Of(Record("v"));
+        _cache.BeginCommit(Key("k"), written);
+        if (isCommitted)
+        {
+            _cache.OnCommitted(Key("k"), written);
+        }
+        else
+        {
+            _cache.OnCommitFailed(Key("k"));
+        }
+
+        Read(Key("k"));
+        Read(Key("k"));
+
+        Assert.True(IsCached(Key("k")));
+    }
+
+    [Fact]
     public void Stored_value_and_Paxos_state_are_cached_independently()
     {
         var register = new StoredRegister(new byte[] { 1 });
