@@ -2,7 +2,6 @@ using DaprDynamo.ServiceDefaults.Health;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Serilog.Events;
 
 namespace DaprDynamo.ServiceDefaults.Logging;
@@ -10,8 +9,10 @@ namespace DaprDynamo.ServiceDefaults.Logging;
 /// <summary>Logs one event per request. It contains the route pattern instead of the path, because the path contains the key.</summary>
 internal sealed class RequestLog(Serilog.ILogger hostLogger)
 {
-    private readonly Serilog.ILogger _logger =
-        hostLogger.ForContext(Serilog.Core.Constants.SourceContextPropertyName, "DaprDynamo.Requests");
+    // Earlier releases logged these events through Serilog's middleware. Operators' queries and level overrides refer to its name.
+    private const string SourceContext = "Serilog.AspNetCore.RequestLoggingMiddleware";
+
+    private readonly Serilog.ILogger _logger = hostLogger.ForContext(Serilog.Core.Constants.SourceContextPropertyName, SourceContext);
 
     /// <summary>Logs a request that has ended.</summary>
     /// <param name="context">The request.</param>

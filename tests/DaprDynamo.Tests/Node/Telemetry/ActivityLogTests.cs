@@ -124,6 +124,15 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
+    public async Task Request_is_logged_with_the_category_and_properties_of_earlier_releases()
+    {
+        var seq = await RunAsync(node => SendAsync(node, "GET /v1/a?quorum=x"));
+
+        var logged = Assert.Single(seq.EventsOf("Serilog.AspNetCore.RequestLoggingMiddleware"));
+        Assert.Equal($"GET /v1/{{key}} 400 {TraceId}", TextOf(logged, "RequestMethod", "Route", "StatusCode", "@tr"));
+    }
+
+    [Fact]
     public async Task Prefix_delete_is_logged_with_its_trace_ID_unless_it_is_a_dry_run()
     {
         var seq = await RunAsync(node =>
