@@ -1,0 +1,130 @@
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>A column that becomes a JSON property.</summary>
+/// <param name="Index">The column's index, counting from 0.</param>
+/// <param name="Property">The property's name.</param>
+/// <param name="Type">The type of the cells.</param>
+/// <param name="IsOmittedIfEmpty">Whether an empty cell means that the property is absent.</param>
+internal sealed record CsvField(int Index, string Property, CellType Type, bool IsOmittedIfEmpty = false);
+
+/// <summary>
+/// Decides from a header row and the options which column holds the key, and what the other columns become. There are three kinds of table:
+/// <list type="bullet">
+/// <item>The user names the key column. The value is an object with all columns.</item>
+/// <item>The table has the columns <c>key</c> and <c>value</c> or <c>valueJson</c>. Each row is an entry, as in a JSON export.</item>
+/// <item>The table has <c>key</c> and other columns, as an export of selected columns does. The value is an object with the others.</item>
+/// </list>
+/// </summary>
+internal sealed class CsvHeader
+{
+    private static readonly (string Column, string Property, CellType Type, bool IsOmittedIfEmpty)[] EntryColumns =
+    [
+        (ExportColumns.Key, "key", CellType.Text, false),
+        ("value", "value", CellType.Text, false),
+        (ExportColumns.ValueJson, "value", CellType.Json, true),
+        (ExportColumns.ExpiresAt, "expiresAt", CellType.Text, true),
+        (ExportColumns.SiblingsJson, "siblings", CellType.Json, true),
+    ];
+
+    private readonly long _line;
+    private readonly ImportOptions _options;
+
+    /// <exception cref="ImportException">A column is missing, repeated or ambiguous.</exception>
+    internal CsvHeader(CsvRow row, ImportOptions options)
+    {
+        row.RequireMatchingQuotes();
+        _line = row.Line;
+        _options = options;
+        IsGuarded = row.Cells.Contains(ExportColumns.Key);
+        Names = [.. row.Cells.Select(cell => (IsGuarded ? FormulaGuard.Remove(cell) : cell).TrimStart('\uFEFF').Trim())];
+        KeyIndex = IndexOf(options.KeyField ?? ExportColumns.Key, options.Names.Key);
+        IsEntry = options.KeyField is null && options.Columns.Count == 0
+            && Names.Any(name => FieldNames.AreSimilar("value", name) || FieldNames.AreSimilar(ExportColumns.ValueJson, name));
+        var fields = IsEntry ? [.. NamedColumns.Select(ToEntryField)] : SelectFields();
+        if (fields.GroupBy(field => field.Property).FirstOrDefault(group => group.Count() > 1) is { } repeated)
+        {
+            throw Repeated([.. repeated.Select(field => field.Index)]);
+        }
+
+        Fields = ApplyTypes(fields);
+    }
+
+    /// <summary>The names of the columns. A column without a name has an empty one.</summary>
+    internal IReadOnlyList<string> Names { get; }
+
+    internal int KeyIndex { get; }
+
+    /// <summary>Whether the fields form an entry. Otherwise, they form the value.</summary>
+    internal bool IsEntry { get; }
+
+    /// <summary>
+    /// Whether the table may be an export, so that its cells went through <see cref="FormulaGuard"/>. Every export has the column
+    /// <c>key</c>. In other tables, an apostrophe is data.
+    /// </summary>
+    internal bool IsGuarded { get; }
+
+    internal IReadOnlyList<CsvField> Fields { get; }
+
+    private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);
+
+    private List<CsvField> SelectFields()
+    {
+        if (_options.Columns.Count > 0)
+        {
+            return [.. _options.Columns.Select(name => new CsvField(IndexOf(name, _options.Names.Columns), name, CellType.Text))];
+        }
+
+        var columns = NamedColumns.Where(index => _options.KeyField is not null || index != KeyIndex);
+        return [.. columns.Select(index => new CsvField(index, Names[index], CellType.Text))];
+    }
+
+    private CsvField ToEntryField(int index)
+    {
+        var (column, property, type, isOmittedIfEmpty) =
+            Array.Find(EntryColumns, known => FieldNames.AreSimilar(known.Column, Names[index]));
+        return column is not null
+            ? new CsvField(index, property, type, isOmittedIfEmpty)
+            : throw new ImportException(
+                _line,
+                $"The table has keys and values, so the column {ImportMessage.Quote(Names[index])} would be lost. Delete it, or set "
+                + $"{_options.Names.Key} to import each whole row as a value.")
+            {
+                KeyCandidates = [.. NamedColumns.Select(named => Names[named])],
+            };
+    }
+
+    private List<CsvField> ApplyTypes(List<CsvField> fields)
+    {
+        var typed = new HashSet<int>();
+        foreach (var (column, type) in _options.Types)
+        {
+            var index = IndexOf(column, _options.Names.Types);
+            var position = fields.FindIndex(field => field.Index == index);
+            var isConvertible = position >= 0 && (!IsEntry || FieldNames.AreSimilar("value", Names[index]));
+            var isFirstMention = typed.Add(index);
+            if (!isConvertible || !isFirstMention)
+            {
+                var reason = isConvertible ? "twice" : "although that column is not converted to a part of the value";
+                throw new ImportException(_line, $"{_options.Names.Types} names {ImportMessage.Quote(column)} {reason}.");
+            }
+
+            fields[position] = fields[position] with { Type = type };
+        }
+
+        return fields;
+    }
+
+    private int IndexOf(string name, string option) => FieldNames.FindAll(Names, name) switch
+    {
+        [var index] => index,
+        [] => throw new ImportException(
+            _line,
+            $"{option} names {ImportMessage.Quote(name)}, but the columns are "
+            + $"{ImportMessage.QuoteAll([.. NamedColumns.Select(index => Names[index])])}."),
+        var several => throw Repeated(several),
+    };
+
+    private ImportException Repeated(IReadOnlyList<int> indexes) => new(
+        _line,
+        $"Columns {indexes[0] + 1} and {indexes[1] + 1} both count as {ImportMessage.Quote(Names[indexes[0]])}. Rename or delete one.");
+}

@@ -1,0 +1,187 @@
+using System.Buffers;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>Turns the rows below a header into entries. It reports every row whose cells might belong to other columns.</summary>
+internal sealed partial class CsvRecordMapper
+{
+    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder };
+
+    private readonly ArrayBufferWriter<byte> _json = new();
+    private readonly ImportOptions _options;
+    private readonly ImportNotes _notes;
+    private readonly CsvHeader _header;
+    private readonly CellConverter _converter;
+
+    // The range of cell counts that a row may have. The first row can still change it.
+    private int _minWidth;
+    private int _maxWidth;
+    private bool _isFirstRow = true;
+
+    /// <exception cref="ImportException">The header does not fit the options.</exception>
+    internal CsvRecordMapper(CsvLayout layout, ImportOptions options, ImportNotes notes)
+    {
+        _options = options;
+        _notes = notes;
+        _header = new CsvHeader(layout.Header, options);
+        _converter = new CellConverter(options, layout.Delimiter);
+        _minWidth = Array.FindLastIndex(layout.Header.Cells, name => name.Length > 0) + 1;
+        _maxWidth = _header.Names.Count;
+        foreach (var title in layout.Titles)
+        {
+            notes.Add(title.Line, $"Skipped, because it is above the header on line {layout.Header.Line}.");
+        }
+
+        var keyName = _header.Names[_header.KeyIndex];
+        if (options.KeyField is { } wanted && wanted != keyName && options.Columns.Count == 0)
+        {
+            notes.Add(
+                layout.Header.Line,
+                $"The header writes {ImportMessage.Quote(wanted)} as {ImportMessage.Quote(keyName)}. "
+                + $"Properties are named as in the header. To spell them differently, list them in {options.Names.Columns}.");
+        }
+    }
+
+    [GeneratedRegex(@"^((grand|sub) ?)?totals?:?\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex TotalLabel { get; }
+
+    [GeneratedRegex(@"^[0-9]([.,][0-9]+)?E\+[0-9]+\z")]
+    private static partial Regex RoundedNumber { get; }
+
+    /// <summary>Maps a row that is not blank.</summary>
+    /// <param name="row">The row.</param>
+    /// <param name="isLast">Whether no other row with content follows.</param>
+    internal ParsedRecord Map(CsvRow row, bool isLast)
+    {
+        var position = new RecordPosition(row.Line);
+        AdaptToTrailingDelimiters(row);
+        if ((FindLayoutProblem(row) ?? FindRowWithoutData(row, isLast)) is { } layoutProblem)
+        {
+            return ParsedRecord.Invalid(position, layoutProblem);
+        }
+
+        var cells = _header.IsGuarded ? Array.ConvertAll(row.Cells, FormulaGuard.Remove) : row.Cells;
+        var key = cells[_header.KeyIndex];
+        AddNotes(row, cells, key);
+        if (WriteFields(cells) is { } cellProblem)
+        {
+            return ParsedRecord.Invalid(position, cellProblem);
+        }
+
+        return _header.IsEntry ? ParsedRecord.OfEntryJson(position, _json.WrittenSpan) : ParsedRecord.OfValue(position, key, Compact());
+    }
+
+    /// <summary>
+    /// Accepts a delimiter after the last cell of every row, if the first row has one. Extra empty cells are not ignored in general,
+    /// because an unquoted delimiter in a row with an empty last column looks the same.
+    /// </summary>
+    private void AdaptToTrailingDelimiters(CsvRow row)
+    {
+        if (_isFirstRow && row.Cells.Length == _maxWidth + 1 && row.Cells[^1].Length == 0)
+        {
+            _minWidth = _maxWidth = row.Cells.Length;
+            _notes.Add(row.Line, "The row has one more cell than the header. That cell is empty, so it was ignored.");
+        }
+
+        _isFirstRow = false;
+    }
+
+    private string? FindLayoutProblem(CsvRow row)
+    {
+        var width = row.Cells.Length;
+        if (width < _minWidth || width > _maxWidth)
+        {
+            var model = _maxWidth > _header.Names.Count ? "first row" : "header";
+            var advice = width > _maxWidth ? " Put a cell that contains the delimiter in quotes." : "";
+            return $"The row has {(width == 1 ? "1 cell" : $"{width} cells")}, but the {model} has {_maxWidth}.{advice}";
+        }
+
+        for (var index = 0; index < width; index++)
+        {
+            var isLeftOutOnPurpose = _options.Columns.Count > 0 && index < _minWidth && index < _header.Names.Count;
+            var hasName = index < _header.Names.Count && _header.Names[index].Length > 0;
+            if (row.Cells[index].Length > 0 && !hasName && !isLeftOutOnPurpose)
+            {
+                return $"{ImportMessage.Quote(row.Cells[index])} is in column {index + 1}, which has no name. "
+                    + $"Name the column, or list the columns to import in {_options.Names.Columns}.";
+            }
+        }
+
+        return null;
+    }
+
+    private string? FindRowWithoutData(CsvRow row, bool isLast)
+    {
+        var key = row.Cells[_header.KeyIndex];
+        if (LooksLikeKeyColumnName(key) && _header.Names.Zip(row.Cells).All(pair => FieldNames.AreSimilar(pair.First, pair.Second)))
+        {
+            return "The row repeats the header.";
+        }
+
+        return isLast && _options.KeyField is not null && TotalLabel.IsMatch(key) && _header.Fields.Any(IsEmpty)
+            ? $"The last row has the key {ImportMessage.Quote(key)}, so it looks like a total. Delete it, or move it up if it is data."
+            : null;
+
+        bool IsEmpty(CsvField field) => row.Cells[field.Index].Length == 0;
+    }
+
+    private bool LooksLikeKeyColumnName(string key) =>
+        key.AsSpan().TrimStart('\uFEFF').Equals(_header.Names[_header.KeyIndex], StringComparison.OrdinalIgnoreCase);
+
+    private void AddNotes(CsvRow row, string[] cells, string key)
+    {
+        if (row.IsTrimmed)
+        {
+            _notes.Add(row.Line, "Spaces around a cell were removed. To keep them, put the cell in quotes.");
+        }
+
+        if (!_header.IsEntry && !cells.AsSpan().SequenceEqual(row.Cells))
+        {
+            _notes.Add(row.Line, "An apostrophe before =, +, - or @ was removed, because an export adds it to disable formulas.");
+        }
+
+        if (RoundedNumber.IsMatch(key))
+        {
+            _notes.Add(row.Line, "The key has the form 1.23E+11. A spreadsheet may have rounded a long number.");
+        }
+
+        if (LooksLikeKeyColumnName(key))
+        {
+            _notes.Add(row.Line, "The key equals the name of its column. If this row is the header, delete the lines above it.");
+        }
+    }
+
+    /// <summary>Writes the fields as a JSON object.</summary>
+    /// <returns>The problem with the first cell that does not have its column's type; null if there is none.</returns>
+    private string? WriteFields(string[] cells)
+    {
+        _json.ResetWrittenCount();
+        using var json = new Utf8JsonWriter(_json, WriterOptions);
+        json.WriteStartObject();
+        foreach (var field in _header.Fields.Where(field => !field.IsOmittedIfEmpty || cells[field.Index].Length > 0))
+        {
+            json.WritePropertyName(field.Property);
+            var problem = _converter.Write(json, _header.Names[field.Index], cells[field.Index], field.Type);
+            if (problem is not null)
+            {
+                return problem;
+            }
+        }
+
+        json.WriteEndObject();
+        return null;
+    }
+
+    /// <summary>Copies the object without the white space that JSON cells may contain.</summary>
+    private ReadOnlyMemory<byte> Compact()
+    {
+        var reader = new Utf8JsonReader(_json.WrittenSpan, new JsonReaderOptions { MaxDepth = KeyApi.MaxAnswerDepth + 1 });
+        reader.Read();
+        var compact = new ArrayBufferWriter<byte>(_json.WrittenCount);
+        CompactJson.Copy(ref reader, compact);
+        return compact.WrittenMemory;
+    }
+}

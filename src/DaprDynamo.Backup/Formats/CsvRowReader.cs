@@ -1,0 +1,103 @@
+using CsvHelper;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>A row of a CSV file.</summary>
+/// <param name="Line">The line on which the row starts, counting from 1.</param>
+/// <param name="Cells">The cells, without their quotes and without the spaces outside the quotes.</param>
+/// <param name="IsTrimmed">Whether spaces were removed around a cell.</param>
+/// <param name="MisquotedCell">The index of the first cell whose opening quote has no matching closing quote; otherwise null.</param>
+internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? MisquotedCell)
+{
+    /// <summary>The number of cells that are not empty.</summary>
+    internal int FilledCount => Cells.Count(cell => cell.Length > 0);
+
+    /// <summary>Whether the row has no content. Old Windows programs end a file with Ctrl-Z, which counts as no content.</summary>
+    internal bool IsBlank => Cells is ["\u001A"] || FilledCount == 0;
+
+    /// <summary>Throws if the quotes do not match. The row's end is then unknown, so the following rows cannot be trusted.</summary>
+    internal void RequireMatchingQuotes()
+    {
+        if (MisquotedCell is { } index)
+        {
+            throw new ImportException(
+                Line,
+                $"Cell {index + 1} starts with a quote, but does not end with the matching one: {ImportMessage.Quote(Cells[index])}. "
+                + "Add the closing quote, and write each quote inside the cell as two quotes (\"\").");
+        }
+    }
+}
+
+/// <summary>Reads rows with CsvHelper. A quote in the middle of an unquoted cell, as in <c>5" disk</c>, is ordinary text.</summary>
+internal sealed class CsvRowReader : IAsyncDisposable
+{
+    // Excel's limit. Without one, a line of delimiters would take far more memory than its size.
+    private const int MaxCells = 16_384;
+
+    private readonly CsvReader _csv;
+    private readonly RecordSizeLimit _limit;
+
+    /// <summary>Creates a reader of UTF-8 text, which it does not dispose.</summary>
+    internal CsvRowReader(Stream text, char delimiter, RecordSizeLimit limit)
+    {
+        var options = new CsvReaderOptions
+        {
+            Separator = delimiter,
+            HasHeader = false,
+            TrimWhitespace = true,
+            TrackLineNumbers = true,
+            MaxRecordSize = limit.SizeBytes,
+        };
+        _csv = CsvReader.Create(text, options, leaveOpen: true);
+        _limit = limit;
+    }
+
+    /// <summary>Reads the next row, skipping empty lines.</summary>
+    /// <returns>Null at the end of the text.</returns>
+    /// <exception cref="ImportException">The row is too large.</exception>
+    internal async ValueTask<CsvRow?> ReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var hasRow = await _csv.ReadAsync(cancellationToken);
+            return hasRow ? CopyRow() : null;
+        }
+        catch (CsvFormatException tooLarge)
+        {
+            // The reader recovers from all other malformed input.
+            throw _limit.Exceeded(new RecordPosition(tooLarge.LineNumber), "A closing quote may be missing.");
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _csv.DisposeAsync();
+
+    /// <summary>Whether a cell is unquoted, or ends with its closing quote and has only doubled quotes inside.</summary>
+    private static bool HasMatchingQuotes(ReadOnlySpan<byte> cell) => cell switch
+    {
+        [(byte)'"', .. var inner, (byte)'"'] => inner.Count((byte)'"') == 2 * inner.Count("\"\""u8),
+        _ => !cell.StartsWith((byte)'"'),
+    };
+
+    private CsvRow CopyRow()
+    {
+        if (_csv.FieldCount > MaxCells)
+        {
+            throw new ImportException(_csv.LineNumber, $"The row has more than {MaxCells:N0} cells.");
+        }
+
+        var cells = new string[_csv.FieldCount];
+        var isTrimmed = false;
+        int? misquotedCell = null;
+        for (var i = 0; i < cells.Length; i++)
+        {
+            cells[i] = _csv.GetString(i);
+            var raw = _csv.GetRawSpan(i);
+            var trimmed = raw.Trim(" \t"u8);
+            isTrimmed |= trimmed.Length < raw.Length;
+            misquotedCell ??= HasMatchingQuotes(trimmed) ? null : i;
+        }
+
+        return new CsvRow(_csv.LineNumber, cells, isTrimmed, misquotedCell);
+    }
+}

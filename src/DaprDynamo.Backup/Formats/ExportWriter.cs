@@ -1,0 +1,107 @@
+using System.Buffers;
+using DaprDynamo.Backup.Entries;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>Writes entries as JSON Lines, a JSON array or CSV, in UTF-8, with bounded memory and asynchronous writes only.</summary>
+public static class ExportWriter
+{
+    private const int FullBufferSizeBytes = 64 * 1024;
+
+    /// <summary>Writes an export. If it fails before the first entry, nothing has been written.</summary>
+    /// <param name="entries">The entries.</param>
+    /// <param name="output">The destination, which the caller disposes of.</param>
+    /// <param name="format">The format.</param>
+    /// <param name="columns">
+    /// For CSV, the properties of the values that become columns after the key. If it is empty, values are written as JSON, without loss.
+    /// </param>
+    /// <param name="onProgress">Called after each key with the number of keys so far.</param>
+    /// <param name="cancellationToken">Cancels the export.</param>
+    /// <returns>The number of keys.</returns>
+    /// <exception cref="ExportException">The values do not fit <paramref name="columns"/>.</exception>
+    /// <exception cref="IOException">The destination could not be written.</exception>
+    public static async Task<long> WriteAsync(
+        IAsyncEnumerable<Entry> entries,
+        Stream output,
+        DataFormat format,
+        IReadOnlyList<string> columns,
+        Action<long>? onProgress = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(entries);
+        ArgumentNullException.ThrowIfNull(output);
+        ArgumentNullException.ThrowIfNull(columns);
+        ArgumentOutOfRangeException.ThrowIfNotEqual(format == DataFormat.Csv || columns.Count == 0, true, nameof(columns));
+        using var buffer = new MemoryStream();
+        using IExportFormatter formatter = format == DataFormat.Csv
+            ? new CsvFormatter(buffer, columns)
+            : new JsonFormatter(buffer, isArray: format == DataFormat.Json);
+        var keyCount = 0L;
+        await foreach (var entry in entries.WithCancellation(cancellationToken))
+        {
+            formatter.Write(entry);
+            keyCount++;
+            onProgress?.Invoke(keyCount);
+            if (buffer.Length >= FullBufferSizeBytes)
+            {
+                await SendAsync();
+            }
+        }
+
+        formatter.Complete();
+        await SendAsync();
+        await output.FlushAsync(cancellationToken);
+        return keyCount;
+
+        async Task SendAsync()
+        {
+            await output.WriteAsync(buffer.GetBuffer().AsMemory(0, (int)buffer.Length), cancellationToken);
+            buffer.SetLength(0);
+        }
+    }
+
+    private sealed class JsonFormatter(MemoryStream buffer, bool isArray) : IExportFormatter
+    {
+        private readonly ArrayBufferWriter<byte> _json = new();
+        private bool _isEmpty = true;
+
+        public void Write(Entry entry)
+        {
+            _json.ResetWrittenCount();
+            EntryJson.Write(entry, _json);
+            if (isArray)
+            {
+                buffer.Write(_isEmpty ? "[\n"u8 : ",\n"u8);
+            }
+
+            buffer.Write(_json.WrittenSpan);
+            buffer.Write(isArray ? [] : "\n"u8);
+            _isEmpty = false;
+        }
+
+        public void Complete()
+        {
+            if (isArray)
+            {
+                buffer.Write(_isEmpty ? "[]\n"u8 : "\n]\n"u8);
+            }
+        }
+
+        public void Dispose()
+        {
+        }
+    }
+}
+
+/// <summary>Appends the text of one export format to a buffer in memory.</summary>
+internal interface IExportFormatter : IDisposable
+{
+    void Write(Entry entry);
+
+    /// <summary>Writes everything that is still missing after the last entry.</summary>
+    void Complete();
+}
+
+/// <summary>The values cannot be exported with the chosen columns. The message names the key or column.</summary>
+/// <param name="message">The cause, with a remedy.</param>
+public sealed class ExportException(string message) : Exception(message);

@@ -1,0 +1,138 @@
+using System.Collections;
+using System.Runtime.CompilerServices;
+using DaprDynamo.Backup.Entries;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>
+/// A JSON Lines, JSON or CSV file that has been checked for an import. The file is read twice: once to find every problem, so that the
+/// caller can stop before anything is written, and once to stream its entries. Neither pass holds the file in memory.
+/// </summary>
+public sealed class ImportFile : IAsyncDisposable
+{
+    private readonly Stream _input;
+    private readonly long _start;
+    private readonly ImportOptions _options;
+
+    // The copy of an input that cannot be read twice; otherwise null.
+    private readonly Stream? _copy;
+
+    // One bit per record, which is set if an earlier record has the same key.
+    private BitArray _duplicates = new(0);
+
+    private ImportFile(Stream input, ImportOptions options)
+    {
+        _copy = input.CanSeek ? null : TemporaryFile.Create(options.TemporaryDirectory);
+        _input = input;
+        _start = input.CanSeek ? input.Position : 0;
+        _options = options;
+    }
+
+    /// <summary>What the file contains.</summary>
+    public ImportCheck Check { get; private set; } = null!;
+
+    /// <summary>Reads and checks a whole file.</summary>
+    /// <param name="input">The file or pipe. The caller disposes of it after the result.</param>
+    /// <param name="options">How to read the file.</param>
+    /// <param name="onProgress">Called after each record with the number of records so far.</param>
+    /// <param name="cancellationToken">Cancels the check.</param>
+    /// <exception cref="ImportException">The file cannot be read to its end. Invalid records cause no exception.</exception>
+    /// <exception cref="IOException">The file could not be read, or a temporary file could not be written.</exception>
+    public static async Task<ImportFile> CheckAsync(
+        Stream input, ImportOptions options, Action<long>? onProgress = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(input);
+        ArgumentNullException.ThrowIfNull(options);
+        var file = new ImportFile(input, options);
+        try
+        {
+            file.Check = await file.ReadAndCheckAsync(onProgress, cancellationToken);
+            return file;
+        }
+        catch
+        {
+            await file.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Reads the valid entries. The records that <see cref="Check"/> counts as invalid are left out.</summary>
+    /// <exception cref="ImportException">The file has changed since it was checked.</exception>
+    /// <exception cref="IOException">The file could not be read.</exception>
+    public async IAsyncEnumerable<Entry> ReadEntriesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var source = _copy ?? _input;
+        source.Position = _start;
+        var index = 0;
+        var validCount = 0L;
+        await foreach (var record in new RecordReader(source, _options, copy: null).ReadAsync(cancellationToken))
+        {
+            var isDuplicate = index < _duplicates.Length ? _duplicates[index] : throw FileChanged();
+            index++;
+            if (record.Entry is { } entry && !isDuplicate)
+            {
+                validCount++;
+                yield return entry;
+            }
+        }
+
+        if (validCount != Check.ValidCount)
+        {
+            throw FileChanged();
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _copy?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static ImportException FileChanged() => new("The file has changed during the import.");
+
+    private async Task<ImportCheck> ReadAndCheckAsync(Action<long>? onProgress, CancellationToken cancellationToken)
+    {
+        var reader = new RecordReader(_input, _options, _copy);
+        using var keys = new DuplicateFinder(_options.TemporaryDirectory);
+        var preview = new List<(int Index, Entry Entry)>();
+        var firstProblems = new SortedList<int, ImportMessage>();
+        var recordCount = 0;
+        var invalidCount = 0L;
+        await foreach (var (position, entry, problem) in reader.ReadAsync(cancellationToken))
+        {
+            if (entry is null)
+            {
+                AddProblem(recordCount, position.Describe(problem!));
+            }
+            else
+            {
+                keys.Add(entry.Key, recordCount, position);
+                if (preview.Count < ImportCheck.MaxPreviewEntries)
+                {
+                    preview.Add((recordCount, entry));
+                }
+            }
+
+            recordCount = checked(recordCount + 1);
+            onProgress?.Invoke(recordCount);
+        }
+
+        _duplicates = new BitArray(recordCount);
+        foreach (var (key, index, position, first) in keys.FindAll(cancellationToken))
+        {
+            _duplicates[index] = true;
+            AddProblem(index, position.Describe($"The key {ImportMessage.Quote(key)} is also on line {first}."));
+        }
+
+        List<Entry> validPreview = [.. preview.Where(shown => !_duplicates[shown.Index]).Select(shown => shown.Entry)];
+        return new ImportCheck(
+            reader.Description, recordCount - invalidCount, invalidCount, [.. firstProblems.Values], reader.Notes.ToList(), validPreview);
+
+        void AddProblem(int index, ImportMessage problem)
+        {
+            invalidCount++;
+            firstProblems.Add(index, problem);
+            if (firstProblems.Count > ImportCheck.MaxProblems)
+            {
+                firstProblems.RemoveAt(ImportCheck.MaxProblems);
+            }
+        }
+    }
+}

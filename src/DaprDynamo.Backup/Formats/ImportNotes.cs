@@ -1,0 +1,27 @@
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>
+/// Collects what a reader assumed or changed, so that no guess is silent. A note that applies to many lines is reported once, with the
+/// first line and a count. Notes must therefore not quote text that differs from line to line.
+/// </summary>
+internal sealed class ImportNotes
+{
+    private readonly Dictionary<string, (long FirstLine, long Count)> _notes = new(StringComparer.Ordinal);
+
+    internal void Add(long line, string text)
+    {
+        var (firstLine, count) = _notes.GetValueOrDefault(text, (line, 0));
+        _notes[text] = (firstLine, count + 1);
+    }
+
+    /// <summary>Returns the notes in the order of their lines.</summary>
+    internal IReadOnlyList<ImportMessage> ToList() =>
+    [
+        .. _notes.OrderBy(note => note.Value.FirstLine).Select(note => new ImportMessage(note.Value.FirstLine, note.Value.Count switch
+        {
+            1 => note.Key,
+            2 => $"{note.Key} The same applies to 1 more line.",
+            var count => $"{note.Key} The same applies to {count - 1:N0} more lines.",
+        })),
+    ];
+}

@@ -1,0 +1,104 @@
+using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>Turns the records of a JSON file into entries. A value keeps its exact numbers and escapes.</summary>
+/// <param name="options">The key property.</param>
+internal sealed class JsonRecordMapper(ImportOptions options)
+{
+    private bool _isFirst = true;
+
+    /// <summary>Maps one valid JSON value.</summary>
+    /// <exception cref="ImportException">The first record of an export is no entry, so the file is probably not an export.</exception>
+    internal ParsedRecord Map(RecordPosition position, ReadOnlyMemory<byte> json)
+    {
+        var isFirst = _isFirst;
+        _isFirst = false;
+        if (options.KeyField is { } keyField)
+        {
+            return MapRecord(position, json, keyField);
+        }
+
+        var parsed = ParsedRecord.OfEntryJson(position, json.Span);
+        if (isFirst && parsed.Problem is not null)
+        {
+            RequireShapeOfExport(position, json);
+        }
+
+        return parsed;
+    }
+
+    private static List<string> NamesIn(JsonElement record) => [.. record.EnumerateObject().Select(property => property.Name)];
+
+    private static string Describe(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Object => "an object",
+        JsonValueKind.Array => "an array",
+        _ => ImportMessage.Quote(value.GetRawText()),
+    };
+
+    /// <summary>Explains how to import a file such as <c>{"customers":[...]}</c>; returns an empty text for any other record.</summary>
+    private static string AdviseOnWrapper(JsonElement record) => record.EnumerateObject()
+        .Where(property => property.Value.ValueKind == JsonValueKind.Array)
+        .Where(property => property.Value.EnumerateArray().FirstOrDefault().ValueKind == JsonValueKind.Object)
+        .Select(property => $" If the records are in {ImportMessage.Quote(property.Name)}, extract that array first, for example with jq.")
+        .FirstOrDefault("");
+
+    /// <summary>Returns the text of a string or a whole number. 12.0 is rejected, because it would not give the key 12.</summary>
+    private static string? ReadKey(JsonElement key) => key.ValueKind switch
+    {
+        JsonValueKind.String => key.GetString(),
+        JsonValueKind.Number when !key.GetRawText().AsSpan().ContainsAny('.', 'e', 'E') => key.GetRawText(),
+        _ => null,
+    };
+
+    private static ParsedRecord MapRecord(RecordPosition position, ReadOnlyMemory<byte> json, string keyField)
+    {
+        using var document = JsonDocument.Parse(json, ApiJson.DocumentOptions);
+        var record = document.RootElement;
+        if (record.ValueKind != JsonValueKind.Object)
+        {
+            return ParsedRecord.Invalid(position, $"A record must be a JSON object, not {Describe(record)}.");
+        }
+
+        var names = NamesIn(record);
+        var matches = FieldNames.FindAll(names, keyField);
+        if (matches is not [var index])
+        {
+            var name = ImportMessage.Quote(keyField);
+            var others = names.Count == 0 ? "" : $" It has {ImportMessage.QuoteAll(names)}.{AdviseOnWrapper(record)}";
+            return ParsedRecord.Invalid(
+                position, matches.Count == 0 ? $"The record has no property {name}.{others}" : $"The record has {name} more than once.");
+        }
+
+        var property = record.EnumerateObject().ElementAt(index);
+        return ReadKey(property.Value) is { } key
+            ? ParsedRecord.OfValue(position, key, CompactJson.Of(record))
+            : ParsedRecord.Invalid(
+                position,
+                $"The key {ImportMessage.Quote(property.Name)} must be a string or a whole number, not {Describe(property.Value)}.");
+    }
+
+    private void RequireShapeOfExport(RecordPosition position, ReadOnlyMemory<byte> json)
+    {
+        using var document = JsonDocument.Parse(json, ApiJson.DocumentOptions);
+        var record = document.RootElement;
+        if (record.ValueKind != JsonValueKind.Object)
+        {
+            return;
+        }
+
+        var names = NamesIn(record);
+        if (!names.Contains("key") || !(names.Contains("value") || names.Contains("siblings")))
+        {
+            throw new ImportException(
+                position,
+                $"The record does not have 'key' and 'value', as an export does. Set {options.Names.Key} to the property that holds the "
+                + $"keys. The properties are {ImportMessage.QuoteAll(names)}.{AdviseOnWrapper(record)}")
+            {
+                KeyCandidates = names,
+            };
+        }
+    }
+}

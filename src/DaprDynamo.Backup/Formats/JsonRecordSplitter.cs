@@ -1,0 +1,245 @@
+using System.Buffers;
+using System.Text;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>
+/// Splits JSON into records without holding more than one in memory. The records are the items of one array, or a sequence of values:
+/// JSON Lines, or the indented values that jq prints. The splitter only follows brackets and strings; a JSON reader validates each record.
+/// </summary>
+/// <param name="text">The text, in UTF-8.</param>
+/// <param name="limit">The size at which a record is rejected, without reading the rest of it.</param>
+internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
+{
+    private const int EndOfText = -1;
+    private const string JsonAdvice = "If this object only wraps an array of records, extract the array first.";
+
+    private static readonly SearchValues<byte> StringDelimiters = SearchValues.Create("\"\\\r\n"u8);
+    private static readonly SearchValues<byte> Structure = SearchValues.Create("\"{}[]"u8);
+    private static readonly SearchValues<byte> LiteralEnds = SearchValues.Create(",] \t\r\n"u8);
+
+    private readonly byte[] _chunk = new byte[DecodedStream.ChunkSizeBytes];
+    private readonly ArrayBufferWriter<byte> _record = new();
+    private ReadOnlyMemory<byte> _unread;
+    private LineCounter _lines;
+    private long _column = 1;
+    private long _recordColumn;
+    private long _recordCount;
+
+    /// <summary>Whether the records are the items of an array. It is known after the first read.</summary>
+    internal bool IsArray { get; private set; }
+
+    /// <summary>The position of the current record.</summary>
+    internal RecordPosition Position { get; private set; }
+
+    /// <summary>The current record: one valid JSON value. The next read overwrites it.</summary>
+    internal ReadOnlyMemory<byte> Record => _record.WrittenMemory;
+
+    /// <summary>Advances to the next record.</summary>
+    /// <returns>False at the end of the text.</returns>
+    /// <exception cref="ImportException">The text is not valid JSON, or a record is too large.</exception>
+    internal async ValueTask<bool> ReadAsync(CancellationToken cancellationToken)
+    {
+        var next = await SkipWhiteSpaceAsync(cancellationToken);
+        if (_recordCount == 0 && next == '[')
+        {
+            IsArray = true;
+            Consume(1);
+        }
+
+        var hasRecord = IsArray ? await MoveToNextItemAsync(cancellationToken) : next != EndOfText;
+        if (!hasRecord)
+        {
+            return false;
+        }
+
+        _recordCount++;
+        _recordColumn = _column;
+        Position = new RecordPosition(_lines.Line, IsArray ? _recordCount : null);
+        _record.ResetWrittenCount();
+        if (!IsArray && next == ',')
+        {
+            throw SyntaxError("a comma between records is allowed only in an array. Remove the commas, or put the records in [ ].");
+        }
+
+        await CopyValueAsync(cancellationToken);
+        return FindSyntaxError() is { } error ? throw Locate(error) : true;
+    }
+
+    /// <summary>Consumes the comma before an item, or the end of the array.</summary>
+    /// <returns>False if the array has ended.</returns>
+    private async ValueTask<bool> MoveToNextItemAsync(CancellationToken cancellationToken)
+    {
+        var next = await SkipWhiteSpaceAsync(cancellationToken);
+        if (next == ']')
+        {
+            Consume(1);
+            var following = await SkipWhiteSpaceAsync(cancellationToken);
+            return following == EndOfText ? false : throw SyntaxError("text follows the end of the array. A file can hold only one array.");
+        }
+
+        if (_recordCount > 0 && next != EndOfText)
+        {
+            Consume(next == ',' ? 1 : throw SyntaxError("expected a comma or ']'."));
+            next = await SkipWhiteSpaceAsync(cancellationToken);
+        }
+
+        return next switch
+        {
+            EndOfText => throw SyntaxError("the array has no closing ']'. The file may be cut off."),
+            ']' => throw SyntaxError("a trailing comma is not allowed."),
+            _ => true,
+        };
+    }
+
+    /// <summary>Copies the next value to the record. An invalid value may be copied only in part, but always including its error.</summary>
+    private async ValueTask CopyValueAsync(CancellationToken cancellationToken)
+    {
+        if (_unread.Span[0] is not ((byte)'{' or (byte)'[' or (byte)'"'))
+        {
+            Copy(1);
+            await CopyUntilAsync(LiteralEnds, cancellationToken);
+            return;
+        }
+
+        var depth = 0;
+        do
+        {
+            var token = await CopyUntilAsync(Structure, cancellationToken);
+            if (token == EndOfText)
+            {
+                return;
+            }
+
+            Copy(1);
+            depth += token switch { '{' or '[' => 1, '}' or ']' => -1, _ => 0 };
+            var isComplete = token != '"' || await CopyRestOfStringAsync(cancellationToken);
+            if (!isComplete)
+            {
+                return;
+            }
+        }
+        while (depth > 0);
+    }
+
+    /// <returns>False if the line or the text ends before the closing quote.</returns>
+    private async ValueTask<bool> CopyRestOfStringAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var delimiter = await CopyUntilAsync(StringDelimiters, cancellationToken);
+            Copy(delimiter == EndOfText ? 0 : 1);
+            if (delimiter is '\r' or '\n')
+            {
+                // Close the string, so that the error is reported as a line break in it, and not as a file that ends too early.
+                _record.Write("\""u8);
+            }
+
+            if (delimiter != '\\')
+            {
+                return delimiter == '"';
+            }
+
+            var hasEscapedCharacter = await FillAsync(cancellationToken);
+            Copy(hasEscapedCharacter ? 1 : 0);
+        }
+    }
+
+    /// <summary>Copies the text before the next delimiter, and returns that delimiter without consuming it.</summary>
+    private async ValueTask<int> CopyUntilAsync(SearchValues<byte> delimiters, CancellationToken cancellationToken)
+    {
+        while (await FillAsync(cancellationToken))
+        {
+            var index = _unread.Span.IndexOfAny(delimiters);
+            Copy(index < 0 ? _unread.Length : index);
+            if (index >= 0)
+            {
+                return _unread.Span[0];
+            }
+        }
+
+        return EndOfText;
+    }
+
+    /// <summary>Returns the next byte that is not white space, without consuming it.</summary>
+    private async ValueTask<int> SkipWhiteSpaceAsync(CancellationToken cancellationToken)
+    {
+        while (await FillAsync(cancellationToken))
+        {
+            switch (_unread.Span)
+            {
+                case [(byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', ..]:
+                    Consume(1);
+                    break;
+                case [0xEF, 0xBB, 0xBF, ..]:
+                    // Joining files that were saved on Windows leaves their byte order marks between the records.
+                    Consume(3);
+                    break;
+                case var text:
+                    return text[0];
+            }
+        }
+
+        return EndOfText;
+    }
+
+    /// <returns>False if the whole text has been consumed.</returns>
+    private async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
+    {
+        if (_unread.IsEmpty)
+        {
+            _unread = _chunk.AsMemory(0, await text.ReadAsync(_chunk, cancellationToken));
+        }
+
+        return !_unread.IsEmpty;
+    }
+
+    private void Copy(int length)
+    {
+        _record.Write(_unread.Span[..length]);
+        Consume(length);
+        if (_record.WrittenCount > limit.SizeBytes)
+        {
+            // A missing bracket makes a record swallow the following ones. The JSON reader then finds an error well before the end.
+            var error = FindSyntaxError();
+            throw error is not null && !error.IsIncomplete ? Locate(error) : limit.Exceeded(Position, JsonAdvice);
+        }
+    }
+
+    private void Consume(int length)
+    {
+        var consumed = _unread.Span[..length];
+        var lineStart = consumed.LastIndexOfAny((byte)'\n', (byte)'\r') + 1;
+        _column = lineStart > 0 ? 1 : _column;
+        foreach (var code in consumed[lineStart..])
+        {
+            // A UTF-8 continuation byte does not start a character.
+            _column += code is >= 0x80 and < 0xC0 ? 0 : 1;
+        }
+
+        _lines.Advance(consumed);
+        _unread = _unread[length..];
+    }
+
+    private JsonSyntaxError? FindSyntaxError()
+    {
+        if (JsonSyntaxError.Find(Record.Span, KeyApi.MaxAnswerDepth) is null)
+        {
+            return null;
+        }
+
+        // Repeat the check for the message. It counts only LF as a line break, and would reject a character that the size limit has split.
+        var normalized = Encoding.UTF8.GetString(Record.Span)
+            .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+        return JsonSyntaxError.Find(Encoding.UTF8.GetBytes(normalized), KeyApi.MaxAnswerDepth);
+    }
+
+    private ImportException Locate(JsonSyntaxError error) => error.Line == 1
+        ? new(Position.Line, $"Invalid JSON at column {_recordColumn + error.Column - 1}: {error.Cause}")
+        : new(
+            Position.Line + error.Line - 1,
+            $"Invalid JSON at column {error.Column}: {error.Cause} The record starts on line {Position.Line}.");
+
+    private ImportException SyntaxError(string cause) => new(_lines.Line, $"Invalid JSON at column {_column}: {cause}");
+}

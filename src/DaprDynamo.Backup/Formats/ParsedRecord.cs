@@ -1,0 +1,31 @@
+using System.Text.Json;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>One record of a file: either an entry, or the reason why the record cannot be imported.</summary>
+/// <param name="Position">The record's position.</param>
+/// <param name="Entry">The entry; null if the record has a problem.</param>
+/// <param name="Problem">The problem, in complete sentences; null if the record is valid.</param>
+internal readonly record struct ParsedRecord(RecordPosition Position, Entry? Entry, string? Problem)
+{
+    internal static ParsedRecord Invalid(RecordPosition position, string problem) => new(position, null, problem);
+
+    /// <summary>Returns a record with one value that never expires.</summary>
+    internal static ParsedRecord OfValue(RecordPosition position, string key, ReadOnlyMemory<byte> json) =>
+        new(position, new Entry(key, [new EntryValue(new RawJson(json))]), null);
+
+    /// <summary>Parses a record that has the shape of an export; see <see cref="EntryJson"/>.</summary>
+    internal static ParsedRecord OfEntryJson(RecordPosition position, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return new(position, EntryJson.Parse(json), null);
+        }
+        catch (JsonException invalid)
+        {
+            return Invalid(position, invalid.Message);
+        }
+    }
+}

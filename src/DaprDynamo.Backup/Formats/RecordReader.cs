@@ -1,0 +1,132 @@
+using System.Runtime.CompilerServices;
+using DaprDynamo.Backup.Transfer;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>Reads a file once from start to end, in any format and encoding, and applies the rules that all formats share.</summary>
+internal sealed class RecordReader(Stream input, ImportOptions options, Stream? copy)
+{
+    /// <summary>What the reader has assumed or changed so far.</summary>
+    internal ImportNotes Notes { get; } = new();
+
+    /// <summary>The format and encoding, such as "CSV with semicolons, utf-8". It is set when the last record has been read.</summary>
+    internal string Description { get; private set; } = "";
+
+    /// <summary>Reads the records, with their complete keys.</summary>
+    /// <exception cref="ImportException">The file cannot be read any further.</exception>
+    internal async IAsyncEnumerable<ParsedRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var decoder = new TextDecoder(options, Notes);
+        await using var text = new DecodedStream(input, decoder, copy);
+        var sample = await text.PeekAsync(CsvLayout.SampleSizeBytes, cancellationToken);
+        var records = IsCsv(sample.Span) ? ReadCsvAsync(text, sample, cancellationToken) : ReadJsonAsync(text, cancellationToken);
+        await foreach (var record in records)
+        {
+            yield return Complete(record);
+        }
+
+        Description += $", {decoder.EncodingName}";
+    }
+
+    private static string NameOf(char delimiter) => delimiter switch
+    {
+        ',' => "commas",
+        ';' => "semicolons",
+        '\t' => "tabs",
+        _ => $"'{delimiter}'",
+    };
+
+    private bool IsCsv(ReadOnlySpan<byte> sample) => sample.TrimStart(" \t\r\n"u8) switch
+    {
+        [] when sample.Length < CsvLayout.SampleSizeBytes => throw new ImportException("The file is empty."),
+        _ when options.Format is { } format => format == DataFormat.Csv,
+        var start => start is not [(byte)'{' or (byte)'[', ..],
+    };
+
+    private async IAsyncEnumerable<ParsedRecord> ReadJsonAsync(Stream text, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var names = options.Names;
+        var csvOption = options switch
+        {
+            { Delimiter: not null } => names.Delimiter,
+            { Columns.Count: > 0 } => names.Columns,
+            { Types.Count: > 0 } => names.Types,
+            { DecimalMark: not null } => names.DecimalMark,
+            _ => null,
+        };
+        if (csvOption is not null)
+        {
+            throw new ImportException($"{csvOption} applies only to CSV, but the file is JSON.");
+        }
+
+        var splitter = new JsonRecordSplitter(text, RecordSizeLimit.For(options));
+        var mapper = new JsonRecordMapper(options);
+        while (await splitter.ReadAsync(cancellationToken))
+        {
+            yield return mapper.Map(splitter.Position, splitter.Record);
+        }
+
+        Description = splitter.IsArray ? "JSON array" : "JSON Lines";
+    }
+
+    private async IAsyncEnumerable<ParsedRecord> ReadCsvAsync(
+        Stream text, ReadOnlyMemory<byte> sample, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (options.DecimalMark is not null && !options.Types.Any(column => column.Type == CellType.Number))
+        {
+            throw new ImportException($"{options.Names.DecimalMark} applies only to number columns. Name them in {options.Names.Types}.");
+        }
+
+        var layout = await CsvLayout.FindAsync(sample, options, cancellationToken);
+        var mapper = new CsvRecordMapper(layout, options, Notes);
+        await using var rows = new CsvRowReader(text, layout.Delimiter, RecordSizeLimit.For(options));
+
+        // Stay one row behind, because the mapper must know which row is the last.
+        CsvRow? previous = null;
+        while (await rows.ReadAsync(cancellationToken) is { } row)
+        {
+            if (row.Line <= layout.Header.Line || row.IsBlank)
+            {
+                continue;
+            }
+
+            row.RequireMatchingQuotes();
+            if (previous is not null)
+            {
+                yield return mapper.Map(previous, isLast: false);
+            }
+
+            previous = row;
+        }
+
+        if (previous is not null)
+        {
+            yield return mapper.Map(previous, isLast: true);
+        }
+
+        Description = $"CSV with {NameOf(layout.Delimiter)}";
+    }
+
+    /// <summary>Adds the prefix, and checks the entry against the store's limits.</summary>
+    private ParsedRecord Complete(ParsedRecord record)
+    {
+        if (record.Entry is not { } entry)
+        {
+            return record;
+        }
+
+        // An export may contain a key that consists of spaces. In other files, such a key is a missing one.
+        if (options.KeyField is null ? entry.Key.Length == 0 : string.IsNullOrWhiteSpace(entry.Key))
+        {
+            return ParsedRecord.Invalid(record.Position, "The key is empty.");
+        }
+
+        if (options.Prefix.Length > 0 && entry.Key.StartsWith(options.Prefix, StringComparison.Ordinal))
+        {
+            Notes.Add(record.Position.Line, $"The key already starts with the text of {options.Names.Prefix}, so it gets it twice.");
+        }
+
+        entry = entry with { Key = options.Prefix + entry.Key, Line = record.Position.Line };
+        return EntryRules.FindError(entry) is { } error ? ParsedRecord.Invalid(record.Position, error) : record with { Entry = entry };
+    }
+}

@@ -1,0 +1,25 @@
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>
+/// The size at which a reader abandons a record, so that an endless line or an unclosed quote cannot fill the memory. It is far above what
+/// the store accepts, because indentation and quoting make a record larger than its value. The exact limits are checked after parsing.
+/// </summary>
+/// <param name="SizeBytes">The limit, in bytes of UTF-8.</param>
+internal readonly record struct RecordSizeLimit(int SizeBytes)
+{
+    private const int MiB = 1024 * 1024;
+
+    /// <summary>The limit for a record that becomes one value.</summary>
+    internal static RecordSizeLimit ForRecords => new(8 * KeyApi.MaxValueSizeBytes);
+
+    /// <summary>The limit for an exported key with all its siblings. CSV doubles the quotes in them.</summary>
+    internal static RecordSizeLimit ForExports => new(2 * KeyApi.MaxSiblingsBodySizeBytes);
+
+    internal static RecordSizeLimit For(ImportOptions options) => options.KeyField is null ? ForExports : ForRecords;
+
+    internal ImportException Exceeded(RecordPosition position, string advice) => new(
+        position,
+        $"The record is longer than {SizeBytes / MiB} MiB, but a value can have at most {KeyApi.MaxValueSizeBytes / MiB} MiB. {advice}");
+}
