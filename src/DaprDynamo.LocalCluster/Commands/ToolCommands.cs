@@ -86,6 +86,8 @@ internal static class ToolCommands
             WatchCommand.Create(set),
             BackupCommand.Create(set),
             RestoreCommand.Create(set),
+            ExportCommand.Create(set),
+            ImportCommand.Create(set),
             MembersCommand.Create(set),
             OkToStopCommand.Create(set),
             JoinCommand.Create(set),

@@ -7,7 +7,7 @@ using OptionTable = System.Collections.Generic.Dictionary<string, DaprDynamo.Int
 namespace DaprDynamo.IntegrationTests.Tool.Options;
 
 /// <summary>What each option of each command must do. <see cref="EveryOptionTests"/> fails for an option that is missing here.</summary>
-internal static class CommandSpecs
+internal static partial class CommandSpecs
 {
     private const string Member = RecordingNode.MemberId;
 
@@ -33,6 +33,8 @@ internal static class CommandSpecs
         ["watch"] = Watch(),
         ["backup"] = Backup(),
         ["restore"] = Restore(),
+        ["export"] = Export(),
+        ["import"] = Import(),
         ["bench"] = Bench(),
         ["members"] = new(
             ForMembers(new() { ["--all"] = Flag(t => t.Prints(RecordingNode.FormerMemberId)) }),

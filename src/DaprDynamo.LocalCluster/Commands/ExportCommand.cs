@@ -1,0 +1,95 @@
+using System.CommandLine;
+using DaprDynamo.Backup.Formats;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.LocalCluster.Keys;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Transfers;
+
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>The <c>export</c> command: writes keys and values as JSON Lines, a JSON array or CSV.</summary>
+internal static class ExportCommand
+{
+    internal static Command Create(CommandSet set)
+    {
+        var file = new Argument<string>("file")
+        {
+            Description = "The file to write, or - for standard output. An existing file is replaced only by a finished export.",
+            DefaultValueFactory = _ => DataFiles.StandardStream,
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var prefix = TransferArguments.CreatePrefixOption("Export only the keys with this prefix.");
+        var format = FormatArguments.CreateFormatOption("The format. Default: the file's extension, or jsonl if there is none.");
+        var columns = FormatArguments.CreateColumnsOption(
+            "For CSV: the properties of the values that become columns after the key. Default: the whole value, as JSON.");
+        var transfer = new TransferArguments();
+        var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
+        {
+            file, prefix, format, columns, transfer.Rate, transfer.Timeout,
+        };
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            var path = run.ValueOf(file);
+            var chosenFormat = run.ValueOf(format) ?? FormatOf(path);
+            var chosenColumns = run.ValueOf(columns) ?? [];
+            if (FindMistake(run, path, chosenFormat, chosenColumns) is { } mistake)
+            {
+                throw new ToolException(mistake, ExitCodes.BadArguments);
+            }
+
+            using var cluster = await run.ConnectAsync();
+            var start = run.ValueOf(prefix) ?? "";
+            var keyCount = await DataFiles.WriteOutputAsync(
+                run.Terminal, path, output => KeyProgress.ShowAsync(run.Terminal, "Exporting", progress => WriteAsync(output, progress)));
+            await PrintAsync(run, path, start, chosenFormat, keyCount);
+            return ExitCodes.Success;
+
+            async Task<long> WriteAsync(Stream output, KeyProgress progress)
+            {
+                var source = new EntrySource(cluster.Keys, transfer.ToSourceOptions(run, progress) with { Prefix = start });
+                try
+                {
+                    return await ExportWriter.WriteAsync(
+                        source.ReadAsync(run.Stopping), output, chosenFormat, chosenColumns, progress.Report, run.Stopping);
+                }
+                catch (ExportException misfit)
+                {
+                    throw new ToolException(misfit.Message);
+                }
+            }
+        });
+    }
+
+    /// <summary>Returns the format of a file name. An unknown extension is an error, because people.xlsx must not get JSON.</summary>
+    private static DataFormat FormatOf(string path) => Path.GetExtension(path) switch
+    {
+        "" => DataFormat.JsonLines,
+        var extension => DataFormats.FromExtension(extension) ?? throw new ToolException(
+            $"The extension '{extension}' names no format. Use .jsonl, .json or .csv, or add --format.", ExitCodes.BadArguments),
+    };
+
+    private static string? FindMistake(Invocation run, string path, DataFormat format, IReadOnlyList<string> columns)
+    {
+        if (columns.Count > 0 && format != DataFormat.Csv)
+        {
+            return "--columns applies only to CSV. Name a .csv file, or add --format csv.";
+        }
+
+        // An export does not escape control characters, with which a stored value could take over the terminal.
+        return path switch
+        {
+            DataFiles.StandardStream when run.IsJson => "--json reports on an export to a file. To export a JSON array, use --format json.",
+            DataFiles.StandardStream when run.Terminal.IsStdoutTerminal =>
+                "Name a file, or redirect standard output. To look at keys and values, use 'list --values'.",
+            _ => null,
+        };
+    }
+
+    private static Task PrintAsync(Invocation run, string path, string prefix, DataFormat format, long keyCount)
+    {
+        var keys = KeyCountText.Of(keyCount) + (prefix.Length > 0 ? $" with the prefix '{KeyText.Format(prefix)}'" : "");
+        return path == DataFiles.StandardStream
+            ? run.Terminal.WriteMessageAsync($"Exported {keys}.")
+            : run.PrintAsync(new { file = path, keys = keyCount, prefix, format = format.ToExtension() }, $"Exported {keys} to {path}.");
+    }
+}

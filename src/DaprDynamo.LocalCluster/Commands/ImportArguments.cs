@@ -1,0 +1,55 @@
+using System.CommandLine;
+using System.Text;
+using DaprDynamo.Backup.Formats;
+
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>The options of the <c>import</c> command that say how the file is read.</summary>
+internal sealed class ImportArguments
+{
+    private readonly Option<string?> _key = FormatArguments.CreateParsedOption<string?>(
+        "--key",
+        "The column or property that holds the keys. Each whole record becomes a value. Omit it for a file that 'export' wrote.",
+        "name",
+        ImportOptionParser.ParseName);
+    private readonly Option<string?> _prefix = TransferArguments.CreatePrefixOption("Put this text before every key, such as customers/.");
+    private readonly Option<DataFormat?> _format =
+        FormatArguments.CreateFormatOption("The format. Default: detected from the file's extension or content.");
+    private readonly Option<IReadOnlyList<(string, CellType)>?> _types =
+        FormatArguments.CreateParsedOption<IReadOnlyList<(string, CellType)>?>(
+            "--type",
+            "For CSV: convert a column to number, boolean or json, as in age=number,vip=boolean. Other cells stay strings.",
+            "column=type",
+            ImportOptionParser.ParseTypes);
+    private readonly Option<IReadOnlyList<string>?> _columns =
+        FormatArguments.CreateColumnsOption("For CSV: import only these columns, with this spelling. Default: all, as in the header.");
+    private readonly Option<DecimalMark?> _decimalMark = FormatArguments.CreateParsedOption<DecimalMark?>(
+        "--decimal",
+        "For CSV: the decimal mark of number columns, as in 1,234.5 or 1.234,5.",
+        "point|comma",
+        text => ImportOptionParser.ParseDecimalMark(text));
+    private readonly Option<char?> _delimiter = FormatArguments.CreateParsedOption<char?>(
+        "--delimiter",
+        "For CSV: the character between cells, or 'tab'. Default: detected among comma, semicolon, tab and |.",
+        "character",
+        text => ImportOptionParser.ParseDelimiter(text));
+    private readonly Option<Encoding?> _encoding = FormatArguments.CreateParsedOption<Encoding?>(
+        "--encoding",
+        "The file's encoding, such as windows-1251. Default: detected among UTF-8, UTF-16, UTF-32 and Windows-1252.",
+        "name",
+        ImportOptionParser.ParseEncoding);
+
+    internal IEnumerable<Option> All => [_key, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _encoding];
+
+    internal ImportOptions ToOptions(Invocation run, string path) => new()
+    {
+        KeyField = run.ValueOf(_key),
+        Prefix = run.ValueOf(_prefix) ?? "",
+        Format = run.ValueOf(_format) ?? DataFormats.FromExtension(Path.GetExtension(path)),
+        Types = run.ValueOf(_types) ?? [],
+        Columns = run.ValueOf(_columns) ?? [],
+        DecimalMark = run.ValueOf(_decimalMark),
+        Delimiter = run.ValueOf(_delimiter),
+        Encoding = run.ValueOf(_encoding),
+    };
+}
