@@ -22,6 +22,7 @@ using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Proxy;
 using DaprDynamo.Portal.Restarts;
+using DaprDynamo.Portal.Transfers;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Docs;
 using DaprDynamo.ServiceDefaults.Guard;
@@ -112,6 +113,7 @@ public static class PortalHost
         app.Services.GetRequiredService<ConnectionCheck>().Map(app);
         app.MapSignOut();
         app.MapAudit();
+        app.Services.GetRequiredService<DownloadEndpoint>().Map(app);
         // Disable Blazor's frame-ancestors header, because SecurityHeaders already sets that directive.
         app.MapRazorComponents<App>().AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null)
             .Add(OmitCircuitsFromHttpMetrics);
@@ -146,6 +148,10 @@ public static class PortalHost
         services.AddSingleton<KeyWatchHub>();
         services.AddScoped<AuditedKeyWriter>();
         services.AddScoped<KeyScript>();
+        services.AddSingleton<DownloadRegistry>();
+        services.AddSingleton<DownloadEndpoint>();
+        services.AddSingleton<UploadStore>();
+        services.AddScoped<AuditedImporter>();
         services.AddSingleton<LiveCluster>();
         services.AddSingleton(new TraceLog());
         services.AddSingleton<EventLog>();

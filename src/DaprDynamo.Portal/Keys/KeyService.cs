@@ -22,6 +22,9 @@ internal sealed class KeyService(FailoverHandler nodes, PortalOptions options)
             TimeoutMs = (int)nodes.Timeout.TotalMilliseconds,
         });
 
+    /// <summary>The client itself, for imports and exports. Unlike this class, it reports an invalid key as an argument error.</summary>
+    public IDaprDynamoClient Client => _client;
+
     /// <summary>Reads a key.</summary>
     public Task<Versioned<JsonElement>> GetAsync(string key, int? quorum, CancellationToken cancellationToken) =>
         WrapArgumentErrorsAsync(() => _client.GetAsync<JsonElement>(key, quorum, cancellationToken));

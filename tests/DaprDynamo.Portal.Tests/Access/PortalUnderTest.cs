@@ -78,7 +78,9 @@ internal sealed partial class PortalUnderTest : IAsyncDisposable
     /// <summary>Authenticates the sign-in cookie and returns its user.</summary>
     internal async Task<ClaimsPrincipal> GetSignedInUserAsync()
     {
-        var context = new DefaultHttpContext { RequestServices = _portal.Host.Services };
+        // Use a new scope, because an authentication handler caches its first result.
+        await using var scope = _portal.Host.Services.CreateAsyncScope();
+        var context = new DefaultHttpContext { RequestServices = scope.ServiceProvider };
         context.Request.Headers.Cookie = $"{SignInCookie.Name}={SignInCookie.Value}";
         return (await context.AuthenticateAsync(CookieAuthenticationDefaults.AuthenticationScheme)).Principal!;
     }

@@ -32,6 +32,7 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
         new("Keys in conflict", "filter", Icons.Material.Outlined.CallSplit, "keys?conflicts=1"),
         new("Failed requests", "filter", Icons.Material.Outlined.ErrorOutline, "traces?failures=1"),
         new("Rolling restart", "page", Icons.Material.Outlined.RestartAlt, "cluster/actions/restart"),
+        new("Import, export, back up and restore", "page", Icons.Material.Outlined.ImportExport, "keys/import-export"),
     ];
 
     // The membership operations that the search box offers. Each one's Synonyms are additional search terms for it, such as the names that

@@ -49,6 +49,12 @@ public sealed class KeyScript(IJSRuntime js)
     /// <summary>Saves bytes as a file. The browser gets no media type that it would display or run.</summary>
     public Task DownloadAsync(string fileName, byte[] bytes) => InvokeModuleAsync<object>("download", fileName, bytes);
 
+    /// <summary>Makes the browser download a URL, so that the file is streamed to disk instead of passing through the page.</summary>
+    public Task SaveUrlAsync(string url) => InvokeModuleAsync<object>("saveUrl", url);
+
+    /// <summary>Empties a file input. Otherwise, the browser reports no change if the user corrects the file and drops it again.</summary>
+    public Task ClearFileInputAsync(ElementReference? input) => InvokeModuleAsync<object>("clearFileInput", input);
+
     private async Task<T?> InvokeModuleAsync<T>(string function, params object?[] arguments)
         where T : class
     {

@@ -137,6 +137,12 @@ export function showHeading(heading) {
 
 export const copy = text => daprDynamoClipboard.copy(text);
 
+export const saveUrl = href => Object.assign(document.createElement("a"), { download: "", href }).click();
+
+export function clearFileInput(input) {
+    if (input) input.value = "";
+}
+
 // The generic media type makes the browser save the bytes, whatever they contain.
 export function download(fileName, bytes) {
     const href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));

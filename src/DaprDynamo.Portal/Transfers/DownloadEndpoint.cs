@@ -1,0 +1,121 @@
+using System.Globalization;
+using DaprDynamo.Backup;
+using DaprDynamo.Backup.Formats;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Access;
+using DaprDynamo.Portal.Audit;
+using DaprDynamo.Portal.Http;
+using DaprDynamo.Portal.Keys;
+
+namespace DaprDynamo.Portal.Transfers;
+
+/// <summary>
+/// Streams an export or a backup from the cluster to the browser, without storing it. Anyone who may view keys may download them. Every
+/// download is audited.
+/// </summary>
+internal sealed class DownloadEndpoint(
+    DownloadRegistry downloads,
+    KeyService keys,
+    AuditLog audit,
+    SignInRegistry signIns,
+    IHostApplicationLifetime lifetime,
+    TimeProvider time)
+{
+    internal const string Path = "downloads";
+
+    // The time for which a download waits for the cluster. Reverse proxies commonly abandon a silent response after a minute.
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(20);
+
+    internal void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet($"/{Path}/{{id}}", SendAsync).RequireAuthorization(Policies.ViewPolicy).ExcludeFromDescription().DisableHttpMetrics();
+
+    private static string DescribeAction(DownloadRequest request)
+    {
+        var selection = request.Prefix.Length == 0 ? "all keys" : $"keys with prefix {AuditLog.TruncateKey(request.Prefix)}";
+        return request.Format is { } format ? $"export {selection} as {format.ToExtension()}" : $"back up {selection}";
+    }
+
+    private async Task SendAsync(HttpContext context, string id)
+    {
+        if (downloads.Claim(id) is not { } download)
+        {
+            await new Problem(404, ProblemTypes.NoSuchPath, "This link has expired. Start the download again in the portal.")
+                .WriteAsync(context);
+            return;
+        }
+
+        var outcome = new TransferOutcome("The download has failed. See the portal's log.", "incomplete");
+        try
+        {
+            outcome = await WriteFileAsync(context, download);
+        }
+        finally
+        {
+            await audit.WriteAsync(context.User, DescribeAction(download.Request), outcome.AuditText);
+            download.Complete(outcome);
+        }
+
+        if (outcome.Error is null)
+        {
+            return;
+        }
+
+        if (context.Response.HasStarted)
+        {
+            // Break the connection, so that the browser does not keep a part of the file as if it were complete.
+            context.Abort();
+            return;
+        }
+
+        context.Response.Clear();
+        await new Problem(503, ProblemTypes.Unreachable, outcome.Error).WriteAsync(context);
+    }
+
+    private async Task<TransferOutcome> WriteFileAsync(HttpContext context, Download download)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(
+            context.RequestAborted, lifetime.ApplicationStopping, signIns.GetSignInCancellationToken(context.User));
+        var writing = WriteContentAsync(context.Response, download, stop.Token);
+        await Task.WhenAny(writing, download.StopRequest);
+        await stop.CancelAsync();
+        try
+        {
+            return await writing;
+        }
+        catch (Exception failure) when (TransferOutcome.DescribeFailure(failure) is { } message)
+        {
+            return new TransferOutcome(message, "incomplete");
+        }
+    }
+
+    private async Task<TransferOutcome> WriteContentAsync(HttpResponse response, Download download, CancellationToken cancellationToken)
+    {
+        var request = download.Request;
+        var date = time.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
+        var name = request.Format is null ? $"backup-{date}.jsonl.gz" : $"export-{date}.{request.Format.Value.ToExtension()}";
+        response.ContentType = "application/octet-stream";
+        response.Headers.ContentDisposition = $"attachment; filename=daprdynamo-{name}";
+        response.Headers.CacheControl = "no-store";
+        var options = new SourceOptions
+        {
+            Prefix = request.Prefix,
+            RetryTimeout = RetryTimeout,
+            OnRetry = reason => download.Status = $"Waiting. {reason}",
+            Time = time,
+        };
+        if (request.Format is { } format)
+        {
+            var entries = new EntrySource(keys.Client, options).ReadAsync(cancellationToken);
+            var keyCount = await ExportWriter.WriteAsync(entries, response.Body, format, request.Columns, Report, cancellationToken);
+            return new TransferOutcome(null, TransferOutcome.CountKeys(keyCount));
+        }
+
+        var scope = request.AcceptsDegradedCluster ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
+        var backup = await BackupJob.RunAsync(keys.Client, response.Body, options with { Scope = scope }, Report, cancellationToken);
+        var mark = backup.Warnings.Count > 0 ? ", marked as degraded" : "";
+        return new TransferOutcome(null, TransferOutcome.CountKeys(backup.KeyCount) + mark) { Warnings = backup.Warnings };
+
+        void Report(long keyCount) => download.Status = $"{TransferOutcome.CountKeys(keyCount)} sent";
+    }
+}

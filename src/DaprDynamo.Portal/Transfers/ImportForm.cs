@@ -1,0 +1,52 @@
+using DaprDynamo.Backup.Formats;
+
+namespace DaprDynamo.Portal.Transfers;
+
+/// <summary>The options of an import, as the user has typed them. An empty text leaves the option to detection.</summary>
+public sealed record ImportForm
+{
+    /// <summary>The labels of the fields, which messages refer to.</summary>
+    internal static ImportOptionNames Labels { get; } =
+        new("Key field", "Prefix to add", "Encoding", "Delimiter", "Columns to import", "Column types", "Decimal mark");
+
+    /// <inheritdoc cref="ImportOptions.KeyField"/>
+    public string KeyField { get; init; } = "";
+
+    /// <inheritdoc cref="ImportOptions.Prefix"/>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>The text for <see cref="ImportOptionParser.ParseTypes"/>.</summary>
+    public string Types { get; init; } = "";
+
+    /// <summary>The text for <see cref="ImportOptionParser.ParseColumns"/>.</summary>
+    public string Columns { get; init; } = "";
+
+    /// <summary>The text for <see cref="ImportOptionParser.ParseDecimalMark"/>.</summary>
+    public string DecimalMark { get; init; } = "";
+
+    /// <summary>The text for <see cref="ImportOptionParser.ParseDelimiter"/>.</summary>
+    public string Delimiter { get; init; } = "";
+
+    /// <summary>The text for <see cref="ImportOptionParser.ParseEncoding"/>.</summary>
+    public string Encoding { get; init; } = "";
+
+    /// <summary>The prefix of the keys to restore from a backup; empty for all keys. A backup uses no other option.</summary>
+    public string RestoredPrefix { get; init; } = "";
+
+    /// <exception cref="FormatException">A field has invalid text.</exception>
+    internal ImportOptions ToOptions(string fileName, string temporaryDirectory) => new()
+    {
+        Format = DataFormats.FromExtension(Path.GetExtension(fileName)),
+        KeyField = string.IsNullOrWhiteSpace(KeyField) ? null : KeyField,
+        Prefix = Prefix,
+        Types = string.IsNullOrWhiteSpace(Types) ? [] : ImportOptionParser.ParseTypes(Types),
+        Columns = string.IsNullOrWhiteSpace(Columns) ? [] : ImportOptionParser.ParseColumns(Columns),
+        DecimalMark = string.IsNullOrWhiteSpace(DecimalMark) ? null : ImportOptionParser.ParseDecimalMark(DecimalMark),
+        Delimiter = Delimiter.Length == 0 ? null : ImportOptionParser.ParseDelimiter(Delimiter),
+        Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : ImportOptionParser.ParseEncoding(Encoding),
+        Names = new(
+            $"'{Labels.Key}'", $"'{Labels.Prefix}'", $"'{Labels.Encoding}'", $"'{Labels.Delimiter}'", $"'{Labels.Columns}'",
+            $"'{Labels.Types}'", $"'{Labels.DecimalMark}'"),
+        TemporaryDirectory = temporaryDirectory,
+    };
+}

@@ -1,0 +1,60 @@
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Formats;
+using DaprDynamo.Portal.Audit;
+
+namespace DaprDynamo.Portal.Transfers;
+
+/// <summary>An uploaded data file or backup that has been read to its end, so that the user can see what it would write.</summary>
+/// <param name="Action">The description for the audit log.</param>
+/// <param name="Check">The file's content and problems.</param>
+/// <param name="Backup">The description of a backup; null for a data file.</param>
+/// <param name="ReadEntries">Reads the valid entries from the start of the file.</param>
+public sealed record ImportPlan(
+    string Action, ImportCheck Check, BackupInfo? Backup, Func<CancellationToken, IAsyncEnumerable<Entry>> ReadEntries)
+{
+    /// <summary>Reads and checks a file.</summary>
+    /// <exception cref="ImportException">The data file cannot be read with these options.</exception>
+    /// <exception cref="BackupFileException">The backup is truncated or corrupt.</exception>
+    /// <exception cref="FormatException">An option is invalid.</exception>
+    internal static async Task<ImportPlan> CreateAsync(
+        UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
+    {
+        if (file.IsBackup)
+        {
+            return await CreateForBackupAsync(file, form.RestoredPrefix, cancellationToken);
+        }
+
+        // The checked file needs no disposal, because it makes no copy of a stream that can seek.
+        file.Content.Position = 0;
+        var data = await ImportFile.CheckAsync(file.Content, form.ToOptions(file.Name, temporaryDirectory), null, cancellationToken);
+        return new ImportPlan(Describe("import", file, form.Prefix), data.Check, null, data.ReadEntriesAsync);
+    }
+
+    private static async Task<ImportPlan> CreateForBackupAsync(UploadedFile file, string prefix, CancellationToken cancellationToken)
+    {
+        var reader = new BackupFileReader(file.Content);
+        var preview = new List<Entry>();
+        var keyCount = 0L;
+        await foreach (var entry in Read(reader, cancellationToken))
+        {
+            keyCount++;
+            if (preview.Count < ImportCheck.MaxPreviewEntries)
+            {
+                preview.Add(entry);
+            }
+        }
+
+        var check = new ImportCheck("Backup", keyCount, InvalidCount: 0, Problems: [], Notes: [], preview);
+        return new ImportPlan(Describe("restore", file, prefix), check, reader.Info, token => Read(new(file.Content), token));
+
+        IAsyncEnumerable<Entry> Read(BackupFileReader backup, CancellationToken token)
+        {
+            file.Content.Position = 0;
+            return backup.ReadAsync(token).Where(entry => entry.Key.StartsWith(prefix, StringComparison.Ordinal));
+        }
+    }
+
+    private static string Describe(string verb, UploadedFile file, string prefix) =>
+        $"{verb} file {AuditLog.TruncateKey(file.Name)}{(prefix.Length > 0 ? $" with prefix {AuditLog.TruncateKey(prefix)}" : "")}";
+}

@@ -1,0 +1,42 @@
+using System.Text;
+using Microsoft.Playwright;
+using Xunit;
+using static Microsoft.Playwright.Assertions;
+
+namespace DaprDynamo.Portal.Tests.Browser;
+
+/// <summary>The import and export page in a browser, against real nodes.</summary>
+[Trait("Speed", "Slow")]
+[Collection(PortalFixture.Name)]
+public sealed class TransferPageTests(PortalFixture portal)
+{
+    [Fact]
+    public async Task File_is_previewed_imported_and_downloaded_again()
+    {
+        var prefix = $"{Guid.NewGuid():N}/";
+        await using var tab = await portal.OpenAsync($"/keys?prefix={prefix}");
+        await tab.ClickUntilUrlAsync(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Import and export" }), "/keys/import-export.*");
+        var content = Encoding.Latin1.GetBytes("Customers\r\nid;name\r\n007;Zoë\r\n8;=1+1\r\n8;Bob\r\n");
+        var file = new FilePayload { Name = "people.csv", MimeType = "text/csv", Buffer = content };
+
+        await tab.Field("File to import").SetInputFilesAsync(file);
+        await tab.Button("id").ClickAsync();
+        await Expect(tab.Field("Key field")).ToHaveValueAsync("id");
+        await tab.Field("Prefix to add").FillAsync(prefix);
+        await Expect(tab.Page.GetByRole(AriaRole.Table)).ToContainTextAsync($"{prefix}007");
+        await Expect(tab.Field("Problems")).ToHaveTextAsync($"Line 5: The key '{prefix}8' is also on line 4.");
+        await Expect(tab.Button("Import 2 keys")).ToBeDisabledAsync();
+        await tab.Field("Skip 1 invalid record").CheckAsync();
+        await tab.Button("Import 2 keys").ClickAsync();
+        await Expect(tab.Page.GetByText("2 keys written, 1 skipped as invalid.")).ToBeVisibleAsync();
+
+        await tab.Page.GetByRole(AriaRole.Radio, new() { Name = "CSV" }).CheckAsync();
+        await tab.Field("Columns to export").FillAsync("name");
+        var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
+        Assert.Equal($"key,name\r\n{prefix}007,Zoë\r\n{prefix}8,'=1+1\r\n", await File.ReadAllTextAsync(await download.PathAsync()));
+        await Expect(tab.Page.GetByText("Sent 2 keys.")).ToBeVisibleAsync();
+
+        await AccessibilityTests.AssertAccessibleAsync(tab);
+        tab.AssertNoErrors();
+    }
+}
