@@ -24,15 +24,24 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
 
     private readonly SqliteStatement _freePageCount = new(connection, "PRAGMA freelist_count");
     private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
+    private readonly SqliteStatement _pageSize = new(connection, "PRAGMA page_size");
 
     /// <summary>Whether the disk is so full that all released space should be returned to the file system immediately.</summary>
     public bool IsDiskNearlyFull => file.FreeSizeBytes < NearlyFullFreeSizeBytes;
+
+    /// <summary>Counts the file's free pages, and updates <see cref="SqliteFile.UnusedSizeBytes"/>.</summary>
+    public long MeasureFreePages()
+    {
+        var count = QueryCount(_freePageCount);
+        file.UnusedSizeBytes = count * QueryCount(_pageSize);
+        return count;
+    }
 
     /// <summary>Releases one batch of free pages if there are too many. Returns false if it released none.</summary>
     /// <exception cref="SqliteException">The disk is full or failed.</exception>
     public bool TryReleaseFreePages()
     {
-        var before = QueryCount(_freePageCount);
+        var before = MeasureFreePages();
         var isDue = before > MaxFreePages && (IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount)));
         if (!isDue || IntegrityCheck.HasCorruptKeyIndex(connection, file))
         {
@@ -47,7 +56,8 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
 
         // Report success only if the number of free pages fell. In a file from an earlier release, auto-vacuum is disabled and the
         // statement does nothing.
-        return QueryCount(_freePageCount) < before;
+        var after = MeasureFreePages();
+        return after < before;
     }
 
     /// <summary>
@@ -73,6 +83,7 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     {
         _freePageCount.Dispose();
         _pageCount.Dispose();
+        _pageSize.Dispose();
     }
 
     private static bool HasTooManyFreePages(long unused, long all) => unused > MaxFreePages && unused > MaxFreeFraction * all;

@@ -15,6 +15,7 @@ internal sealed class SqliteFile
     private const int AutoCheckpointPageCount = 1000;
 
     private readonly SqliteStoreOptions _options;
+    private long _unusedSizeBytes;
     private readonly string _folder;
     private readonly string _path;
     private readonly Func<string, (long FreeBytes, long TotalBytes)?> _readVolumeSpace;
@@ -46,6 +47,13 @@ internal sealed class SqliteFile
 
     /// <summary>The number of bytes by which the database can still grow; null if the free disk space is unknown.</summary>
     public long? FreeSizeBytes => ReadVolumeSpace() is { } space ? Math.Min(MaxSizeBytes - DatabaseSizeBytes, space.FreeBytes) : null;
+
+    /// <summary>The size of the free pages within the file, in bytes, as the database writer last measured it. Thread-safe.</summary>
+    public long UnusedSizeBytes
+    {
+        get => Volatile.Read(ref _unusedSizeBytes);
+        set => Volatile.Write(ref _unusedSizeBytes, value);
+    }
 
     /// <summary>
     /// The size, in bytes, above which SQLite's write-ahead log is truncated, even if the truncation has to wait for running reads.

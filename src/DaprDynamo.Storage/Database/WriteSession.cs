@@ -218,7 +218,9 @@ internal sealed class WriteSession : IWriteSession
     public MigrationPosition? RunMigrationStep(MigrationPosition current, bool canDropIndex)
     {
         TrackWrittenBytes(0);
-        return _migration.RunStep(current, canDropIndex);
+        var next = _migration.RunStep(current, canDropIndex);
+        _vacuum.MeasureFreePages();
+        return next;
     }
 
     public void PutReceipts(IEnumerable<StoredReceipt> receipts)

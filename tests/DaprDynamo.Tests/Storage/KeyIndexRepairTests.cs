@@ -101,6 +101,22 @@ public sealed class KeyIndexRepairTests : IDisposable
     }
 
     [Fact]
+    public async Task Deletes_let_the_rebuild_continue_on_a_nearly_full_disk()
+    {
+        await FillAsync();
+        _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}");
+        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        await using var store = Open(_folder);
+        await store.ChangeAllAsync(Numbered("large/", 34), Write(new string('x', 1024 * 1024)));
+        await AssertListingAsync(store, 1034);
+        Assert.NotNull(store.MigrationStatus);
+
+        await store.ChangeAllAsync(Numbered("large/", 34), _ => Tombstone());
+
+        await WaitForRebuildAsync(store, 1000);
+    }
+
+    [Fact]
     public async Task Writes_that_bypassed_a_corrupt_index_are_listed_after_a_crash()
     {
         await FillAsync();
