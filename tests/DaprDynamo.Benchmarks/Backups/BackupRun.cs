@@ -29,6 +29,7 @@ internal sealed class BackupRun(BackupOptions options)
     private const int MinCreateCount = 20_000;
 
     private static readonly TimeSpan MemorySampleInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly long StartedAt = Stopwatch.GetTimestamp();
 
     private readonly SampleKeys _all = new("all/", options.Keys, options.ValueSizeBytes);
     private readonly SampleKeys _tenth = new("tenth/", options.Keys / 10, options.ValueSizeBytes);
@@ -45,6 +46,10 @@ internal sealed class BackupRun(BackupOptions options)
         return wrongCount == 0 && !results.Contains(false) ? 0 : 1;
     }
 
+    /// <summary>Announces a step on standard error, because a run with a million keys takes many minutes.</summary>
+    private static void Announce(string step) =>
+        Console.Error.WriteLine(Invariant($"{Stopwatch.GetElapsedTime(StartedAt).TotalSeconds,5:0} s  {step}"));
+
     private static string FileOf(SampleKeys keys) => $"{keys.Prefix.TrimEnd('/')}.backup";
 
     private static Task<NodeCluster> StartClusterAsync(int nodes) => NodeCluster.StartAsync(new NodeClusterOptions { Nodes = nodes });
@@ -55,6 +60,7 @@ internal sealed class BackupRun(BackupOptions options)
     /// <summary>Runs the tool as a process, and samples its memory.</summary>
     private static async Task<ToolCost> RunToolAsync(NodeCluster cluster, string folder, params string[] arguments)
     {
+        Announce(string.Join(' ', arguments));
         var started = Stopwatch.GetTimestamp();
         await using var tool = ChildProcess.Start(
             "daprdynamo", "DaprDynamo.LocalCluster.dll", [.. arguments, "--address", cluster.Nodes[0].Address.ToString()], folder);
@@ -81,6 +87,7 @@ internal sealed class BackupRun(BackupOptions options)
     /// <returns>The keys per second.</returns>
     private static async Task<double> ListWithValuesAsync(DaprDynamoClient client, SampleKeys keys)
     {
+        Announce($"listing {keys.Prefix}");
         var started = Stopwatch.GetTimestamp();
         for (var after = ""; after is not null;)
         {
@@ -93,6 +100,7 @@ internal sealed class BackupRun(BackupOptions options)
     /// <returns>The keys per second that were created.</returns>
     private static async Task<double> CreateInBatchesAsync(DaprDynamoClient client, SampleKeys keys)
     {
+        Announce($"creating {keys.Prefix}");
         var started = Stopwatch.GetTimestamp();
         var createdCount = 0;
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentBatches };
@@ -109,6 +117,7 @@ internal sealed class BackupRun(BackupOptions options)
     /// <returns>The number of keys that are missing, surplus or different.</returns>
     private static async Task<int> CountWrongKeysAsync(DaprDynamoClient client, SampleKeys keys)
     {
+        Announce("comparing");
         var number = 0;
         var wrongCount = 0;
         await foreach (var actual in new EntrySource(client, new SourceOptions { Prefix = keys.Prefix }).ReadAsync())
@@ -124,9 +133,12 @@ internal sealed class BackupRun(BackupOptions options)
 
     private async Task<Measurement> MeasureBackupAsync(string folder)
     {
+        Announce("starting five nodes");
         await using var cluster = await StartClusterAsync(nodes: 5);
         var client = ClientOf(cluster);
-        await new EntryWriter(client, new WriteOptions()).WriteAsync(_all.Entries.Concat(_tenth.Entries).ToAsyncEnumerable());
+        Announce("writing the keys");
+        var writer = new EntryWriter(client, new WriteOptions { OnRetry = reason => Announce($"retrying: {reason}") });
+        await writer.WriteAsync(_all.Entries.Concat(_tenth.Entries).ToAsyncEnumerable());
         using var stop = new CancellationTokenSource();
         var load = SendLoadAsync(client, stop.Token);
         try
