@@ -30,26 +30,28 @@ public sealed class ReplacementFile : IAsyncDisposable
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
     public static ReplacementFile Create(string path)
     {
-        var file = new FileInfo(path);
         if (Directory.Exists(path) || Path.EndsInDirectorySeparator(path))
         {
             throw new IOException("The path is a folder. Add a file name.");
         }
 
+        var file = FollowLinks(path);
         if (OpenIfDeviceOrPipe(file) is { } device)
         {
             return new ReplacementFile(device, path: null);
         }
 
-        var target = file.LinkTarget is null ? file.FullName : file.ResolveLinkTarget(returnFinalTarget: true)!.FullName;
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
         if (!OperatingSystem.IsWindows())
         {
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
-        return new ReplacementFile(new FileStream(target + PartialSuffix, options), target);
+        return new ReplacementFile(new FileStream(file.FullName + PartialSuffix, options), file.FullName);
     }
+
+    /// <summary>Returns whether a path names an ordinary file that is not empty, so that replacing it would destroy something.</summary>
+    public static bool HasContent(string path) => HasContent(FollowLinks(path));
 
     /// <summary>Forces the content to disk, and then replaces the previous file atomically.</summary>
     /// <exception cref="IOException">The disk is full or failing.</exception>
@@ -75,19 +77,28 @@ public sealed class ReplacementFile : IAsyncDisposable
         }
     }
 
+    private static bool IsDevice(FileInfo file) => file.DirectoryName is "/dev" or "/dev/fd";
+
+    // .NET does not report the type of a file, but a named pipe has the length 0.
+    private static bool HasContent(FileInfo file) => file is { Exists: true, Length: > 0 } && !IsDevice(file);
+
+    private static FileInfo FollowLinks(string path)
+    {
+        var named = new FileInfo(path);
+        return named.LinkTarget is null || IsDevice(named) ? named : (FileInfo)named.ResolveLinkTarget(returnFinalTarget: true)!;
+    }
+
     /// <summary>Opens a destination that a rename must not replace, such as <c>/dev/null</c> or a named pipe.</summary>
     /// <returns>Null if the path is an ordinary file, or does not exist.</returns>
     private static FileStream? OpenIfDeviceOrPipe(FileInfo file)
     {
-        // .NET does not report the type of a file. A pipe or device has the length 0, and a pipe cannot seek.
-        var isDevice = file.DirectoryName is "/dev" or "/dev/fd";
-        if (!file.Exists || (file.Length > 0 && !isDevice))
+        if (!file.Exists || HasContent(file))
         {
             return null;
         }
 
         var stream = new FileStream(file.FullName, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0);
-        if (isDevice || !stream.CanSeek)
+        if (IsDevice(file) || !stream.CanSeek)
         {
             return stream;
         }

@@ -118,7 +118,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
 
             if (batchFailure is null)
             {
-                each.RejectOrFail(operation.Failure!);
+                each.ApplyFailure(operation.Failure!);
             }
             else
             {
@@ -167,7 +167,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         }
         catch (DaprDynamoException failure)
         {
-            pending.RejectOrFail(failure);
+            pending.ApplyFailure(failure);
         }
 
         return pending.Outcome is null ? pending.Failure : null;
@@ -197,16 +197,22 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             _mayHaveBeenWritten |= failure.Outcome != OperationOutcome.NotApplied;
         }
 
-        /// <summary>Rejects the entry if the store objects to its content, so that the other entries are still written.</summary>
-        internal void RejectOrFail(DaprDynamoException failure)
+        /// <summary>Gives the entry an outcome if the failure concerns only this entry, so that the others are still written.</summary>
+        internal void ApplyFailure(DaprDynamoException failure)
         {
-            if (failure.Status is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnsupportedMediaType)
+            switch (failure.Status)
             {
-                Reject(failure.Message);
-            }
-            else
-            {
-                Fail(failure);
+                case HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnsupportedMediaType:
+                    Reject(failure.Message);
+                    break;
+
+                // The client reports a create of an existing key as a failure if the key's values did not fit in the batch's response.
+                case HttpStatusCode.PreconditionFailed:
+                    Outcome = ExistingKey;
+                    break;
+                default:
+                    Fail(failure);
+                    break;
             }
         }
 

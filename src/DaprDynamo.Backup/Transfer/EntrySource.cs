@@ -15,6 +15,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     private readonly RateLimit _rate = new(options);
     private readonly List<string> _warnings = [];
     private bool _hasReachedCluster;
+    private string? _clusterId;
 
     /// <summary>Why acknowledged writes may be missing, as sentences. Only <see cref="ReadScope.ReachableReplicas"/> causes any.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
@@ -56,6 +57,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             }
 
             _hasReachedCluster = true;
+            RequireSameCluster(page.Coverage?.ClusterId);
             var gaps = readsAllReplicas ? CoverageGap.Of(page.Coverage, isFirstPage: after.Length == 0) : [];
             if (gaps.Count == 0)
             {
@@ -76,6 +78,19 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
 
             _warnings.AddRange([.. reasons.Except(_warnings, StringComparer.Ordinal)]);
             return page;
+        }
+    }
+
+    /// <summary>
+    /// Throws if a page comes from another cluster than the earlier ones. A cluster that was erased and started again during a retry would
+    /// otherwise end the listing early, and the result would look complete.
+    /// </summary>
+    private void RequireSameCluster(string? clusterId)
+    {
+        _clusterId ??= clusterId;
+        if (clusterId is not null && clusterId != _clusterId)
+        {
+            throw new DaprDynamoException("Another cluster has taken over the address while the keys were being read.");
         }
     }
 

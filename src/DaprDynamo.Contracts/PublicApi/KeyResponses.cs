@@ -78,6 +78,9 @@ public sealed record KeyEntryPageResponse : KeyPageResponse<KeyEntryResponse>;
 /// </summary>
 public sealed record ReplicaCoverageResponse
 {
+    /// <summary>The cluster's unique ID. If it changes between pages, another cluster has taken over the address.</summary>
+    public required string ClusterId { get; init; }
+
     /// <summary>The IDs of the members that did not respond, or could not serve their data. The page was built without them.</summary>
     public required IReadOnlyList<string> UnreadNodes { get; init; }
 

@@ -34,16 +34,21 @@ internal static class BackupCommand
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
-            var path = run.ValueOf(file);
+            var path = run.ValueOf(file) is "/dev/stdout" ? DataFiles.StandardStream : run.ValueOf(file);
             RejectUnusableStandardOutput(run, path);
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";
             var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
-            var backup = await DataFiles.WriteOutputAsync(run.Terminal, path, output => KeyProgress.ShowAsync(
-                run.Terminal,
-                "Backing up",
-                progress => WriteAsync(
-                    run, cluster.Keys, output, transfer.ToSourceOptions(run, progress) with { Prefix = start, Scope = scope }, progress)));
+            var backup = await DataFiles.WriteOutputAsync(run.Terminal, path, async output =>
+            {
+                var written = await KeyProgress.ShowAsync(run.Terminal, "Backing up", progress =>
+                {
+                    var options = transfer.ToSourceOptions(run, progress) with { Prefix = start, Scope = scope };
+                    return WriteAsync(run, cluster.Keys, output, options, progress);
+                });
+                await RejectEmptyReplacementAsync(path, written, run.Stopping);
+                return written;
+            });
             await PrintAsync(run, path, backup);
             return ExitCodes.Success;
         });
@@ -59,6 +64,32 @@ internal static class BackupCommand
         if (path == DataFiles.StandardStream && run.Terminal.IsStdoutTerminal)
         {
             throw new ToolException("A backup is binary. Redirect standard output, or name a file.", ExitCodes.BadArguments);
+        }
+    }
+
+    /// <summary>
+    /// Throws if a backup without keys would replace one that has some. After the loss of a cluster, a scheduled backup, or typing
+    /// <c>backup</c> instead of <c>restore</c>, would otherwise destroy the only copy of the data.
+    /// </summary>
+    private static async Task RejectEmptyReplacementAsync(string path, BackupInfo backup, CancellationToken cancellationToken)
+    {
+        if (backup.KeyCount > 0 || path == DataFiles.StandardStream || !ReplacementFile.HasContent(path))
+        {
+            return;
+        }
+
+        try
+        {
+            await using var previous = File.OpenRead(path);
+            if (await new BackupFileReader(previous).ReadAsync(cancellationToken).AnyAsync(cancellationToken))
+            {
+                throw new ToolException(
+                    $"There are no keys to back up, so the backup in '{path}' was kept. To replace it with an empty one, delete it first.");
+            }
+        }
+        catch (BackupFileException)
+        {
+            // The previous file holds no key that could be restored.
         }
     }
 

@@ -56,10 +56,10 @@ internal static class RestoreCommand
         }
         catch (BackupFileException invalid)
         {
-            var outcome = (isDryRun ? 0 : job.Report.Written, invalid.IsSalvageable) switch
+            var outcome = job.Report.Written switch
             {
-                (> 0 and var written, _) => $"Restored {KeyCountText.Of(written)} before that.",
-                (_, true) when input.CanSeek => "Nothing was written. Add --salvage to restore the intact keys.",
+                > 0 and var written when !isDryRun => $"Restored {KeyCountText.Of(written)}.",
+                _ when invalid.IsSalvageable && input.CanSeek => "Nothing was written. Add --salvage to restore the intact keys.",
                 _ => "Nothing was written.",
             };
             throw new ToolException($"{invalid.Message} {outcome}");

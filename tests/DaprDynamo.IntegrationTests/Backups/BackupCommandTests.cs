@@ -46,6 +46,21 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         Assert.Equal("Restored 1 key.", salvaged.Output.TrimEnd());
     }
 
+    [Fact]
+    public async Task Backup_without_keys_does_not_replace_one_that_has_keys()
+    {
+        string[] backup = ["backup", FilePath, "--prefix", _prefix];
+        (await _tool.RunAsync(backup)).ShouldSucceed();
+        (await _tool.RunAsync(backup)).ShouldSucceed();
+        await node.Client.CreateAsync($"{_prefix}a", 1);
+        (await _tool.RunAsync(backup)).ShouldSucceed();
+        await node.Client.DeleteAsync($"{_prefix}a");
+
+        (await _tool.RunAsync(backup)).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.Equal("Restored 1 key.", (await _tool.RunAsync("restore", FilePath)).Output.TrimEnd());
+    }
+
     [Theory]
     [InlineData("backup - --json", ExitCodes.BadArguments, "--json cannot be used with '-'")]
     [InlineData("backup -", ExitCodes.BadArguments, "A backup is binary")]

@@ -80,6 +80,17 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
     }
 
     [Fact]
+    public async Task Existing_keys_are_skipped_even_if_their_values_exceed_a_batch_response()
+    {
+        var large = Numbered(_prefix, count: 6, valueLength: 1_000_000);
+        await new EntryWriter(Small, new WriteOptions()).WriteAsync(large.ToAsyncEnumerable());
+
+        var report = await RestoreAsync(Small, await FileOfAsync(Numbered(_prefix, count: 6)), new WriteOptions());
+
+        Assert.Equal(new WriteReport { Existing = 6 }, report);
+    }
+
+    [Fact]
     public async Task Restore_selects_by_prefix_skips_expired_values_and_reports_rejected_keys()
     {
         var past = DateTimeOffset.UtcNow.AddDays(-1);

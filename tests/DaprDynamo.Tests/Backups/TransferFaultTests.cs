@@ -12,7 +12,7 @@ namespace DaprDynamo.Tests.Backups;
 public sealed class TransferFaultTests
 {
     private static readonly ReplicaCoverageResponse Complete =
-        new() { UnreadNodes = [], OutdatedNodes = [], PendingHints = 0, HasUnreadPartitions = false };
+        new() { ClusterId = "first", UnreadNodes = [], OutdatedNodes = [], PendingHints = 0, HasUnreadPartitions = false };
 
     private readonly SkippingClock _clock = new();
     private readonly FakeStore _store = new();
@@ -64,6 +64,15 @@ public sealed class TransferFaultTests
 
         Assert.StartsWith(reason, failure.Message, StringComparison.Ordinal);
         Assert.Equal((failure.Message, degradedWaits), (string.Join(' ', degraded.Warnings), _store.RequestedPositions.Count > 1));
+    }
+
+    [Fact]
+    public async Task Source_fails_if_another_cluster_takes_over_the_address()
+    {
+        _store.Pages.Enqueue(() => Page("a", "a", Complete));
+        _store.Pages.Enqueue(() => Page("b", null, Complete with { ClusterId = "second" }));
+
+        await Assert.ThrowsAsync<DaprDynamoException>(() => ReadKeysAsync(Source(ReadScope.ReachableReplicas)));
     }
 
     [Fact]

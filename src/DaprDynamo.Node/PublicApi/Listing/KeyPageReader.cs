@@ -76,7 +76,8 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
         }
 
         var countDeadline = Deadline.After(deadline.Remaining(time) / 4, time);
-        var coverage = new ReplicaCoverage(await running.Node.Keys.CountHintsAsync(countDeadline, cancellationToken));
+        var hints = await running.Node.Keys.CountHintsAsync(countDeadline, cancellationToken);
+        var coverage = new ReplicaCoverage(running.Node.ClusterId!, hints);
         var keys = new List<ListedKey>();
         var next = range.After;
         do

@@ -4,8 +4,9 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Node.PublicApi.Listing;
 
 /// <summary>Collects what one page of a listing of all replicas could not read. It is not thread-safe.</summary>
+/// <param name="clusterId">The ID of this node's cluster.</param>
 /// <param name="hints">The hints, counted before the page was scanned.</param>
-internal sealed class ReplicaCoverage(PendingHintCount hints)
+internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
 {
     private readonly HashSet<string> _unreadNodeIds = new(hints.UnresponsiveNodeIds, StringComparer.Ordinal);
     private bool _hasUnreadPartitions;
@@ -23,6 +24,7 @@ internal sealed class ReplicaCoverage(PendingHintCount hints)
 
     internal ReplicaCoverageResponse ToResponse() => new()
     {
+        ClusterId = clusterId,
         UnreadNodes = [.. _unreadNodeIds.Order(StringComparer.Ordinal)],
         OutdatedNodes = hints.OutdatedNodeIds,
         PendingHints = hints.Count,

@@ -84,13 +84,14 @@ public sealed class SiblingsWriteTests(ContractNodes nodes)
     public async Task Listing_of_all_replicas_confirms_what_it_read_and_names_a_stopped_node()
     {
         var line = $"GET /v1?prefix={_key}&values=true&allReplicas=true";
+        var clusterId = (await nodes.Healthy.CallAsync("GET /nodes"))["formation"];
         await nodes.Degraded.CallAsync($"POST /v1/{_key}", """{"value":1}""");
 
         var healthy = await nodes.Healthy.CallAsync(line);
         var degraded = await nodes.Degraded.CallAsync(line);
 
         Assert.Equal(
-            """{"unreadNodes":[],"outdatedNodes":[],"pendingHints":0,"hasUnreadPartitions":false}""",
+            $$"""{"clusterId":"{{clusterId}}","unreadNodes":[],"outdatedNodes":[],"pendingHints":0,"hasUnreadPartitions":false}""",
             healthy.Json["coverage"]!.ToJsonString());
         Assert.Equal("""["node-2"]""", degraded.Json["coverage"]!["unreadNodes"]!.ToJsonString());
         Assert.Equal(_key, (string?)degraded.Json["keys"]![0]!["key"]);
