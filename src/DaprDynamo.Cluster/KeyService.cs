@@ -106,6 +106,29 @@ public sealed class KeyService
     }
 
     /// <summary>
+    /// Reads several keys from all of their replicas that respond. While no node is down, the reads are sent as one batch, which needs
+    /// far fewer messages. Only the keys that the batch could not read from every replica are then read individually.
+    /// </summary>
+    /// <param name="keys">The keys.</param>
+    /// <param name="downNodeIds">Replicas that the reads do not wait for, because the caller already reports them as unread.</param>
+    /// <param name="maxBatchSizeBytes">The maximum total size of the values that the batch loads.</param>
+    /// <param name="deadline">When the client stops waiting.</param>
+    /// <param name="cancellationToken">Cancels the reads.</param>
+    /// <returns>For each key, the result and the other replicas that did not contribute to it.</returns>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public async Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)[]> ReadManyFromAllReplicasAsync(
+        IReadOnlyList<Key> keys, IReadOnlySet<string> downNodeIds, long maxBatchSizeBytes, Deadline deadline,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(downNodeIds);
+        List<KeyOperation> reads = [.. keys.Select(static key => new ReadKey(key, Quorum: int.MaxValue))];
+        var batched = downNodeIds.Count == 0 ? await ExecuteAllAsync(reads, maxBatchSizeBytes, deadline, cancellationToken) : null;
+        return await Task.WhenAll(keys.Select((key, index) => batched?[index] is { } read && _scan.IsFromAllReplicas(key, read)
+            ? Task.FromResult((read, ImmutableArray<string>.Empty))
+            : ReadFromAllReplicasAsync(key, downNodeIds, deadline, cancellationToken)));
+    }
+
+    /// <summary>
     /// Counts the hints on all members. If there are none, a later listing with <see cref="ScanEffort.AllReplicas"/> finds every write that
     /// was acknowledged before this call.
     /// </summary>

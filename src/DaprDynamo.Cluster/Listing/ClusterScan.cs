@@ -77,6 +77,11 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
     }
 
+    /// <summary>Returns whether a read has succeeded with a response from every replica of its key.</summary>
+    internal bool IsFromAllReplicas(Key key, OperationResult read) =>
+        read is { Status: OperationStatus.Found or OperationStatus.NotFound, AreValuesOmitted: false }
+        && node.Members.Current.PreferenceListOf(key).ReplicaIds.All(read.Responders.Contains);
+
     /// <summary>Deletes a key that a listing returned. "Not found" is reported only if R of the key's own replicas confirm it.</summary>
     internal async Task<OperationResult> DeleteListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken)
     {

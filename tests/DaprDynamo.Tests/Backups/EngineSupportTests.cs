@@ -61,6 +61,24 @@ public sealed class EngineSupportTests
         Assert.Equal(["v"], LinkedCluster.ValuesOf(read));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Batched_read_finds_a_write_on_one_replica_and_reports_a_replica_that_is_down(int downCount)
+    {
+        await using var cluster = await LinkedCluster.StartAsync();
+        await cluster.Stores[cluster.Walk[2]].ChangeAsync(LinkedCluster.SomeKey, StoreSamples.Write("v"), CancellationToken.None);
+        List<string> down = [.. cluster.Walk.Skip(1).Take(downCount)];
+        cluster.Down.UnionWith(down);
+
+        var reads = await cluster[cluster.Walk[0]].Keys.ReadManyFromAllReplicasAsync(
+            [LinkedCluster.SomeKey, StoreSamples.Key("absent")], NoNodes, long.MaxValue, Soon, CancellationToken.None);
+
+        Assert.Equal(["v"], LinkedCluster.ValuesOf(reads[0].Result));
+        Assert.Equal(down, reads[0].UnreadReplicaIds.ToList());
+        Assert.Equal(OperationStatus.NotFound, reads[1].Result.Status);
+    }
+
     [Fact]
     public void Hint_on_another_member_is_counted_until_it_is_delivered()
     {

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -182,8 +181,9 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             return await Task.WhenAll(keys.Select(listed => service.ReadListedAsync(listed.Key, page.Deadline, cancellationToken)));
         }
 
-        var reads = await Task.WhenAll(
-            keys.Select(listed => service.ReadFromAllReplicasAsync(listed.Key, coverage.UnreadNodeIds, page.Deadline, cancellationToken)));
+        var reads = await service.ReadManyFromAllReplicasAsync(
+            [.. keys.Select(static listed => listed.Key)], coverage.UnreadNodeIds, KeyApi.MaxPageSizeBytes, page.Deadline,
+            cancellationToken);
         coverage.AddUnreadNodes(reads
             .Where(static read => read.Result.Status is OperationStatus.Found or OperationStatus.NotFound)
             .SelectMany(static read => read.UnreadReplicaIds));
