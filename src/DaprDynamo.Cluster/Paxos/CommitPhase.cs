@@ -33,6 +33,16 @@ internal sealed class CommitPhase(NodeContext node, AcceptorClient acceptors)
         }
 
         session.State.OnCommitted(isCommittedLocally: ownResponse is AcceptorResponse { IsGranted: true });
+
+        // A replica commits even if it has promised a higher ballot, but that promise did not report this proposal's receipts. The rival
+        // then finds them only in the accepted proposal on another replica, so no further proposal of this ballot may replace that one.
+        var highestPromise = commits.GrantingResponses.Max(static response => response.Promised);
+        if (highestPromise > proposal.Id.Ballot)
+        {
+            session.State.OnRivalBallotSeen(highestPromise);
+            session.State.GiveUpBallot();
+        }
+
         return commits;
     }
 }

@@ -117,8 +117,8 @@ public sealed record Register
     /// <summary>
     /// Returns the receipts (stored outcomes of idempotent writes) that this Paxos state keeps after it applies a commit. It keeps only the
     /// receipts of the newer commit: the given one, or the one that it already holds. Dropping the older receipts is safe, because a
-    /// proposer either waits until a majority has stored them, or includes them in its own proposal. As an exception, both lists are merged
-    /// if the newer one is empty or in the format of release 0.2.0.
+    /// proposer either includes them in its own proposal, or waits until a majority has stored them before promising any higher ballot. As
+    /// an exception, both lists are merged if the newer one is empty or in the format of release 0.2.0.
     /// </summary>
     private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts)
     {

@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -16,6 +17,35 @@ public class ProposerFaultTests
 {
     private static readonly StorageNodeOptions Engine = new();
     private static readonly Key TheKey = Scenario.SomeKey;
+
+    [Fact]
+    public void Slow_rival_cannot_prepare_with_promises_that_both_omit_a_committed_write()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var a = scenario.PreferenceList[0];
+        var b = scenario.PreferenceList[1];
+        var c = scenario.PreferenceList[2];
+        var network = scenario.Cluster.Network;
+        WriteLinearizable(scenario, a, TheKey, "first", Condition.None);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        var rival = new Ballot(RegisterAt(a, TheKey)!.PromisedBallot.Number + 1, ProposerId: 1);
+        Assert.True(SendPrepare(scenario, b, rival) is AcceptorResponse { IsGranted: true });
+
+        // Nodes a and c accept the second write, but a and b commit it. Its receipt is therefore in neither b's promise nor c's store.
+        Action? reconnect = null;
+        network.OnRequestSending = (_, _, request) => reconnect ??= request is CommitRequest
+            ? network.Conditions.Cut(new HashSet<string> { a.NodeId }, new HashSet<string> { c.NodeId })
+            : null;
+        Assert.Equal(OperationStatus.Written, WriteLinearizable(scenario, a, TheKey, "second", Condition.None).Status);
+        reconnect!();
+        Assert.NotNull(RegisterAt(c, TheKey)!.Accepted);
+
+        // The third write replaces the second in node c's register.
+        Assert.Equal(OperationStatus.Written, WriteLinearizable(scenario, a, TheKey, "third", Condition.None).Status);
+        scenario.Run(TimeSpan.FromSeconds(1));
+
+        Assert.True(SendPrepare(scenario, c, rival) is AcceptorResponse { IsGranted: false });
+    }
 
     [Fact]
     public void Proposer_does_not_reuse_the_dot_of_an_abandoned_proposal_after_cache_eviction()
