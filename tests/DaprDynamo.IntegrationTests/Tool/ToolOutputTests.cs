@@ -23,7 +23,7 @@ public sealed class ToolOutputTests : IDisposable
     }
 
     [Theory]
-    [InlineData("daprdynamo re", "rebalance", "remove")]
+    [InlineData("daprdynamo re", "rebalance", "remove", "restore")]
     [InlineData("daprdynamo put cart --if", "--if-match")]
     [InlineData("daprdynamo config set api", "api-token")]
     [InlineData("daprdynamo node --Dynamo:NodeI", "--Dynamo:NodeId")]

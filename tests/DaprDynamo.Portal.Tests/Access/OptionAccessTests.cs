@@ -19,7 +19,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
 {
     private const string Table = """
         BadRequest: everyone
-            listKeys: from, Last-Event-ID
+            listKeys: from, Last-Event-ID, allReplicas
         changes: program at node, allowed origin, operator, own page, sidecar
         cross-origin: page at node, page at portal, page with cookie, page at sidecar
         read-only: viewer, read-only portal
@@ -103,7 +103,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         "after" => key[..^1],
         "quorum" or "wait" or "limit" or "value" => 1,
         "ttl" => 90_000,
-        "overwrite" or "values" or "dryRun" => true,
+        "overwrite" or "values" or "allReplicas" or "dryRun" => true,
         "encoding" => "base64url",
         "consistency" => "strong",
         "clock" => state.Clock,
