@@ -23,6 +23,13 @@ public sealed class KeyRowTests
                     .Select(row => $"{new string('.', row.Depth)}{(row.Key is null ? $"+{row.Name}{row.Keys}" : row.Name)}")));
 
     [Fact]
+    public void Tree_groups_the_keys_of_a_Dapr_application() =>
+        Assert.Equal(
+            ["shop||", "a|b", "cart"],
+            KeyRow.BuildTreeRows([FakeKeySet.Of("shop||a|b"), FakeKeySet.Of("shop||cart")], "||", new HashSet<string> { "shop||" })
+                .Select(row => row.Name));
+
+    [Fact]
     public void Folder_shows_its_number_of_conflicts() =>
         Assert.Equal(
             1,
