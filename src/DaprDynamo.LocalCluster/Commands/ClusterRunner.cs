@@ -23,6 +23,14 @@ internal static class ClusterRunner
             await using var portal = await LocalPortal.StartAsync(options, nodes, cancellationToken);
             Console.WriteLine($"Portal: {options.PortalAddress}");
             await nodes.StartAsync(Console.WriteLine, cancellationToken);
+
+            // The state store starts last, because a sidecar's Init fails while no node responds.
+            await using var stateStore = options.RunsStateStore ? await LocalStateStore.StartAsync(cancellationToken) : null;
+            if (stateStore is not null)
+            {
+                Console.WriteLine($"Dapr state store: {stateStore.SocketPath}");
+            }
+
             PrintReadyMessage(options, nodes.Running);
             await new DepartedNodeMonitor(nodes).RunAsync(cancellationToken);
         }

@@ -4,51 +4,65 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.StateStore;
+using DaprDynamo.StateStore.Configuration;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
 /// <summary>
-/// The <c>node</c> and <c>portal</c> commands, which run the storage node or the portal program by calling its entry point. Each program
+/// The <c>node</c>, <c>portal</c> and <c>state-store</c> commands, which run those programs by calling their entry points. Each program
 /// parses its own arguments and handles Ctrl-C, so the command definitions here only provide help and tab completion.
 /// </summary>
 internal static class HostCommands
 {
     private const string NodeName = "node";
     private const string PortalName = "portal";
+    private const string StateStoreName = "state-store";
 
     // The node's settings, which --help and tab completion list. They are cached, because reading them parses XML documentation.
     private static readonly SettingDescription[] NodeSettings = [.. SettingDescription.OfOptions<NodeOptions>(NodeOptions.Section)];
     private static readonly SettingDescription[] PortalSettings = [.. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section)];
+    private static readonly SettingDescription[] StateStoreSettings =
+        [.. SettingDescription.OfOptions<StateStoreOptions>(StateStoreOptions.Section)];
 
-    /// <summary>Runs the node or the portal if the first argument names it.</summary>
+    /// <summary>Runs the node, the portal or the state store if the first argument names it.</summary>
     /// <returns>The program's exit code; null if the arguments select another command or ask for help.</returns>
     internal static int? TryRun(string[] args) => args switch
     {
         _ when args.Any(arg => arg is "--help" or "-h" or "-?") => null,
         [NodeName, .. var settings] => Run(typeof(NodeHost), settings),
         [PortalName, .. var settings] => Run(typeof(PortalHost), settings),
+        [StateStoreName, .. var settings] => Run(typeof(StateStoreHost), settings),
         _ => null,
     };
 
-    internal static Command CreateNode() =>
-        Create(NodeName, "Runs a single storage node. Use this command to build a cluster across several machines.", NodeSettings);
+    internal static Command CreateNode() => Create(
+        NodeName, "Runs a single storage node. Use this command to build a cluster across several machines.", NodeSettings, CreateUrls());
 
     internal static Command CreatePortal()
     {
-        var portal = Create(PortalName, "Runs the portal of a cluster.", PortalSettings);
+        var portal = Create(PortalName, "Runs the portal of a cluster.", PortalSettings, CreateUrls());
         portal.Add(new Option<bool>("--read-only") { Description = "Disable all changes through the portal." });
         return portal;
     }
 
+    internal static Command CreateStateStore() =>
+        Create(StateStoreName, "Runs the Dapr state store component 'state.daprdynamo' for this machine's sidecars.", StateStoreSettings);
+
+    private static Option<string> CreateUrls() =>
+        new("--urls") { Description = "Address to listen on, such as http://127.0.0.1:5000.", HelpName = "url" };
+
     private static int Run(Type typeInProgram, string[] settings) =>
         AppDomain.CurrentDomain.ExecuteAssemblyByName(typeInProgram.Assembly.GetName(), settings);
 
-    private static Command Create(string name, string description, SettingDescription[] settings)
+    private static Command Create(string name, string description, SettingDescription[] settings, Option? urls = null)
     {
-        var command = new Command(name, description)
+        var command = new Command(name, description);
+        if (urls is not null)
         {
-            new Option<string>("--urls") { Description = "Address to listen on, such as http://127.0.0.1:5000.", HelpName = "url" },
-        };
+            command.Add(urls);
+        }
+
         foreach (var setting in settings)
         {
             var option = new Option<string>($"--{setting.Key}")

@@ -22,6 +22,10 @@ internal sealed class StartCommand(CommandSet set, Func<LocalClusterOptions, Can
     {
         Description = "Keep data in memory only. It is lost when the cluster stops.",
     };
+    private readonly Option<bool> _stateStore = new("--state-store")
+    {
+        Description = "Also run the Dapr state store component 'state.daprdynamo'.",
+    };
 
     internal Command Create() => AddTo(new Command("start", "Starts a local cluster and its portal in one process."));
 
@@ -32,6 +36,7 @@ internal sealed class StartCommand(CommandSet set, Func<LocalClusterOptions, Can
         command.Add(set.Port);
         command.Add(_data);
         command.Add(_ephemeral);
+        command.Add(_stateStore);
         command.RejectTogether(_data, _ephemeral, "Use either --data or --ephemeral. With --ephemeral, nothing is written to a folder.");
         command.SetAction((parsed, _) => runCluster(
             new LocalClusterOptions
@@ -40,6 +45,7 @@ internal sealed class StartCommand(CommandSet set, Func<LocalClusterOptions, Can
                 IsNodeCountSpecified = parsed.GetResult(_nodes) is { Implicit: false },
                 Port = parsed.GetValue(set.Port),
                 DataDirectory = parsed.GetValue(_ephemeral) ? null : Path.GetFullPath(parsed.GetValue(_data)!),
+                RunsStateStore = parsed.GetValue(_stateStore),
             },
             set.Stopping));
         return command;

@@ -79,6 +79,7 @@ internal static class ToolCommands
             start.Create(),
             HostCommands.CreateNode(),
             HostCommands.CreatePortal(),
+            HostCommands.CreateStateStore(),
             GetCommand.Create(set),
             PutCommand.Create(set),
             DeleteCommand.Create(set),

@@ -27,6 +27,12 @@ internal sealed record LocalClusterOptions
     /// <summary>The parent of the nodes' data folders; null to keep all data in memory.</summary>
     internal required string? DataDirectory { get; init; }
 
+    /// <summary>
+    /// Whether to run the Dapr state store too. It is off by default, because every sidecar on the machine connects to its socket, and none
+    /// can start while a killed process's socket remains.
+    /// </summary>
+    internal bool RunsStateStore { get; init; }
+
     /// <summary>The address of the portal and the control API.</summary>
     internal string PortalAddress => AddressOf(0);
 

@@ -46,6 +46,7 @@ public partial class LayerTests
             "Configuration", "Formatting", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
             "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
+        ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components"],
         ["DaprDynamo.LocalCluster"] =
         [
             "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",

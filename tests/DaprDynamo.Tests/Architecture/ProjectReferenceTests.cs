@@ -27,11 +27,12 @@ public class ProjectReferenceTests
             // The portal needs Core to locate keys on the ring and to parse the node addresses in its settings.
             "DaprDynamo.Core",
         ],
+        ["DaprDynamo.StateStore"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults"],
         ["DaprDynamo.LocalCluster"] =
         [
             // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
-            "DaprDynamo.Backup",
+            "DaprDynamo.Backup", "DaprDynamo.StateStore",
         ],
     };
 

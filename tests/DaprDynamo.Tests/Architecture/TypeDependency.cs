@@ -15,7 +15,7 @@ internal sealed record TypeDependency(string From, string To)
     [
         "DaprDynamo.Contracts", "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Dapr", "DaprDynamo.Transport",
         "DaprDynamo.ServiceDefaults", "DaprDynamo.Client", "DaprDynamo.Node", "DaprDynamo.Portal", "DaprDynamo.LocalCluster",
-        "DaprDynamo.Backup",
+        "DaprDynamo.Backup", "DaprDynamo.StateStore",
     ];
 
     private static readonly Lazy<IType[]> Types = new(() =>

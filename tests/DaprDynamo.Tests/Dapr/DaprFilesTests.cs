@@ -88,6 +88,8 @@ public class DaprFilesTests
     [InlineData("dapr/config.portal.yaml", "Configuration")]
     [InlineData("dapr/dapr.yaml", null)]
     [InlineData("dapr/dapr.consul.yaml", null)]
+    [InlineData("dapr/dapr.cart.yaml", null)]
+    [InlineData("dapr/state-store/statestore.yaml", "Component")]
     [InlineData("components/resiliency.yaml", "Resiliency")]
     [InlineData("dapr/secrets/secrets.yaml", "Component")]
     [InlineData("tye.yaml", null)]

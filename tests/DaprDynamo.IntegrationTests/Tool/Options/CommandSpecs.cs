@@ -64,6 +64,7 @@ internal static partial class CommandSpecs
             ["--port"] = new(_ => "7000", t => t.Tool.StartedCluster is { Port: 7000 }),
             ["--data"] = new(t => t.Tool.Folder, t => t.Tool.StartedCluster?.DataDirectory == t.Tool.Folder),
             ["--ephemeral"] = Flag(t => t.Tool.StartedCluster is { DataDirectory: null }),
+            ["--state-store"] = Flag(t => t.Tool.StartedCluster is { RunsStateStore: true }),
         },
         new CommandForm(_ => [], t => t.Tool.StartedCluster is not null))
     {

@@ -11,7 +11,7 @@ namespace DaprDynamo.IntegrationTests.Tool.Options;
 public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<RecordingNode>
 {
     // The commands that start a host and are excluded here. Their options are configuration settings, which the hosts' own tests cover.
-    private static readonly string[] Hosts = ["node", "portal"];
+    private static readonly string[] Hosts = ["node", "portal", "state-store"];
 
     private static readonly Dictionary<string, Command> Tree = Walk("", ToolRun.CreateCommandTree()).ToDictionary(StringComparer.Ordinal);
 
@@ -54,7 +54,8 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
         foreach (var option in OptionsOf("").Select(option => option.Name).Except(own, StringComparer.Ordinal))
         {
-            await ShouldRejectAsync(trial, [$"{option}={(option == "--ephemeral" ? "true" : "1")}", .. valid], option);
+            var value = option is "--ephemeral" or "--state-store" ? "true" : "1";
+            await ShouldRejectAsync(trial, [$"{option}={value}", .. valid], option);
         }
     }
 

@@ -1,0 +1,15 @@
+# Stores a Dapr application's state in DaprDynamo. See src/docs/state-store.md.
+#
+# The state store must be running before the sidecar starts. This file is not in the components folder, because a sidecar that loads it
+# cannot start without the state store.
+apiVersion: dapr.io/v1alpha1
+kind: Component
+metadata:
+  name: statestore
+spec:
+  type: state.daprdynamo
+  version: v1
+  metadata:
+    # One or more nodes. The component discovers the others.
+    - name: nodes
+      value: http://127.0.0.1:5081,http://127.0.0.1:5082

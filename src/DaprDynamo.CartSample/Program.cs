@@ -1,0 +1,36 @@
+// Shopping carts in a Dapr state store. To start the sample, see src/docs/state-store.md.
+using Dapr.Client;
+
+const string Store = "statestore";
+const int MaxAttempts = 20;
+
+// A cart has no ETag until it is first saved. With first-write concurrency, only one of several such saves succeeds.
+var firstWrite = new StateOptions { Concurrency = ConcurrencyMode.FirstWrite };
+var expiresInOneWeek = new Dictionary<string, string> { ["ttlInSeconds"] = "604800" };
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddDaprClient();
+var app = builder.Build();
+
+app.MapGet("/carts/{id}", async (string id, DaprClient dapr) => await dapr.GetStateAsync<string[]?>(Store, id) ?? []);
+
+app.MapPost("/carts/{id}/{item}", async (string id, string item, DaprClient dapr) =>
+{
+    // The save fails if another request has changed the cart since the read. Reading again ensures that no item is lost.
+    for (var attempt = 0; attempt < MaxAttempts; attempt++)
+    {
+        var (items, etag) = await dapr.GetStateAndETagAsync<string[]?>(Store, id);
+        string[] updated = [.. items ?? [], item];
+        var isSaved = await dapr.TrySaveStateAsync(Store, id, updated, etag, firstWrite, expiresInOneWeek);
+        if (isSaved)
+        {
+            return Results.Ok(updated);
+        }
+    }
+
+    return Results.Conflict();
+});
+
+app.MapDelete("/carts/{id}", (string id, DaprClient dapr) => dapr.DeleteStateAsync(Store, id));
+
+await app.RunAsync();

@@ -1,0 +1,55 @@
+using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.StateStore;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Serilog.Events;
+
+namespace DaprDynamo.LocalCluster.Nodes;
+
+/// <summary>Hosts the Dapr state store in the local cluster's process. Its settings come from environment variables.</summary>
+internal sealed class LocalStateStore : IAsyncDisposable
+{
+    private readonly WebApplication _host;
+
+    private LocalStateStore(WebApplication host) => _host = host;
+
+    internal string SocketPath => StateStoreHost.SocketPathOf(_host);
+
+    /// <summary>Creates the socket and starts to serve it.</summary>
+    /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a socket in use.</exception>
+    internal static async Task<LocalStateStore> StartAsync(CancellationToken cancellationToken)
+    {
+        WebApplication? host = null;
+        try
+        {
+            host = StateStoreHost.Build(
+                [],
+                defaults => defaults.MinimumLogLevel = LogEventLevel.Warning,
+                services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>());
+            await host.StartAsync(cancellationToken);
+            return new(host);
+        }
+        catch (Exception failure)
+        {
+            if (host is not null)
+            {
+                await host.DisposeAsync();
+            }
+
+            if (StartupFailure.From(failure) is { } described)
+            {
+                throw new StartupFailureException(described.Message, described.ExitCode, failure);
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Completes the requests in flight, and deletes the socket.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _host.StopAsync(CancellationToken.None);
+        await _host.DisposeAsync();
+    }
+}

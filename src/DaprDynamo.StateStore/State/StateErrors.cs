@@ -1,0 +1,74 @@
+using System.Globalization;
+using System.Net;
+using DaprDynamo.Client;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Google.Rpc;
+using Grpc.Core;
+
+namespace DaprDynamo.StateStore.State;
+
+/// <summary>
+/// Creates gRPC errors in the forms that the sidecar recognizes. The sidecar reports any other error to the application as status 500,
+/// which would hide whether a write may have taken effect.
+/// </summary>
+internal static class StateErrors
+{
+    /// <summary>The write's condition was false. The application gets status 409, or the gRPC code <c>Aborted</c>.</summary>
+    internal static RpcException ETagMismatch(string message) => ForETag(Code.FailedPrecondition, message);
+
+    /// <summary>The request's ETag is malformed. The application gets status 400.</summary>
+    internal static RpcException InvalidETag(string message) => ForETag(Code.InvalidArgument, message);
+
+    /// <summary>The request is invalid, and nothing was changed.</summary>
+    internal static RpcException InvalidRequest(string message) =>
+        ForApplication(Code.InvalidArgument, HttpStatusCode.BadRequest, "INVALID_REQUEST", message);
+
+    /// <summary>The result is larger than the sidecar accepts.</summary>
+    internal static RpcException ResponseTooLarge(string message) =>
+        ForApplication(Code.ResourceExhausted, HttpStatusCode.RequestEntityTooLarge, "RESPONSE_TOO_LARGE", message);
+
+    /// <summary>The component's settings are missing or wrong, which the application cannot correct.</summary>
+    internal static RpcException Misconfigured(string message) =>
+        ForApplication(Code.Internal, HttpStatusCode.InternalServerError, "MISCONFIGURED", message);
+
+    /// <summary>Converts the failure of a request to the cluster.</summary>
+    /// <param name="failure">The client's exception.</param>
+    /// <param name="context">Sentences to put before the message, with a trailing space; empty for none.</param>
+    internal static RpcException From(DaprDynamoException failure, string context = "") => failure switch
+    {
+        { Outcome: OperationOutcome.Unknown } => ForApplication(
+            Code.DeadlineExceeded,
+            HttpStatusCode.GatewayTimeout,
+            "OUTCOME_UNKNOWN",
+            $"{context}The write may have taken effect, or may still do so. {failure.Message}"),
+        { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } =>
+            Misconfigured($"{context}DaprDynamo rejected the component's 'apiToken'. {failure.Message}"),
+        DaprDynamoRequestException => InvalidRequest(context + failure.Message),
+        _ => ForApplication(Code.Unavailable, HttpStatusCode.ServiceUnavailable, "UNAVAILABLE", context + failure.Message),
+    };
+
+    private static RpcException ForETag(Code code, string message)
+    {
+        var violation = new BadRequest.Types.FieldViolation { Field = "etag", Description = message };
+        return Create(code, message, new BadRequest { FieldViolations = { violation } });
+    }
+
+    /// <summary>Creates an error whose gRPC code and HTTP status the sidecar passes to the application.</summary>
+    private static RpcException ForApplication(Code code, HttpStatusCode status, string reason, string message) =>
+        Create(code, message, new ErrorInfo
+        {
+            Domain = "daprdynamo",
+            Reason = reason,
+            Metadata =
+            {
+                ["kit_error"] = "true",
+                ["http_code"] = ((int)status).ToString(CultureInfo.InvariantCulture),
+                ["tag"] = $"ERR_STATE_{reason}",
+            },
+        });
+
+    // The sidecar recognizes an error only if it has exactly one detail.
+    private static RpcException Create(Code code, string message, IMessage detail) =>
+        new Google.Rpc.Status { Code = (int)code, Message = message, Details = { Any.Pack(detail) } }.ToRpcException();
+}

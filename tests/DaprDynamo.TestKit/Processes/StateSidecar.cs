@@ -1,0 +1,91 @@
+namespace DaprDynamo.TestKit.Processes;
+
+/// <summary>A real <c>daprd</c> without an application, for Dapr's state API. It looks for components only in the given folder.</summary>
+public sealed class StateSidecar : IAsyncDisposable
+{
+    /// <summary>The sidecar's app ID, which prefixes every key.</summary>
+    public const string AppId = "shop";
+
+    // The sidecar calls no other application. An unknown name resolver keeps it from announcing itself on the network with mDNS.
+    private const string Configuration = """
+        apiVersion: dapr.io/v1alpha1
+        kind: Configuration
+        metadata: {name: state}
+        spec: {nameResolution: {component: none}}
+        """;
+
+    private readonly TempFolder _folder = new();
+
+    private StateSidecar(string socketsFolder, IReadOnlyList<string> components, Dictionary<string, string>? variables)
+    {
+        var resources = Directory.CreateDirectory(Path.Combine(_folder.Path, "resources")).FullName;
+        File.WriteAllText(Path.Combine(resources, "components.yaml"), string.Join("\n---\n", components));
+        File.WriteAllText(Path.Combine(_folder.Path, "config.yaml"), Configuration);
+        var port = LoopbackPorts.FindFreeRange(3);
+        HttpAddress = new($"http://127.0.0.1:{port}");
+        GrpcAddress = new($"http://127.0.0.1:{port + 1}");
+        var environment = StateStoreProcess.VariablesFor(socketsFolder).Concat(variables ?? []).ToDictionary();
+        environment["DAPR_HOST_IP"] = "127.0.0.1";
+        string[] arguments =
+        [
+            "--app-id", AppId, "--config", "config.yaml", "--resources-path", resources, "--enable-metrics=false",
+            "--dapr-http-port", $"{port}", "--dapr-grpc-port", $"{port + 1}", "--dapr-internal-grpc-port", $"{port + 2}",
+            "--dapr-listen-addresses", "127.0.0.1", "--dapr-internal-grpc-listen-address", "127.0.0.1",
+            "--placement-host-address", "", "--scheduler-host-address", "",
+        ];
+        Process = ChildProcess.StartProgram("daprd", Programs.Daprd!, arguments, _folder.Path, environment);
+    }
+
+    public ChildProcess Process { get; }
+
+    public Uri HttpAddress { get; }
+
+    public Uri GrpcAddress { get; }
+
+    /// <summary>Returns the text of a component file.</summary>
+    /// <param name="name">The component's name.</param>
+    /// <param name="type">The type, such as <c>state.daprdynamo</c>.</param>
+    /// <param name="metadata">The entries of <c>spec.metadata</c> in YAML's flow style, separated by commas.</param>
+    public static string Component(string name, string type, string metadata) => $$"""
+        apiVersion: dapr.io/v1alpha1
+        kind: Component
+        metadata: {name: {{name}}}
+        spec: {type: {{type}}, version: v1, metadata: [{{metadata}}]}
+        """;
+
+    /// <summary>Starts a sidecar, and waits until it has initialized its components.</summary>
+    /// <param name="socketsFolder">The folder in which the sidecar looks for pluggable components.</param>
+    /// <param name="components">The text of each component file.</param>
+    /// <param name="variables">More environment variables.</param>
+    /// <exception cref="InvalidOperationException">There is no <c>daprd</c>, or it exited. The message contains its output.</exception>
+    public static async Task<StateSidecar> StartAsync(
+        string socketsFolder, IReadOnlyList<string> components, Dictionary<string, string>? variables = null)
+    {
+        Needs.Daprd();
+        var sidecar = new StateSidecar(socketsFolder, components, variables);
+        try
+        {
+            var process = sidecar.Process;
+            await Poll.UntilAsync(
+                () => process.HasExited || IsReady(process.Output.ToString(), components.Count), process.Output.ToString);
+            return process.HasExited
+                ? throw new InvalidOperationException($"daprd exited with code {await process.WaitForExitAsync()}.\n{process.Output}")
+                : sidecar;
+        }
+        catch
+        {
+            await sidecar.DisposeAsync();
+            throw;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Process.DisposeAsync();
+        _folder.Dispose();
+    }
+
+    // A sidecar whose component failed can still report that it is initialized, just before it exits.
+    private static bool IsReady(string output, int components) =>
+        output.Contains("dapr initialized", StringComparison.Ordinal) && output.AsSpan().Count("Component loaded") >= components;
+}
