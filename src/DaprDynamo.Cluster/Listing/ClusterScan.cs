@@ -56,17 +56,22 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     internal async Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)> ReadFromAllReplicasAsync(
         Key key, IReadOnlySet<string> downNodeIds, Deadline deadline, CancellationToken cancellationToken)
     {
-        for (var retries = 0; ; retries++)
+        var skippedIds = new HashSet<string>(downNodeIds, StringComparer.Ordinal);
+        var retries = 0;
+        while (true)
         {
             // The first retry waits for all replicas again, because a fallback node may have responded in place of a replica that was only
             // slow. Each further retry waits for one replica fewer.
-            var wanted = node.Members.Current.PreferenceListOf(key).ReplicaIds.RemoveAll(downNodeIds.Contains);
+            var wanted = node.Members.Current.PreferenceListOf(key).ReplicaIds.RemoveAll(skippedIds.Contains);
             var quorum = Math.Max(1, wanted.Length - Math.Max(0, retries - 1));
             var result = await execute(new ReadKey(key, quorum), deadline, cancellationToken);
             var unread = wanted.RemoveAll(result.Responders.Contains);
+
+            // A node that was reported as down may have responded in place of a wanted replica. The retry then waits for both.
+            var hasSkippedNodeResponded = result.Responders.Any(skippedIds.Contains);
             var shouldRetry = result.Status switch
             {
-                OperationStatus.Found or OperationStatus.NotFound => !unread.IsEmpty && retries == 0,
+                OperationStatus.Found or OperationStatus.NotFound => !unread.IsEmpty && (retries == 0 || hasSkippedNodeResponded),
                 OperationStatus.QuorumNotReached => quorum > 1,
                 _ => false,
             };
@@ -74,6 +79,9 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
             {
                 return (result, unread);
             }
+
+            skippedIds.ExceptWith(result.Responders);
+            retries = hasSkippedNodeResponded ? 0 : retries + 1;
         }
     }
 

@@ -79,6 +79,22 @@ public sealed class EngineSupportTests
         Assert.Equal(OperationStatus.NotFound, reads[1].Result.Status);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Replica_that_was_reported_as_down_does_not_hide_the_write_of_another(int reportedCount)
+    {
+        await using var cluster = await LinkedCluster.StartAsync();
+        await cluster.Stores[cluster.Walk[2]].ChangeAsync(LinkedCluster.SomeKey, StoreSamples.Write("v"), CancellationToken.None);
+        HashSet<string> reported = [.. cluster.Walk.Take(reportedCount)];
+
+        var (read, unread) =
+            await cluster[cluster.Walk[0]].Keys.ReadFromAllReplicasAsync(LinkedCluster.SomeKey, reported, Soon, CancellationToken.None);
+
+        Assert.Equal(["v"], LinkedCluster.ValuesOf(read));
+        Assert.Empty(unread);
+    }
+
     [Fact]
     public void Hint_on_another_member_is_counted_until_it_is_delivered()
     {
