@@ -78,7 +78,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var scan =
             new ClusterScan(
                 node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinMemoryBudgetAsync);
-        var hintCounter = new HintCounter(node, local.Hints, replicas, peers.Detector);
+        var hintCounter = new HintCounter(node, local.Hints, local.Ledger, replicas, peers.Detector);
         Keys = new KeyService(router, batches, scan, hintCounter);
         Admin = new AdminService(
             node, local.Ledger, local.Records.Trees, local.Hints, peers, ring, maintenance, _health);

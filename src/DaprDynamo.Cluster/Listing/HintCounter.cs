@@ -11,7 +11,8 @@ namespace DaprDynamo.Cluster.Listing;
 /// Counts the hints on all members. A listing scans only replicas, so it misses an acknowledged write that exists only as hints. A hint is
 /// deleted only after a replica has stored it. So if no member has any, a later scan of all replicas finds every earlier write.
 /// </summary>
-internal sealed class HintCounter(NodeContext node, HintStore hints, ReplicaClient replicas, FailureDetector detector)
+internal sealed class HintCounter(
+    NodeContext node, HintStore hints, TransferLedger ledger, ReplicaClient replicas, FailureDetector detector)
 {
     /// <summary>Asks every member for its current number of hints. The counts in heartbeats are too old to prove anything.</summary>
     internal async Task<PendingHintCount> CountInClusterAsync(Deadline deadline, CancellationToken cancellationToken)
@@ -28,9 +29,17 @@ internal sealed class HintCounter(NodeContext node, HintStore hints, ReplicaClie
             [.. view.MemberIds.Except(asked, StringComparer.Ordinal)]);
     }
 
-    /// <summary>Responds to <see cref="CountHints"/>.</summary>
+    /// <summary>
+    /// Responds to <see cref="CountHints"/>. A node with an incomplete copy of a partition rejects the request, because a write may then
+    /// exist only on a previous owner, where neither the count nor a scan of the replicas would find it.
+    /// </summary>
     internal async Task<PeerResponse> CountLocallyAsync()
     {
+        if (ledger.GetIncompleteCopies(node.Members.Current, node.SelfId).Count > 0)
+        {
+            return new PeerFailure(PeerFailureKind.NotCopied, "The node has yet to copy writes from previous owners of its partitions.");
+        }
+
         try
         {
             return new HintsCounted((await hints.CountAsync()).Values.Sum());

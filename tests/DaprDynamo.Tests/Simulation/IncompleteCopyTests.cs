@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
@@ -75,6 +77,30 @@ public class IncompleteCopyTests
 
         away.Start();
         scenario.RunUntil(() => HasCompleteCopy(lost), "its copy is complete");
+    }
+
+    [Fact]
+    public void Node_with_an_incomplete_copy_does_not_confirm_that_a_backup_is_complete()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var left = scenario.PreferenceList[0];
+        var away = scenario.PreferenceList[1];
+        var newOwner = RemoveOwnerWhileAnotherIsDown(scenario, away, dead: scenario.PreferenceList[2], at: left);
+
+        Assert.Contains(newOwner.NodeId, FindUnconfirmedNodeIds());
+
+        away.Start();
+        scenario.RunUntil(() => scenario.Cluster.Nodes.Where(node => node.IsUp).All(HasCompleteCopies), "all copies are complete");
+        scenario.Run(TimeSpan.FromSeconds(1));
+        Assert.Empty(FindUnconfirmedNodeIds());
+
+        List<string> FindUnconfirmedNodeIds() => [.. scenario.Invoke(left, CountHintsAsync).UnresponsiveNodeIds];
+
+        static Task<PendingHintCount> CountHintsAsync(SimulatedNode node) =>
+            node.Engine!.Keys.CountHintsAsync(Deadline.Never, CancellationToken.None);
+
+        static bool HasCompleteCopies(SimulatedNode node) =>
+            node.Engine is { NotServingReason: null } engine && engine.Admin.GetStatus(node.NodeId)!.IncompletePartitionCount == 0;
     }
 
     [Fact]
