@@ -32,8 +32,9 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
             candidates.AddRange(rows.Select((row, index) => new CsvLayout(delimiter, row, rows[..index])));
         }
 
-        var layout = candidates
-            .Where(candidate => candidate.HasColumn(keyColumn) && candidate.HasOnlyTitlesAboveHeader())
+        var headers = candidates.FindAll(candidate => candidate.HasColumn(keyColumn) && candidate.HasOnlyTitlesAboveHeader());
+        var layout = headers
+            .Where(candidate => !headers.Exists(candidate.IsTitleOf))
             .OrderBy(candidate => candidate.Header.Line)
             .ThenByDescending(candidate => candidate.Header.FilledCount)
             .FirstOrDefault();
@@ -95,6 +96,13 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
             + $"Set {options.Names.Key} to the column that holds the keys. {headerAdvice}";
         return new ImportException(likely.Header.Line, text) { KeyCandidates = names };
     }
+
+    /// <summary>
+    /// Whether the supposed header is only a title, such as "Product" above "product;price". Read with another delimiter, that file
+    /// would pass as a table of one column, and each whole line would become a key.
+    /// </summary>
+    private bool IsTitleOf(CsvLayout other) =>
+        Header.FilledCount == 1 && other.Header.FilledCount > 1 && other.Titles.Any(title => title.Line == Header.Line);
 
     private bool HasColumn(string name) => Header.Cells.Any(cell => FieldNames.AreSimilar(name, cell));
 

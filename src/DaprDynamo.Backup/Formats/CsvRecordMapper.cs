@@ -138,7 +138,8 @@ internal sealed partial class CsvRecordMapper
             _notes.Add(row.Line, "Spaces around a cell were removed. To keep them, put the cell in quotes.");
         }
 
-        if (!_header.IsEntry && !cells.AsSpan().SequenceEqual(row.Cells))
+        // Only a table with the column valueJson is certainly an export. In one that was written by hand, the apostrophe may be data.
+        if (!_header.Names.Contains(ExportColumns.ValueJson) && !cells.AsSpan().SequenceEqual(row.Cells))
         {
             _notes.Add(row.Line, "An apostrophe before =, +, - or @ was removed, because an export adds it to disable formulas.");
         }

@@ -38,6 +38,8 @@ public sealed class CsvImportTests
     [InlineData("id\n1", """{"id":"1"}""", "")]
     [InlineData("id,v\n1, a ", """{"id":"1","v":"a"}""", "Line 2: Spaces around a cell were removed.")]
     [InlineData("Title\nid,v\n1,a", """{"id":"1","v":"a"}""", "Line 1: Skipped, because it is above the header on line 2.")]
+    [InlineData("ID\nid;v\n1;a", """{"id":"1","v":"a"}""", "Line 1: Skipped, because it is above the header on line 2.")]
+    [InlineData("Id\n\nid\tv\n1\ta", """{"id":"1","v":"a"}""", "Line 1: Skipped, because it is above the header on line 3.")]
     [InlineData("id,v\n1.23E+11,a", """{"id":"1.23E+11","v":"a"}""", "Line 2: The key has the form 1.23E+11.")]
     public async Task Cell_keeps_its_text_unless_a_note_says_otherwise(string text, string value, string note)
     {
@@ -93,6 +95,12 @@ public sealed class CsvImportTests
     [InlineData("key,name,sum\n'-a,Ann,'=A1", """-a={"name":"Ann","sum":"=A1"}""")]
     public async Task Table_with_a_key_column_needs_no_options(string text, string line) =>
         Assert.Equal([line], (await ImportRun.OfAsync(text, new ImportOptions())).Lines);
+
+    [Fact]
+    public async Task Apostrophe_that_is_removed_from_a_table_of_keys_and_values_is_noted() => Assert.StartsWith(
+        "Line 2: An apostrophe before",
+        (await ImportRun.OfAsync("key,value\nphone,'+41 79", new ImportOptions())).Notes,
+        StringComparison.Ordinal);
 
     [Fact]
     public async Task Column_that_an_entry_cannot_hold_is_reported() => Assert.StartsWith(
