@@ -34,7 +34,7 @@ internal static class BackupCommand
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
-            var path = run.ValueOf(file) is "/dev/stdout" ? DataFiles.StandardStream : run.ValueOf(file);
+            var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             RejectUnusableStandardOutput(run, path);
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";

@@ -29,7 +29,7 @@ internal static class ExportCommand
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
-            var path = run.ValueOf(file);
+            var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             var chosenFormat = run.ValueOf(format) ?? FormatOf(path);
             var chosenColumns = run.ValueOf(columns) ?? [];
             if (FindMistake(run, path, chosenFormat, chosenColumns) is { } mistake)

@@ -9,6 +9,13 @@ internal static class DataFiles
     /// <summary>The argument that selects standard input or standard output.</summary>
     internal const string StandardStream = "-";
 
+    /// <summary>
+    /// Returns <see cref="StandardStream"/> for any name of standard output, and otherwise the path. A command that took such a name for a
+    /// file would print its summary into the data.
+    /// </summary>
+    internal static string NormalizeOutputPath(string path) =>
+        path is "/dev/stdout" or "/dev/fd/1" or "/proc/self/fd/1" ? StandardStream : path;
+
     /// <summary>Opens a file or standard input for reading.</summary>
     /// <exception cref="ToolException">The file cannot be opened, or standard input is a terminal.</exception>
     internal static Stream OpenInput(Terminal terminal, string path)
