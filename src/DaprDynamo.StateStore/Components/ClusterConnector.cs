@@ -10,6 +10,9 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     // The key need not exist.
     private const string ProbeKey = "daprdynamo||probe";
 
+    // A sidecar exits if Init takes longer than five seconds, even if Init then succeeds.
+    private const int BriefTimeoutMs = 2000;
+
     // Each client applies its own timeout.
     private readonly HttpClient _http = new(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
 
@@ -41,8 +44,14 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         }
     }
 
-    internal DaprDynamoClient CreateClient(ClusterSettings settings) => new(
-        _http, new DaprDynamoClientOptions { Nodes = settings.Nodes.Split(','), BearerToken = settings.ApiToken }, time: null, logger);
+    /// <summary>Like <see cref="ProbeAsync"/>, but reports a failure before a sidecar's Init would time out.</summary>
+    internal Task<DaprDynamoException?> ProbeBrieflyAsync(ClusterSettings settings, CancellationToken cancellationToken) =>
+        ProbeAsync(new(_http, OptionsFor(settings) with { TimeoutMs = BriefTimeoutMs }, time: null, logger), cancellationToken);
+
+    internal DaprDynamoClient CreateClient(ClusterSettings settings) => new(_http, OptionsFor(settings), time: null, logger);
 
     public void Dispose() => _http.Dispose();
+
+    private static DaprDynamoClientOptions OptionsFor(ClusterSettings settings) =>
+        new() { Nodes = settings.Nodes.Split(','), BearerToken = settings.ApiToken };
 }

@@ -67,9 +67,13 @@ internal sealed partial class ComponentRegistry(
     /// <exception cref="RpcException">The settings are wrong, or conflict with those in use. Nothing was changed.</exception>
     internal async Task InitAsync(string name, ClusterSettings settings, SidecarConnection connection, CancellationToken cancellationToken)
     {
-        // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters.
+        // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters. Settings that worked
+        // earlier are accepted without a response, so waiting long for one would only make the sidecar time out.
         var client = connector.CreateClient(settings);
-        var probeFailure = await ClusterConnector.ProbeAsync(client, cancellationToken);
+        var workedEarlier = _components.GetValueOrDefault(name)?.Saved.Settings == settings;
+        var probeFailure = workedEarlier
+            ? await connector.ProbeBrieflyAsync(settings, cancellationToken)
+            : await ClusterConnector.ProbeAsync(client, cancellationToken);
         var sidecar = connection.FindProcess();
         await _initLock.WaitAsync(cancellationToken);
         try

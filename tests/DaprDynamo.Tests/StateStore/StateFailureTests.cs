@@ -118,6 +118,25 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
         await AssertFailsAsync(_sidecar.BulkSetAsync(Set(NewKey(), "1", "etag"), Set(_key, "1")), 503, $"failed at '{_key}'");
     }
 
+    [Fact]
+    public async Task Init_with_known_settings_does_not_outwait_the_sidecar_during_an_outage()
+    {
+        var sidecarInitTimeout = TimeSpan.FromSeconds(5);
+        var probes = 0;
+        _intercept = (_, _) =>
+        {
+            Interlocked.Increment(ref probes);
+            var response = Problem(HttpStatusCode.ServiceUnavailable, ProblemTypes.NoMajority);
+            response.Headers.RetryAfter = new(sidecarInitTimeout);
+            return Task.FromResult(response);
+        };
+
+        await _sidecar.InitAsync(cluster.NodeAddress);
+
+        // A second request would mean that Init had waited for as long as the node asked.
+        Assert.Equal(1, probes);
+    }
+
     public async Task DisposeAsync()
     {
         _sidecar.Dispose();
