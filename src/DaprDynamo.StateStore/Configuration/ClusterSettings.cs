@@ -58,25 +58,24 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
 
     private static string ParseNodes(string text)
     {
+        // These characters suggest that the text contains a secret, so no part of it is quoted. A secret can also contain a comma.
+        if (text.Any(static character => character is '@' or '?' or '#' or '='))
+        {
+            throw new FormatException(
+                $"'{NodesName}' is a list of URLs, not a connection string, and a URL cannot have a user name, a query or a fragment. "
+                + $"Set the token in '{ApiTokenName}'.");
+        }
+
         var nodes = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         return nodes.Length > 0
             ? string.Join(',', nodes.Select(ParseNode).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
             : throw new FormatException($"Set the metadata entry '{NodesName}' to one or more URLs, such as http://127.0.0.1:5081.");
     }
 
-    private static string ParseNode(string text)
-    {
-        if (text.AsSpan().ContainsAny('@', '?', '#'))
-        {
-            // The URL is not quoted, because these parts may contain a secret.
-            throw new FormatException(
-                $"A URL in '{NodesName}' cannot have a user name, a query or a fragment. Set the token in '{ApiTokenName}'.");
-        }
-
-        return !text.Any(char.IsWhiteSpace) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
+    private static string ParseNode(string text) =>
+        !text.Any(char.IsWhiteSpace) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? url.AbsoluteUri.TrimEnd('/')
             : throw new FormatException($"'{text}' in '{NodesName}' is not an http or https URL. Separate several URLs with commas.");
-    }
 
     private static string? ParseToken(string text)
     {
