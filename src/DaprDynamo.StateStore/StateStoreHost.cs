@@ -21,6 +21,10 @@ public static class StateStoreHost
     // A sidecar sends all requests for a component over one connection, and queues those beyond this number.
     private const int MaxConcurrentRequestsPerSidecar = 512;
 
+    // A sidecar closes its connection after 30 idle minutes, but Kestrel's default is 130 seconds. Only an open connection shows that a
+    // sidecar in another container uses a component, so closing it earlier would let another sidecar redirect the component.
+    private static readonly TimeSpan IdleConnectionTimeout = TimeSpan.FromHours(1);
+
     private static readonly string Version =
         typeof(StateStoreHost).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
 
@@ -84,6 +88,7 @@ public static class StateStoreHost
             var connections = provider.GetRequiredService<SidecarConnections>();
             kestrel.Limits.MaxRequestBodySize = null;
             kestrel.Limits.Http2.MaxStreamsPerConnection = MaxConcurrentRequestsPerSidecar;
+            kestrel.Limits.KeepAliveTimeout = IdleConnectionTimeout;
 
             // These defaults replace those that the other hosts use to guard their HTTP ports.
             kestrel.ConfigureEndpointDefaults(static listen => listen.Protocols = HttpProtocols.Http2);

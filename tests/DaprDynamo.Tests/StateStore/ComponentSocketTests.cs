@@ -3,6 +3,8 @@ using System.Runtime.Versioning;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.StateStore.Sockets;
 using DaprDynamo.TestKit.Processes;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Xunit;
 
@@ -35,6 +37,17 @@ public sealed class ComponentSocketTests : IDisposable
         }
 
         Assert.Empty(Directory.GetFiles(folder));
+    }
+
+    [Fact]
+    public async Task Idle_connection_is_left_for_the_sidecar_to_close()
+    {
+        var sidecarIdleTimeout = TimeSpan.FromMinutes(30);
+        await using var store = await TestStateStore.StartAsync(_folder.Path);
+
+        var limits = store.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits;
+
+        Assert.InRange(limits.KeepAliveTimeout, sidecarIdleTimeout, TimeSpan.MaxValue);
     }
 
     [Theory]

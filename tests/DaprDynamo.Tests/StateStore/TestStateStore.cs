@@ -19,6 +19,8 @@ internal sealed class TestStateStore : IAsyncDisposable
 
     internal CapturedOutput Output { get; }
 
+    internal IServiceProvider Services => _host.Services;
+
     internal string SocketPath => StateStoreHost.SocketPathOf(_host);
 
     /// <param name="folder">The sockets folder.</param>
