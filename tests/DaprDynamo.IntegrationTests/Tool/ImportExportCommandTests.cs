@@ -107,6 +107,7 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [InlineData("names no format", "export", "people.xlsx")]
     [InlineData("--columns applies only to CSV", "export", "people.json", "--columns", "name")]
     [InlineData("use --format json", "export", "--json")]
+    [InlineData("use --format json", "export", "/dev/stdout", "--json")]
     [InlineData("is not a column with a type", "import", "-", "--type", "age=number", "--type", "vip=bool")]
     [InlineData("is not an encoding", "import", "-", "--encoding", "ansi")]
     [InlineData("There is no such file", "import", "absent.csv")]
