@@ -12,7 +12,7 @@ namespace DaprDynamo.Portal.Transfers;
 
 /// <summary>
 /// Streams an export or a backup from the cluster to the browser, without storing it. Anyone who may view keys may download them. Every
-/// download is audited.
+/// download is audited before its first byte is sent, so that not even a crash of the portal hides it.
 /// </summary>
 internal sealed class DownloadEndpoint(
     DownloadRegistry downloads,
@@ -23,6 +23,8 @@ internal sealed class DownloadEndpoint(
     TimeProvider time)
 {
     internal const string Path = "downloads";
+
+    private const string AuditMarker = "download";
 
     // The time for which a download waits for the cluster. Reverse proxies commonly abandon a silent response after a minute.
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(20);
@@ -45,6 +47,8 @@ internal sealed class DownloadEndpoint(
             return;
         }
 
+        var who = context.User.Identity?.Name ?? AuditLog.UnauthenticatedUser;
+        var started = await audit.BeginAsync(who, DescribeAction(download.Request), ClientOrigin.GetIpAddress(context.User), AuditMarker);
         var outcome = new TransferOutcome("The download has failed. See the portal's log.", "incomplete");
         try
         {
@@ -52,7 +56,7 @@ internal sealed class DownloadEndpoint(
         }
         finally
         {
-            await audit.WriteAsync(context.User, DescribeAction(download.Request), outcome.AuditText);
+            await audit.EndAsync(started, outcome.AuditText);
             download.Complete(outcome);
         }
 

@@ -108,6 +108,7 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
         Assert.Equal("1 key", (await outcome).Summary);
         var entry = await fixture.ReadLatestAuditEntryAsync();
         Assert.Equal(("viewer", $"export keys with prefix {_prefix} as jsonl", "done: 1 key"), (entry.Who, entry.What, entry.Outcome));
+        Assert.True(entry.EndedAt is not null, "The entry must complete one that was written when the download started.");
         using var again = await fixture.Portal.Http.GetAsync(download.Url);
         Assert.Equal(HttpStatusCode.NotFound, again.StatusCode);
     }
