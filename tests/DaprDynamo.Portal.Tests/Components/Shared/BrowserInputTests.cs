@@ -78,8 +78,9 @@ public sealed partial class BrowserInputTests : PortalTestContext
     private static void SetValue(IRenderedComponent<BrowserInput> input, string value) =>
         input.Render(parameters => parameters.Add(it => it.Value, value));
 
+    // A checkbox may be bound, because it has no typed text that a late render could overwrite.
     [GeneratedRegex(@"<(Mud(TextField|NumericField|Autocomplete|Slider|Input)|Input(Text|TextArea|Number|Date))\s"
-        + @"|<(input|textarea)\s[^<]*@bind")]
+        + @"|<(input(?! type=""checkbox"")|textarea)\s[^<]*@bind")]
     private static partial Regex BoundInput();
 
     private IRenderedComponent<BrowserInput> RenderInput(string value, Func<string, string>? normalize = null) =>
