@@ -21,6 +21,7 @@ public sealed class KeyTimerTests : PortalTestContext
     private readonly FakeKeySet _keys = new();
     private readonly FakeWatchStreams _watches = new();
     private readonly FakeTimeProvider _time;
+    private volatile bool _areLookupsFailing;
 
     public KeyTimerTests()
         : base(services => services.AddSingleton<TimeProvider>(new FakeTimeProvider()))
@@ -30,6 +31,7 @@ public sealed class KeyTimerTests : PortalTestContext
         Nodes.Respond = request => Task.FromResult(request.RequestUri!.AbsolutePath switch
         {
             KeyApi.Path => _watches.Respond(request),
+            "/admin/keys" when _areLookupsFailing => throw new HttpRequestException("The node is unreachable."),
             "/admin/keys" => _keys.Respond(request),
             "/admin/replica" => throw new HttpRequestException("The node is unreachable."),
             _ => FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c", expiresAt = _keys.All[0].ExpiresAt }),
@@ -54,9 +56,13 @@ public sealed class KeyTimerTests : PortalTestContext
         var list = RenderList();
         await AdvanceUntilAsync(() => list.FindAll(".live-state [data-tone=Good]").Count == 1);
 
+        // Keep the changes waiting until the list shows its lag. The fake clock could otherwise pass that state before it is rendered.
+        _areLookupsFailing = true;
         await _watches.SendAsync(WatchEventNames.Deleted, Enumerable.Range(0, 2000).Select(number => $"k{number}"));
-
         await AdvanceUntilAsync(() => list.Markup.Contains("Catching up", StringComparison.Ordinal), stepMs: 100);
+
+        _areLookupsFailing = false;
+
         await AdvanceUntilAsync(() => list.FindAll(".live-state [data-tone=Good]").Count == 1);
     }
 
