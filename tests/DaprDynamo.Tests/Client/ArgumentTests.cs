@@ -16,6 +16,7 @@ public sealed class ArgumentTests
         ["clock"] = "c",
         ["etag"] = "*",
         ["value"] = 1,
+        ["siblings"] = new SiblingValue<int>[] { new(1) },
         ["ttl"] = TimeSpan.FromMinutes(1),
         ["expiry"] = ValueExpiry.Never,
         ["consistency"] = ReadConsistency.Strong,

@@ -41,6 +41,7 @@ public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore
         {
             ["key"] = (key, key),
             ["value"] = (4711, "\"value\":4711"),
+            ["siblings"] = (new SiblingValue<int>[] { new(4711) }, "\"value\":4711"),
             ["clock"] = (clock, $"clock\\W+{Regex.Escape(clock)}"),
             ["etag"] = ("\"other\"", @"Match\W+other"),
             ["ttl"] = (TimeSpan.FromSeconds(599.5), @"ttl\W+600"),
