@@ -121,16 +121,14 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     /// </summary>
     public IEnumerable<ReadOnlyMemory<byte>> Values => Siblings is [var only]
         ? [only.Value]
-        : Siblings.Where((sibling, index) => !Siblings.Take(index).Any(sibling.IsRetryOf)).Select(sibling => sibling.Value);
+        : SiblingsWithoutRetries().Select(sibling => sibling.Value);
 
     /// <summary>
     /// The expiry of each of the <see cref="Values"/>, in Unix milliseconds; 0 for none. A value that a retry stored again lasts as long as
     /// its last copy.
     /// </summary>
-    public IEnumerable<long> ValueExpiriesMs => Siblings
-        .Where((sibling, index) => !Siblings.Take(index).Any(sibling.IsRetryOf))
-        .Select(sibling =>
-            Siblings.Where(sibling.IsRetryOf).Select(copy => copy.ExpiresAtMs).Aggregate(sibling.ExpiresAtMs, Sibling.LaterExpiry));
+    public IEnumerable<long> ValueExpiriesMs => SiblingsWithoutRetries().Select(sibling =>
+        Siblings.Where(sibling.IsRetryOf).Select(copy => copy.ExpiresAtMs).Aggregate(sibling.ExpiresAtMs, Sibling.LaterExpiry));
 
     /// <summary>
     /// Returns the record without the values that have expired, which count as deleted. Returns this instance if none has expired.
@@ -330,6 +328,9 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
         var read = Siblings.RemoveAll(sibling => !seen.Contains(sibling.Dot));
         return Siblings.RemoveAll(sibling => seen.Contains(sibling.Dot) || read.Any(sibling.IsRetryOf));
     }
+
+    private IEnumerable<Sibling> SiblingsWithoutRetries() =>
+        Siblings.Where((sibling, index) => !Siblings.Take(index).Any(sibling.IsRetryOf));
 
     private Sibling? FindSibling(Dot dot)
     {
