@@ -17,18 +17,8 @@ internal static class BatchBody
 
     /// <summary>Parses a batch's body into its operations.</summary>
     /// <exception cref="JsonException">The body as a whole is invalid. The message is meant for the client.</exception>
-    internal static IReadOnlyList<BatchItem> Parse(ReadOnlyMemory<byte> body)
-    {
-        var utf8 = JsonInput.ToUtf8(body).Span;
-        try
-        {
-            return Read(utf8);
-        }
-        catch (JsonException failure)
-        {
-            throw BodyReader.WithSyntaxErrorDetails(failure, utf8, ReaderOptions.MaxDepth);
-        }
-    }
+    internal static IReadOnlyList<BatchItem> Parse(ReadOnlyMemory<byte> body) =>
+        BodyReader.Parse(body, ReaderOptions.MaxDepth, Read);
 
     private static List<BatchItem> Read(ReadOnlySpan<byte> utf8)
     {

@@ -37,6 +37,21 @@ internal static class BodyReader
         }
     }
 
+    /// <summary>Converts a body to UTF-8 and parses it with <paramref name="read"/>.</summary>
+    /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
+    internal static T Parse<T>(ReadOnlyMemory<byte> body, int maxDepth, Func<ReadOnlySpan<byte>, T> read)
+    {
+        var utf8 = JsonInput.ToUtf8(body).Span;
+        try
+        {
+            return read(utf8);
+        }
+        catch (JsonException failure)
+        {
+            throw WithSyntaxErrorDetails(failure, utf8, maxDepth);
+        }
+    }
+
     /// <summary>
     /// If the body is not valid JSON, returns an exception that states the cause and position of the first syntax error. Otherwise returns
     /// <paramref name="failure"/> unchanged.

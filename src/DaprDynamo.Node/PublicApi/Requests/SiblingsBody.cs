@@ -20,18 +20,8 @@ internal static class SiblingsBody
 
     /// <summary>Parses a body into its siblings, of which there is at least one.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
-    internal static IReadOnlyList<SiblingItem> Parse(ReadOnlyMemory<byte> body)
-    {
-        var utf8 = JsonInput.ToUtf8(body).Span;
-        try
-        {
-            return Read(utf8);
-        }
-        catch (JsonException failure)
-        {
-            throw BodyReader.WithSyntaxErrorDetails(failure, utf8, ReaderOptions.MaxDepth);
-        }
-    }
+    internal static IReadOnlyList<SiblingItem> Parse(ReadOnlyMemory<byte> body) =>
+        BodyReader.Parse(body, ReaderOptions.MaxDepth, Read);
 
     private static List<SiblingItem> Read(ReadOnlySpan<byte> utf8)
     {
