@@ -35,10 +35,10 @@ internal static class KeyAddress
     /// <exception cref="ArgumentException">The key is null, empty or too long, or contains an unpaired surrogate.</exception>
     internal static void ThrowIfInvalidKey(string key, [CallerArgumentExpression(nameof(key))] string? parameterName = null)
     {
-        var sizeBytes = ValidateAndCountUtf8Bytes(key, parameterName);
-        if (sizeBytes is 0 or > KeyApi.MaxKeySizeBytes)
+        ArgumentNullException.ThrowIfNull(key, parameterName);
+        if (KeyPath.FindError(key) is { } error)
         {
-            throw new ArgumentException(KeyPath.SizeDetail(sizeBytes), parameterName);
+            throw new ArgumentException(error, parameterName);
         }
     }
 

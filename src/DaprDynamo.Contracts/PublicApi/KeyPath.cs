@@ -12,6 +12,8 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// </summary>
 public static class KeyPath
 {
+    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     /// <summary>Finds the encoded key in a request target.</summary>
     /// <param name="target">
     /// The request target, in origin form (<c>/v1/a?b</c>) or absolute form (<c>http://host/v1/a?b</c>). See RFC 9112, section 3.2.
@@ -84,6 +86,24 @@ public static class KeyPath
 
         var end = path.AsSpan().IndexOfAny('?', '#');
         return end < 0 ? path : path[..end];
+    }
+
+    /// <summary>Checks whether the store accepts a key, without sending a request.</summary>
+    /// <param name="key">The key itself, not its encoded form.</param>
+    /// <returns>An error message if the key is empty or too long, or contains an unpaired surrogate; null if the key is valid.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="key"/> is null.</exception>
+    public static string? FindError(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        try
+        {
+            var sizeBytes = StrictUtf8.GetByteCount(key);
+            return sizeBytes is 0 or > KeyApi.MaxKeySizeBytes ? SizeDetail(sizeBytes) : null;
+        }
+        catch (EncoderFallbackException)
+        {
+            return "A key cannot contain an unpaired surrogate.";
+        }
     }
 
     /// <summary>Returns the error message for a key that is empty or too long.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.StateStore.State;
@@ -10,11 +9,9 @@ internal static class StateKey
     /// <exception cref="Grpc.Core.RpcException">The key is empty or too long.</exception>
     internal static void ThrowIfInvalid(string key)
     {
-        var sizeBytes = Encoding.UTF8.GetByteCount(key);
-        if (sizeBytes is 0 or > KeyApi.MaxKeySizeBytes)
+        if (KeyPath.FindError(key) is { } error)
         {
-            throw StateErrors.InvalidRequest(
-                $"A key must have 1 to {KeyApi.MaxKeySizeBytes} bytes of UTF-8, including Dapr's prefix. This one has {sizeBytes}.");
+            throw StateErrors.InvalidRequest($"{error} Dapr's prefix is part of the key.");
         }
     }
 }
