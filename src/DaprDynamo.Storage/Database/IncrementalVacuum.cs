@@ -24,7 +24,7 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
 
     private readonly SqliteStatement _freePageCount = new(connection, "PRAGMA freelist_count");
     private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
-    private readonly SqliteStatement _pageSize = new(connection, "PRAGMA page_size");
+    private readonly long _pageSizeBytes = (long)SqliteFile.ExecuteScalar(connection, "PRAGMA page_size")!;
 
     /// <summary>Whether the disk is so full that all released space should be returned to the file system immediately.</summary>
     public bool IsDiskNearlyFull => file.FreeSizeBytes < NearlyFullFreeSizeBytes;
@@ -33,7 +33,7 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     public long MeasureFreePages()
     {
         var count = QueryCount(_freePageCount);
-        file.UnusedSizeBytes = count * QueryCount(_pageSize);
+        file.UnusedSizeBytes = count * _pageSizeBytes;
         return count;
     }
 
@@ -83,7 +83,6 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     {
         _freePageCount.Dispose();
         _pageCount.Dispose();
-        _pageSize.Dispose();
     }
 
     private static bool HasTooManyFreePages(long unused, long all) => unused > MaxFreePages && unused > MaxFreeFraction * all;

@@ -114,8 +114,8 @@ internal sealed class LayoutMigration(
     /// <returns>The time to wait before the next step.</returns>
     private async Task<TimeSpan> RunStepAsync(MigrationPosition position)
     {
-        // Accept unused space within the file too. A file with a corrupt key index cannot shrink, so deletes never free its disk.
-        if (file.FreeSizeBytes < MinFreeSizeBytes && file.UnusedSizeBytes < MinFreeSizeBytes)
+        // Count the unused space within the file too. A file with corrupt index pages cannot shrink, so deletes never free its disk.
+        if (file.FreeSizeBytes + file.UnusedSizeBytes < MinFreeSizeBytes)
         {
             Pause(string.Create(
                 CultureInfo.InvariantCulture, $"The migration continues when {MinFreeSizeBytes >> 20} MiB of disk space are free."));

@@ -15,6 +15,7 @@ namespace DaprDynamo.Tests.Storage;
 /// <summary>Tests that a store detects a corrupt key index, lists correctly without it, and rebuilds it.</summary>
 public sealed class KeyIndexRepairTests : IDisposable
 {
+    private const int Mebibyte = 1024 * 1024;
     private const long TotalSizeBytes = 1L << 40;
     private const string OneKeySql = "key = CAST('k/00500' AS BLOB)";
 
@@ -23,7 +24,9 @@ public sealed class KeyIndexRepairTests : IDisposable
 
     private readonly StoreFolder _folder = new();
     private readonly FakeTimeProvider _time = new();
-    private long _freeSizeBytes = TotalSizeBytes;
+
+    // The disk space that the database may occupy. As on a real disk, the free space grows when the file shrinks.
+    private long _capacityBytes = TotalSizeBytes;
 
     public void Dispose() => _folder.Dispose();
 
@@ -100,18 +103,32 @@ public sealed class KeyIndexRepairTests : IDisposable
         Assert.Throws<StoreCorruptException>(() => Open(_folder, isCheckedAtStartup: true));
     }
 
-    [Fact]
-    public async Task Deletes_let_the_rebuild_continue_on_a_nearly_full_disk()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Deletes_let_the_rebuild_continue_on_a_nearly_full_disk(bool canShrink)
     {
         await FillAsync();
-        _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}");
-        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
-        await using var store = Open(_folder);
-        await store.ChangeAllAsync(Numbered("large/", 34), Write(new string('x', 1024 * 1024)));
-        await AssertListingAsync(store, 1034);
-        Assert.NotNull(store.MigrationStatus);
+        await using (var filling = Open(_folder))
+        {
+            await filling.ChangeAllAsync(Numbered("large/", 8), Write(new string('x', Mebibyte)));
+        }
 
-        await store.ChangeAllAsync(Numbered("large/", 34), _ => Tombstone());
+        if (canShrink)
+        {
+            _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}");
+        }
+        else
+        {
+            _folder.OverwritePages(static page => IsIndexPage(page, "k/00500"u8));
+        }
+
+        LeaveFreeOnDisk(LayoutMigration.MinFreeSizeBytes - (4 * Mebibyte));
+        await using var store = Open(_folder, hasLog: false);
+        await AssertListingAsync(store, 1008);
+        await Poll.UntilAsync(() => store.MigrationStatus!.EndsWith("are free.", StringComparison.Ordinal), () => store.MigrationStatus!);
+
+        await store.ChangeAllAsync(Numbered("large/", 8), _ => Tombstone());
 
         await WaitForRebuildAsync(store, 1000);
     }
@@ -123,13 +140,13 @@ public sealed class KeyIndexRepairTests : IDisposable
         _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}");
 
         // The rebuild cannot start on a nearly full disk, and writes go directly to the database.
-        _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
+        LeaveFreeOnDisk(LayoutMigration.MinFreeSizeBytes - Mebibyte);
         await using var store = Open(_folder);
         await AssertListingAsync(store, 1000);
         await store.ChangeAsync(Key("new"), Write("v"), None);
         using var killed = _folder.CopyAfterKill();
         await store.DisposeAsync();
-        _freeSizeBytes = TotalSizeBytes;
+        _capacityBytes = TotalSizeBytes;
 
         await using var recovered = Open(killed);
 
@@ -178,6 +195,8 @@ public sealed class KeyIndexRepairTests : IDisposable
     private static bool IsIndexPage(byte[] page, ReadOnlySpan<byte> key) =>
         page.AsSpan().IndexOf(key) >= 0 && page.AsSpan().IndexOf("stored value"u8) < 0;
 
+    private static long SizeBytesOf(StoreFolder folder) => new FileInfo(folder.DatabasePath) is { Exists: true } file ? file.Length : 0;
+
     private static async Task AssertListingAsync(SqliteRecordStore store, int keyCount)
     {
         var expected = await store.ListFromRecordsAsync(Space);
@@ -206,6 +225,8 @@ public sealed class KeyIndexRepairTests : IDisposable
         await store.ChangeAllAsync(Numbered("k/", count), Write("stored value"));
     }
 
+    private void LeaveFreeOnDisk(long sizeBytes) => _capacityBytes = SizeBytesOf(_folder) + sizeBytes;
+
     private SqliteRecordStore Open(StoreFolder folder, bool isCheckedAtStartup = false, bool hasLog = true) => SqliteStoreFactory.Open(
         new SqliteStoreOptions
         {
@@ -216,5 +237,5 @@ public sealed class KeyIndexRepairTests : IDisposable
         Space,
         _time,
         NullLogger.Instance,
-        readVolumeSpace: _ => (Volatile.Read(ref _freeSizeBytes), TotalSizeBytes));
+        readVolumeSpace: _ => (_capacityBytes - SizeBytesOf(folder), TotalSizeBytes));
 }
