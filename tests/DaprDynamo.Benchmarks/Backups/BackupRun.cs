@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Client;
@@ -84,6 +85,25 @@ internal sealed class BackupRun(BackupOptions options)
             : throw new InvalidOperationException($"'{string.Join(' ', arguments)}' failed.\n{tool.Output}");
     }
 
+    /// <summary>Writes the keys. Those without siblings are created unconditionally, which is several times faster.</summary>
+    private static Task FillAsync(DaprDynamoClient client, IEnumerable<Entry> all)
+    {
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentBatches };
+        var overwriting = new WriteOptions { Overwrites = true, OnRetry = reason => Announce($"retrying: {reason}") };
+        return Parallel.ForEachAsync(all.Chunk(EntryWriter.MaxKeysPerBatch), parallel, async (entries, cancellationToken) =>
+        {
+            var batch = new KeyBatch();
+            var creates = entries
+                .Where(static entry => entry.Values.Count == 1)
+                .ToDictionary(
+                    static entry => entry.Key,
+                    entry => batch.Create(entry.Key, entry.Values[0].Json, ValueExpiry.At(entry.Values[0].ExpiresAt)));
+            await client.BatchAsync(batch, cancellationToken);
+            var remaining = entries.Where(entry => creates.GetValueOrDefault(entry.Key) is not { Succeeded: true });
+            await new EntryWriter(client, overwriting).WriteAsync(remaining.ToAsyncEnumerable(), cancellationToken);
+        });
+    }
+
     /// <returns>The keys per second.</returns>
     private static async Task<double> ListWithValuesAsync(DaprDynamoClient client, SampleKeys keys)
     {
@@ -137,8 +157,7 @@ internal sealed class BackupRun(BackupOptions options)
         await using var cluster = await StartClusterAsync(nodes: 5);
         var client = ClientOf(cluster);
         Announce("writing the keys");
-        var writer = new EntryWriter(client, new WriteOptions { OnRetry = reason => Announce($"retrying: {reason}") });
-        await writer.WriteAsync(_all.Entries.Concat(_tenth.Entries).ToAsyncEnumerable());
+        await FillAsync(client, _all.Entries.Concat(_tenth.Entries));
         using var stop = new CancellationTokenSource();
         var load = SendLoadAsync(client, stop.Token);
         try
