@@ -27,6 +27,11 @@ internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
             gaps.Add(new(CoverageGapKind.UnreadNode, "Some keys are missing, because none of their replicas could be read."));
         }
 
+        if (coverage.UnreadKey is { } key)
+        {
+            gaps.Add(new(CoverageGapKind.UnreadKey, DescribeUnreadKeys(key, count: 1)));
+        }
+
         if (isFirstPage)
         {
             gaps.AddRange(coverage.OutdatedNodes.Select(static nodeId =>
@@ -41,6 +46,11 @@ internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
 
         return gaps;
     }
+
+    /// <summary>Returns a sentence about one or more keys that no replica could read.</summary>
+    internal static string DescribeUnreadKeys(string firstKey, long count) => count == 1
+        ? $"No replica could read the key '{firstKey}'."
+        : $"No replica could read {count:N0} keys, of which the first is '{firstKey}'.";
 }
 
 /// <summary>The kinds of <see cref="CoverageGap"/>.</summary>
@@ -51,6 +61,9 @@ internal enum CoverageGapKind
 
     /// <summary>A node is down, or cannot serve its data.</summary>
     UnreadNode,
+
+    /// <summary>None of a key's replicas could read it.</summary>
+    UnreadKey,
 
     /// <summary>A node must be upgraded, so waiting does not help.</summary>
     OlderRelease,

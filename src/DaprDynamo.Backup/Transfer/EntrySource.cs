@@ -12,13 +12,19 @@ namespace DaprDynamo.Backup.Transfer;
 /// </summary>
 public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
 {
+    // How often a degraded reading tries a key that no replica could read. The replicas may only have been overloaded.
+    private const int MaxAttemptsPerUnreadKey = 5;
+
     private readonly RateLimit _rate = new(options);
     private readonly List<string> _warnings = [];
     private bool _hasReachedCluster;
     private string? _clusterId;
+    private string? _firstSkippedKey;
+    private long _skippedKeyCount;
 
     /// <summary>Why acknowledged writes may be missing, as sentences. Only <see cref="ReadScope.ReachableReplicas"/> causes any.</summary>
-    public IReadOnlyList<string> Warnings => _warnings;
+    public IReadOnlyList<string> Warnings =>
+        _firstSkippedKey is null ? _warnings : [.. _warnings, CoverageGap.DescribeUnreadKeys(_firstSkippedKey, _skippedKeyCount)];
 
     /// <summary>Reads the entries.</summary>
     /// <exception cref="DegradedClusterException">Not every replica could be read, or hints remained, until the retry timeout.</exception>
@@ -42,7 +48,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     {
         var readsAllReplicas = options.Scope != ReadScope.Quorum;
         var retries = new RetryWindow(options);
-        while (true)
+        for (var attempt = 1; ; attempt++)
         {
             KeyEntryPage<RawJson> page;
             try
@@ -65,7 +71,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             }
 
             List<string> reasons = [.. gaps.Select(static gap => gap.Description)];
-            if (IsWorthWaitingFor(gaps) && !retries.IsClosed)
+            if (IsWorthWaitingFor(gaps, attempt) && !retries.IsClosed)
             {
                 await retries.WaitAsync(string.Join(' ', reasons), cancellationToken);
                 continue;
@@ -76,8 +82,20 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
                 throw new DegradedClusterException(string.Join(' ', reasons));
             }
 
-            _warnings.AddRange([.. reasons.Except(_warnings, StringComparer.Ordinal)]);
+            Accept(gaps, page.Coverage?.UnreadKey);
             return page;
+        }
+    }
+
+    /// <summary>Records the gaps of a page as warnings. Unread keys share one warning, because there may be any number of them.</summary>
+    private void Accept(List<CoverageGap> gaps, string? unreadKey)
+    {
+        var reasons = gaps.Where(static gap => gap.Kind != CoverageGapKind.UnreadKey).Select(static gap => gap.Description);
+        _warnings.AddRange([.. reasons.Except(_warnings, StringComparer.Ordinal)]);
+        if (unreadKey is not null)
+        {
+            _firstSkippedKey ??= unreadKey;
+            _skippedKeyCount++;
         }
     }
 
@@ -98,7 +116,15 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     /// Returns whether to wait for the gaps to close. A caller that accepts a degraded cluster does not wait for nodes, and waits for hints
     /// only if every node responds, because a hint cannot be delivered to a node that is down.
     /// </summary>
-    private bool IsWorthWaitingFor(List<CoverageGap> gaps) => options.Scope == ReadScope.AllReplicas
-        ? gaps.TrueForAll(static gap => gap.Kind != CoverageGapKind.OlderRelease)
-        : gaps.TrueForAll(static gap => gap.Kind == CoverageGapKind.PendingHints);
+    private bool IsWorthWaitingFor(List<CoverageGap> gaps, int attempt)
+    {
+        if (options.Scope == ReadScope.AllReplicas)
+        {
+            return gaps.TrueForAll(static gap => gap.Kind != CoverageGapKind.OlderRelease);
+        }
+
+        return gaps.Exists(static gap => gap.Kind == CoverageGapKind.UnreadKey)
+            ? attempt < MaxAttemptsPerUnreadKey
+            : gaps.TrueForAll(static gap => gap.Kind == CoverageGapKind.PendingHints);
+    }
 }

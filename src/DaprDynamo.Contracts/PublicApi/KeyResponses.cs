@@ -95,6 +95,12 @@ public sealed record ReplicaCoverageResponse
 
     /// <summary>Whether all replicas of some partition are among the unread nodes, so that its keys are missing from the page.</summary>
     public required bool HasUnreadPartitions { get; init; }
+
+    /// <summary>
+    /// A key that none of its replicas could read, for example because its record is corrupt; null if there is none. The page then has no
+    /// entries, and the next page starts after this key.
+    /// </summary>
+    public string? UnreadKey { get; init; }
 }
 
 /// <summary>The result of a delete by prefix.</summary>

@@ -67,6 +67,24 @@ public sealed class TransferFaultTests
     }
 
     [Fact]
+    public async Task Degraded_reading_retries_an_unread_key_before_it_skips_the_key()
+    {
+        var unread = Complete with { UnreadNodes = ["node-2"], UnreadKey = "a" };
+        _store.Pages.Enqueue(() => new([], "a", unread));
+        _store.Pages.Enqueue(() => Page("a", "a", Complete));
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            _store.Pages.Enqueue(() => new([], "b", unread with { UnreadKey = "b" }));
+        }
+
+        _store.Pages.Enqueue(() => Page("c", null, Complete));
+        var source = Source(ReadScope.ReachableReplicas);
+
+        Assert.Equal(["a", "c"], await ReadKeysAsync(source));
+        Assert.Equal(["node-2 could not be read.", "No replica could read the key 'b'."], source.Warnings);
+    }
+
+    [Fact]
     public async Task Source_fails_if_another_cluster_takes_over_the_address()
     {
         _store.Pages.Enqueue(() => Page("a", "a", Complete));

@@ -18,6 +18,9 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
 {
     private const int MaxConcurrentReads = 32;
 
+    // A listing of all replicas reads in batches. Each waits for the slowest node, so larger ones spend less time waiting.
+    private const int MaxReadsPerBatch = 128;
+
     /// <summary>
     /// The bytes that a list response reserves for everything except its entries. Most of them are for the <c>next</c> property, which
     /// holds a key, because JSON escaping can make a key six times as long.
@@ -123,9 +126,10 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         using var entryWriter = new Utf8JsonWriter(entry, WriterOptions);
         var written = 0;
         var last = after;
+        var maxReads = page.Coverage is null ? MaxConcurrentReads : MaxReadsPerBatch;
         for (var i = 0; i < keys.Count;)
         {
-            var fitting = CountKeysThatFit(keys, i, KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - SizeOf(writer));
+            var fitting = CountKeysThatFit(keys, i, maxReads, KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - SizeOf(writer));
             foreach (var result in await ReadAsync(page, keys.Skip(i).Take(fitting), cancellationToken))
             {
                 var key = keys[i++].Key;
@@ -143,7 +147,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
                 else if (result.Status != OperationStatus.NotFound)
                 {
                     // Return the entries so far as a short page. If the failure persists, the request for the next page reports it.
-                    return written > 0 ? (last, null) : (null, ProblemOf(result));
+                    return written > 0 ? (last, null) : ReportUnreadKey(page, key, result);
                 }
 
                 last = key;
@@ -169,6 +173,22 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             entryWriter.WriteEndObject();
             entryWriter.Flush();
         }
+    }
+
+    /// <summary>
+    /// Ends a page whose first key could not be read. A listing of all replicas names the key and continues after it, so that one corrupt
+    /// record cannot prevent a backup of all others. Any other listing fails.
+    /// </summary>
+    private (Key? Next, Problem? Problem) ReportUnreadKey(ScannedPage page, Key key, OperationResult failure)
+    {
+        var problem = ProblemOf(failure);
+        if (page.Coverage is null || problem != UnreadableKeyProblem)
+        {
+            return (null, problem);
+        }
+
+        page.Coverage.SkipKey(key, running.Membership.Current.PreferenceListOf(key).ReplicaIds);
+        return (key, null);
     }
 
     /// <summary>Reads keys concurrently. A listing of all replicas records those that did not contribute to a successful read.</summary>
@@ -224,10 +244,10 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
     private static long SizeOf(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending;
 
     /// <summary>Returns how many of the next keys to read concurrently: as many as are estimated to fit, and at least one.</summary>
-    private static int CountKeysThatFit(IReadOnlyList<ListedKey> keys, int from, long sizeBytes)
+    private static int CountKeysThatFit(IReadOnlyList<ListedKey> keys, int from, int maxCount, long sizeBytes)
     {
         var count = 0;
-        for (; count < MaxConcurrentReads && from + count < keys.Count && sizeBytes > 0; count++)
+        for (; count < maxCount && from + count < keys.Count && sizeBytes > 0; count++)
         {
             sizeBytes -= keys[from + count].SizeBytes + EntryOverheadSizeBytes;
         }

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Node.PublicApi.Listing;
 
@@ -10,6 +11,7 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
 {
     private readonly HashSet<string> _unreadNodeIds = new(hints.UnresponsiveNodeIds, StringComparer.Ordinal);
     private bool _hasUnreadPartitions;
+    private Key? _unreadKey;
 
     /// <summary>The members that have failed to respond so far.</summary>
     internal IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
@@ -22,6 +24,13 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
 
     internal void AddUnreadNodes(IEnumerable<string> nodeIds) => _unreadNodeIds.UnionWith(nodeIds);
 
+    /// <summary>Records the key that the page skips, because none of its replicas could read it.</summary>
+    internal void SkipKey(Key key, IEnumerable<string> replicaIds)
+    {
+        _unreadKey = key;
+        AddUnreadNodes(replicaIds);
+    }
+
     internal ReplicaCoverageResponse ToResponse() => new()
     {
         ClusterId = clusterId,
@@ -29,5 +38,6 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
         OutdatedNodes = hints.OutdatedNodeIds,
         PendingHints = hints.Count,
         HasUnreadPartitions = _hasUnreadPartitions,
+        UnreadKey = _unreadKey?.ToString(),
     };
 }
