@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using DaprDynamo.Backup.Text;
 
 namespace DaprDynamo.Backup.Formats;
 
@@ -17,9 +18,7 @@ public sealed record ImportMessage(long Line, string Text)
     public override string ToString() => $"Line {new RecordPosition(Line, Item)}: {Text}";
 
     /// <summary>Puts text from the file in quotation marks, and truncates it so that a huge cell cannot flood the message.</summary>
-    internal static string Quote(string text) => text.Length <= MaxQuotedLength
-        ? $"'{text}'"
-        : $"'{text[..(char.IsLowSurrogate(text[MaxQuotedLength]) ? MaxQuotedLength - 1 : MaxQuotedLength)]}…'";
+    internal static string Quote(string text) => $"'{TextExcerpt.Of(text, start: 0, MaxQuotedLength)}'";
 
     /// <summary>Quotes the first names of a list, separated by commas.</summary>
     internal static string QuoteAll(IReadOnlyCollection<string> names)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Keys;
@@ -123,7 +124,7 @@ internal static class ImportCommand
             foreach (var entry in check.Preview)
             {
                 var value = PlainText.EscapeControlCharacters(entry.Values[0].Json.ToString());
-                var excerpt = value.Length > MaxPreviewLength ? $"{value[..MaxPreviewLength]}…" : value;
+                var excerpt = TextExcerpt.Of(value, start: 0, MaxPreviewLength);
                 await run.Terminal.Out.WriteLineAsync($"{KeyText.Format(entry.Key)}\t{excerpt}");
             }
         }

@@ -1,6 +1,6 @@
 using System.Security.Claims;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Portal.Configuration;
-using DaprDynamo.Portal.Formatting;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Audit;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using DaprDynamo.Portal.Formatting;
+using DaprDynamo.Backup.Text;
 
 namespace DaprDynamo.Portal.Keys;
 

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Portal.Formatting;
 
 namespace DaprDynamo.Portal.Keys;
 

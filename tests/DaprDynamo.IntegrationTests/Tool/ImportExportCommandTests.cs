@@ -60,6 +60,17 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     }
 
     [Fact]
+    public async Task Preview_of_a_long_value_does_not_split_a_surrogate_pair()
+    {
+        // After the opening quote, a pair starts at every odd index, so an even length ends inside one.
+        var table = $"key,value\n{_prefix},{string.Concat(Enumerable.Repeat("😀", 200))}\n";
+
+        var result = await _tool.RunAsync(table, ["import", "-", "--dry-run"]);
+
+        Assert.Contains("😀…", result.ShouldSucceed().Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Syntax_error_at_the_end_of_a_file_prevents_every_write()
     {
         var lines = string.Concat(Enumerable.Range(1, 600).Select(id => $$"""{"id":{{id}}}""" + "\n"));

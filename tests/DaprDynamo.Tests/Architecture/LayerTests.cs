@@ -33,7 +33,7 @@ public partial class LayerTests
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Watches", "Locks", RootFolder,
             "Caching", "Admin", "Hosting",
         ],
-        ["DaprDynamo.Backup"] = ["Entries", "Transfer", "Files", "Formats"],
+        ["DaprDynamo.Backup"] = ["Text", "Entries", "Transfer", "Files", "Formats"],
         ["DaprDynamo.ServiceDefaults"] =
             ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
@@ -43,7 +43,7 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Portal"] =
         [
-            "Configuration", "Formatting", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
+            "Configuration", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
             "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components"],

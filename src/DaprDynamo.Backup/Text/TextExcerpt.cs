@@ -1,14 +1,15 @@
-namespace DaprDynamo.Portal.Formatting;
+namespace DaprDynamo.Backup.Text;
 
 /// <summary>A part of a long text, for display. It never splits a surrogate pair, because half of a pair is not valid text.</summary>
 /// <param name="Text">The whole text.</param>
 /// <param name="Start">The index of the part's first UTF-16 code unit.</param>
 /// <param name="End">The index after the part's last UTF-16 code unit.</param>
-internal readonly record struct TextExcerpt(string Text, int Start, int End)
+public readonly record struct TextExcerpt(string Text, int Start, int End)
 {
     /// <summary>Selects up to <paramref name="maxLength"/> UTF-16 code units, from the character at an index on.</summary>
-    internal static TextExcerpt Of(string text, int start, int maxLength)
+    public static TextExcerpt Of(string text, int start, int maxLength)
     {
+        ArgumentNullException.ThrowIfNull(text);
         var alignedStart = AlignToCharacter(text, start);
         return new(text, alignedStart, AlignToCharacter(text, Math.Min(text.Length, alignedStart + maxLength)));
     }
