@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
@@ -96,7 +97,7 @@ internal sealed partial class CsvRecordMapper
         {
             var model = _maxWidth > _header.Names.Count ? "first row" : "header";
             var advice = width > _maxWidth ? " Put a cell that contains the delimiter in quotes." : "";
-            return $"The row has {(width == 1 ? "1 cell" : $"{width} cells")}, but the {model} has {_maxWidth}.{advice}";
+            return $"The row has {CountText.Of(width, "cell")}, but the {model} has {_maxWidth}.{advice}";
         }
 
         for (var index = 0; index < width; index++)

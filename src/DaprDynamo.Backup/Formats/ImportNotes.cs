@@ -1,3 +1,5 @@
+using DaprDynamo.Backup.Text;
+
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>
@@ -20,8 +22,7 @@ internal sealed class ImportNotes
         .. _notes.OrderBy(note => note.Value.FirstLine).Select(note => new ImportMessage(note.Value.FirstLine, note.Value.Count switch
         {
             1 => note.Key,
-            2 => $"{note.Key} The same applies to 1 more line.",
-            var count => $"{note.Key} The same applies to {count - 1:N0} more lines.",
+            var count => $"{note.Key} The same applies to {CountText.Of(count - 1, "more line")}.",
         })),
     ];
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Backup;
 using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
@@ -150,8 +151,7 @@ internal static class BackupCommand
                 $"Warning: the backup is marked as degraded, and may lack acknowledged writes. {string.Join(' ', backup.Warnings)}");
         }
 
-        var selection = backup.Prefix.Length > 0 ? $" with the prefix '{KeyText.Format(backup.Prefix)}'" : "";
-        var keys = KeyCountText.Of(backup.KeyCount) + selection;
+        var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
         if (path == DataFiles.StandardStream)
         {
             await run.Terminal.WriteMessageAsync($"Backed up {keys}.");

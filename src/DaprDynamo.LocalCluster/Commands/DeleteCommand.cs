@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Transfers;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
@@ -113,7 +113,7 @@ internal static class DeleteCommand
         if (isDryRun || !isConfirmed)
         {
             var found = await cluster.Keys.DeleteAllAsync(prefix, isDryRun: true, run.Stopping);
-            var matches = $"{KeyCountText.Of(found)} with the prefix '{KeyText.Format(prefix)}'";
+            var matches = CountText.OfKeys(found) + KeyText.DescribePrefix(prefix);
             if (isDryRun || found == 0)
             {
                 await run.PrintAsync(new { prefix, count = found, deleted = false }, $"{matches}.");
@@ -125,7 +125,7 @@ internal static class DeleteCommand
 
         var count = await run.Terminal.ShowProgressAsync(
             "Deleting", _ => cluster.Keys.DeleteAllAsync(prefix, isDryRun: false, run.Stopping));
-        await run.PrintAsync(new { prefix, count, deleted = true }, $"{KeyCountText.Of(count)} deleted.");
+        await run.PrintAsync(new { prefix, count, deleted = true }, $"{CountText.OfKeys(count)} deleted.");
         return ExitCodes.Success;
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
@@ -87,7 +88,7 @@ internal static class ExportCommand
 
     private static Task PrintAsync(Invocation run, string path, string prefix, DataFormat format, long keyCount)
     {
-        var keys = KeyCountText.Of(keyCount) + (prefix.Length > 0 ? $" with the prefix '{KeyText.Format(prefix)}'" : "");
+        var keys = CountText.OfKeys(keyCount) + KeyText.DescribePrefix(prefix);
         return path == DataFiles.StandardStream
             ? run.Terminal.WriteMessageAsync($"Exported {keys}.")
             : run.PrintAsync(new { file = path, keys = keyCount, prefix, format = format.ToExtension() }, $"Exported {keys} to {path}.");

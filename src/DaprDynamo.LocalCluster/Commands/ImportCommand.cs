@@ -83,7 +83,7 @@ internal static class ImportCommand
         }
         catch (Exception changed) when (changed is ImportException or IOException)
         {
-            throw new ToolException($"{changed.Message} Stopped after writing {KeyCountText.Of(isDryRun ? 0 : writer.Report.Written)}.");
+            throw new ToolException($"{changed.Message} Stopped after writing {CountText.OfKeys(isDryRun ? 0 : writer.Report.Written)}.");
         }
     }
 
@@ -134,8 +134,7 @@ internal static class ImportCommand
         await run.PrintAsync(ToJson(check, report, isDryRun), summary + skipped);
     }
 
-    private static string CountInvalid(ImportCheck check) =>
-        check.InvalidCount == 1 ? "1 invalid record" : $"{check.InvalidCount:N0} invalid records";
+    private static string CountInvalid(ImportCheck check) => CountText.Of(check.InvalidCount, "invalid record");
 
     private static object ToJson(ImportCheck check, WriteReport report, bool isDryRun) => new
     {

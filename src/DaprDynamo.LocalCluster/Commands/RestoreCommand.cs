@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Backup;
 using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
@@ -58,7 +59,7 @@ internal static class RestoreCommand
         {
             var outcome = job.Report.Written switch
             {
-                > 0 and var written when !isDryRun => $"Restored {KeyCountText.Of(written)}.",
+                > 0 and var written when !isDryRun => $"Restored {CountText.OfKeys(written)}.",
                 _ when invalid.IsSalvageable && input.CanSeek => "Nothing was written. Add --salvage to restore the intact keys.",
                 _ => "Nothing was written.",
             };
@@ -87,7 +88,7 @@ internal static class RestoreCommand
 
         if (prefix is not null && backup is not null && report.Processed == 0)
         {
-            await run.Terminal.WriteMessageAsync($"The backup has no key with the prefix '{KeyText.Format(prefix)}'.");
+            await run.Terminal.WriteMessageAsync($"The backup has no key{KeyText.DescribePrefix(prefix)}.");
         }
 
         var json = new

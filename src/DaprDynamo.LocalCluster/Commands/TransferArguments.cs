@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Output;
@@ -42,7 +43,7 @@ internal sealed class TransferArguments
 
         // The exit code for an unavailable cluster promises that nothing was changed.
         return new ToolException(
-            $"Stopped after writing at least {KeyCountText.Of(report.Written)}; repeat the command to continue. "
+            $"Stopped after writing at least {CountText.OfKeys(report.Written)}; repeat the command to continue. "
             + $"The last request failed: {message}",
             exitCode == ExitCodes.Unavailable ? ExitCodes.OutcomeUnknown : exitCode);
     }

@@ -13,6 +13,9 @@ internal static class KeyText
     /// <summary>Returns the text to print for a key.</summary>
     internal static string Format(string key) => NeedsQuotes(key) ? Quote(key) : key;
 
+    /// <summary>Returns the words that follow "keys" in a message, such as " with the prefix 'a/'"; empty for all keys.</summary>
+    internal static string DescribePrefix(string prefix) => prefix.Length > 0 ? $" with the prefix '{Format(prefix)}'" : "";
+
     /// <summary>Returns the key that an argument names: the inverse of <see cref="Format"/>.</summary>
     internal static string Parse(string text) => Unquote(text) ?? text;
 

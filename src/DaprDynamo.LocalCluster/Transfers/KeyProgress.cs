@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Transfers;
@@ -45,12 +46,12 @@ internal sealed class KeyProgress
         var rate = $"{keyCount / Math.Max(elapsed.TotalSeconds, RefreshInterval.TotalSeconds):N0} per second";
         if (totalKeys is not > 0)
         {
-            return keyCount == 0 ? activity : $"{activity}: {KeyCountText.Of(keyCount)}, {rate}";
+            return keyCount == 0 ? activity : $"{activity}: {CountText.OfKeys(keyCount)}, {rate}";
         }
 
         var total = Math.Max(totalKeys.Value, keyCount);
         var bar = new string('#', (int)(BarWidth * keyCount / total)).PadRight(BarWidth, '-');
-        return $"{activity} [{bar}] {100 * keyCount / total} %, {keyCount:N0} of {KeyCountText.Of(total)}, {rate}";
+        return $"{activity} [{bar}] {100 * keyCount / total} %, {keyCount:N0} of {CountText.OfKeys(total)}, {rate}";
     }
 
     /// <summary>Starts the next activity, with a count of zero.</summary>

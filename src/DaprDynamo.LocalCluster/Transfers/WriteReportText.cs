@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
@@ -17,10 +18,10 @@ internal static class WriteReportText
         var skipped = isDryRun ? "Would skip" : "Skipped";
         string?[] sentences =
         [
-            $"{action} {KeyCountText.Of(report.Written)}{replaced}.",
-            report.Existing > 0 ? $"{skipped} {KeyCountText.Of(report.Existing)} that already existed; --overwrite replaces them." : null,
-            report.Expired > 0 ? $"{skipped} {KeyCountText.Of(report.Expired)} that had expired." : null,
-            report.Rejected > 0 ? $"{KeyCountText.Of(report.Rejected)} cannot be stored." : null,
+            $"{action} {CountText.OfKeys(report.Written)}{replaced}.",
+            report.Existing > 0 ? $"{skipped} {CountText.OfKeys(report.Existing)} that already existed; --overwrite replaces them." : null,
+            report.Expired > 0 ? $"{skipped} {CountText.OfKeys(report.Expired)} that had expired." : null,
+            report.Rejected > 0 ? $"{CountText.OfKeys(report.Rejected)} cannot be stored." : null,
         ];
         return string.Join(' ', sentences.OfType<string>());
     }

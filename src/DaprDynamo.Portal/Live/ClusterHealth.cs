@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live;
@@ -87,7 +88,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     {
         if (ring.Members.Count < ring.Replicas)
         {
-            var replicas = HealthWording.Count(ring.Members.Count, "replica");
+            var replicas = CountText.Of(ring.Members.Count, "replica");
             yield return new($"Every key has {replicas} instead of the configured {ring.Replicas}", ClusterPagePath);
         }
 
@@ -97,7 +98,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         if (unresponsiveIds.Count > 0)
         {
             yield return new($"{HealthWording.Subject(unresponsiveIds, "is", "are")} not responding", ClusterPagePath);
-            yield return new($"Some keys have {HealthWording.Count(minCopies, "replica")} available", ClusterPagePath);
+            yield return new($"Some keys have {CountText.Of(minCopies, "replica")} available", ClusterPagePath);
         }
     }
 
@@ -121,7 +122,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
 
         if (member.IsResponsive(node) && member.CountIncompletePartitions(node) is > 0 and var count)
         {
-            yield return new($"{member.NodeId} lacks data of {HealthWording.Count(count, "partition")}", href);
+            yield return new($"{member.NodeId} lacks data of {CountText.Of(count, "partition")}", href);
         }
 
         if (member is not { State: MemberState.Ready, Phase: ChangePhase.None })
@@ -134,14 +135,14 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     {
         if (failuresLastMinute > 0)
         {
-            yield return new($"{HealthWording.Count(failuresLastMinute, "request")} failed in the last minute", "traces?failures=1");
+            yield return new($"{CountText.Of(failuresLastMinute, "request")} failed in the last minute", "traces?failures=1");
         }
 
         var hints = cluster.Nodes.Values.Where(node => node.Feed == FeedState.Live)
             .Sum(node => node.Stats?.Hints.Pending.Values.Sum() ?? 0);
         if (hints > 0)
         {
-            yield return new($"{HealthWording.Count(hints, "hint")} pending delivery", ClusterPagePath);
+            yield return new($"{CountText.Of(hints, "hint")} pending delivery", ClusterPagePath);
         }
     }
 }

@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live;
@@ -76,7 +77,7 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
 
         var fewest = shortages.Min();
         var count = shortages.Count(copies => copies == fewest);
-        var shortage = $"{HealthWording.Count(count, "partition")} {(count == 1 ? "has" : "have")} {HealthWording.Copies(fewest)}";
+        var shortage = $"{CountText.Of(count, "partition")} {(count == 1 ? "has" : "have")} {HealthWording.Copies(fewest)}";
         return new(SafetyLevel.Critical, $"Do not stop any node: {shortage} available", NodeFaults.Explain(evidence.Cluster));
     }
 
@@ -131,7 +132,7 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
         var isExplained = remaining.Count == 1 && partitionsAtRisk.All(partition =>
             partition < lists.Count && copies[partition] < ReplicaAvailability.CountNeededCopies(evidence.Ring, lists[partition].Count));
         var outcome = isExplained ? $"would have {HealthWording.Copies(remaining[0])}" : "would have no quorum";
-        return $"{HealthWording.Count(partitionsAtRisk.Count, "partition")} {outcome}";
+        return $"{CountText.Of(partitionsAtRisk.Count, "partition")} {outcome}";
     }
 
     private static DataSafety? FindUnknownNodes(Evidence evidence)

@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live;
@@ -6,9 +7,6 @@ namespace DaprDynamo.Portal.Live;
 internal static class HealthWording
 {
     private const int MaxListedNodes = 4;
-
-    /// <summary>Formats a count with a singular or plural noun, such as "1,024 partitions".</summary>
-    internal static string Count(long count, string noun) => FormattableString.Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
     /// <summary>Formats a number of copies: "no copy", "one copy" or "2 copies".</summary>
     internal static string Copies(int count) => count switch
@@ -24,7 +22,7 @@ internal static class HealthWording
     internal static string List(IReadOnlyList<string> nodeIds, string conjunction = "and")
     {
         var namedCount = nodeIds.Count > MaxListedNodes ? MaxListedNodes - 1 : nodeIds.Count - 1;
-        var last = nodeIds.Count > MaxListedNodes ? Count(nodeIds.Count - namedCount, "other node") : nodeIds[^1];
+        var last = nodeIds.Count > MaxListedNodes ? CountText.Of(nodeIds.Count - namedCount, "other node") : nodeIds[^1];
         return namedCount == 0 ? last : $"{string.Join(", ", nodeIds.Take(namedCount))} {conjunction} {last}";
     }
 

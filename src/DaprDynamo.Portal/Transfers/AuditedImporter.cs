@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Access;
@@ -77,7 +78,7 @@ internal sealed class AuditedImporter(
             (report.Rejected, "rejected by the cluster"),
             (invalidCount, "skipped as invalid"),
         ];
-        var written = $"{TransferOutcome.CountKeys(report.Written)} {(isDryRun ? "would be written" : "written")}";
+        var written = $"{CountText.OfKeys(report.Written)} {(isDryRun ? "would be written" : "written")}";
         return string.Join(", ", others.Where(part => part.Count > 0).Select(part => $"{part.Count:N0} {part.Text}").Prepend(written));
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Backup;
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Access;
@@ -112,14 +113,14 @@ internal sealed class DownloadEndpoint(
         {
             var entries = new EntrySource(keys.Client, options).ReadAsync(cancellationToken);
             var keyCount = await ExportWriter.WriteAsync(entries, response.Body, format, request.Columns, Report, cancellationToken);
-            return new TransferOutcome(null, TransferOutcome.CountKeys(keyCount));
+            return new TransferOutcome(null, CountText.OfKeys(keyCount));
         }
 
         var scope = request.AcceptsDegradedCluster ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
         var backup = await BackupJob.RunAsync(keys.Client, response.Body, options with { Scope = scope }, Report, cancellationToken);
         var mark = backup.Warnings.Count > 0 ? ", marked as degraded" : "";
-        return new TransferOutcome(null, TransferOutcome.CountKeys(backup.KeyCount) + mark) { Warnings = backup.Warnings };
+        return new TransferOutcome(null, CountText.OfKeys(backup.KeyCount) + mark) { Warnings = backup.Warnings };
 
-        void Report(long keyCount) => download.Status = $"{TransferOutcome.CountKeys(keyCount)} sent";
+        void Report(long keyCount) => download.Status = $"{CountText.OfKeys(keyCount)} sent";
     }
 }

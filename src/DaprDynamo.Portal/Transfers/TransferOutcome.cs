@@ -26,6 +26,4 @@ public sealed record TransferOutcome(string? Error, string Summary)
         ArgumentException { ParamName: "prefix" } => failure.Message.Split(" (Parameter", 2)[0],
         _ => null,
     };
-
-    internal static string CountKeys(long count) => count == 1 ? "1 key" : $"{count:N0} keys";
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Backup.Text;
 
 namespace DaprDynamo.Portal.Components.Shared;
 
@@ -37,7 +38,7 @@ public static class DisplayFormat
     public static string Count(long count) => FormatInvariant($"{count:N0}");
 
     /// <summary>Formats a count with a singular or plural noun, such as <c>1 request</c> or <c>1,204 requests</c>.</summary>
-    public static string Count(long count, string noun) => FormatInvariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
+    public static string Count(long count, string noun) => CountText.Of(count, noun);
 
     /// <summary>Formats a number with few significant digits, such as <c>0.25</c> or <c>120 k</c>.</summary>
     public static string Rounded(double value) => value switch
