@@ -53,7 +53,7 @@ public sealed class AuditLog : IChangeSource
     public Task WriteAsync(ClaimsPrincipal user, string what, string outcome)
     {
         ArgumentNullException.ThrowIfNull(user);
-        return WriteAsync(user.Identity?.Name ?? UnauthenticatedUser, what, outcome, ClientOrigin.GetIpAddress(user));
+        return WriteAsync(NameOf(user), what, outcome, ClientOrigin.GetIpAddress(user));
     }
 
     /// <summary>Records an action by user name, for callers without a principal, such as the sign-in page.</summary>
@@ -64,17 +64,17 @@ public sealed class AuditLog : IChangeSource
     public Task WriteAsync(string who, string what, string outcome, string? from) =>
         WriteAsync(new AuditEntry(_time.GetUtcNow(), who, what, outcome) { From = from });
 
-    /// <summary>Records the start of a long-running action.</summary>
-    /// <param name="who">The user's name.</param>
+    /// <summary>Records the start of a user's long-running action.</summary>
+    /// <param name="user">The principal of the request or page.</param>
     /// <param name="what">A description of the action.</param>
-    /// <param name="from">The client's IP address; null if unknown.</param>
     /// <param name="serializedAction">The action in a form that its tracker recognizes; see <see cref="AuditEntry.Watched"/>.</param>
     /// <returns>The entry to pass to <see cref="EndAsync"/>.</returns>
-    public async Task<AuditEntry> BeginAsync(string who, string what, string? from, string serializedAction)
+    public async Task<AuditEntry> BeginAsync(ClaimsPrincipal user, string what, string serializedAction)
     {
-        var entry = new AuditEntry(_time.GetUtcNow(), who, what, "started")
+        ArgumentNullException.ThrowIfNull(user);
+        var entry = new AuditEntry(_time.GetUtcNow(), NameOf(user), what, "started")
         {
-            From = from,
+            From = ClientOrigin.GetIpAddress(user),
             Id = Guid.NewGuid().ToString("N"),
             Watched = serializedAction,
         };
@@ -116,6 +116,8 @@ public sealed class AuditLog : IChangeSource
             return true;
         }
     }
+
+    private static string NameOf(ClaimsPrincipal user) => user.Identity?.Name ?? UnauthenticatedUser;
 
     private IReadOnlyList<AuditEntry> ReadLatest(int count)
     {

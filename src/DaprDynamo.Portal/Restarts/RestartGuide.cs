@@ -47,8 +47,7 @@ internal sealed class RestartGuide(AuditLog audit, LiveCluster cluster, IAuthori
                 return "Select at least one node, and only members of the cluster.";
             }
 
-            var who = user.Identity?.Name ?? AuditLog.UnauthenticatedUser;
-            var entry = await audit.BeginAsync(who, what, ClientOrigin.GetIpAddress(user), AuditMarker);
+            var entry = await audit.BeginAsync(user, what, AuditMarker);
             Publish(new RollingRestart(entry, [.. nodeIds.Distinct(StringComparer.Ordinal).Select(nodeId => new NodeRestart(nodeId))]));
             return null;
         });

@@ -54,8 +54,7 @@ internal sealed class AuditedImporter(
             return await TransferAsync(plan, options, stop.Token);
         }
 
-        var who = user.Identity?.Name ?? AuditLog.UnauthenticatedUser;
-        var started = await audit.BeginAsync(who, action, ClientOrigin.GetIpAddress(user), AuditMarker);
+        var started = await audit.BeginAsync(user, action, AuditMarker);
         TransferOutcome? outcome = null;
         try
         {

@@ -48,8 +48,7 @@ internal sealed class DownloadEndpoint(
             return;
         }
 
-        var who = context.User.Identity?.Name ?? AuditLog.UnauthenticatedUser;
-        var started = await audit.BeginAsync(who, DescribeAction(download.Request), ClientOrigin.GetIpAddress(context.User), AuditMarker);
+        var started = await audit.BeginAsync(context.User, DescribeAction(download.Request), AuditMarker);
         var outcome = new TransferOutcome("The download has failed. See the portal's log.", "incomplete");
         try
         {
@@ -101,7 +100,6 @@ internal sealed class DownloadEndpoint(
         var name = request.Format is null ? $"backup-{date}.jsonl.gz" : $"export-{date}.{request.Format.Value.ToExtension()}";
         response.ContentType = "application/octet-stream";
         response.Headers.ContentDisposition = $"attachment; filename=daprdynamo-{name}";
-        response.Headers.CacheControl = "no-store";
         var options = new SourceOptions
         {
             Prefix = request.Prefix,

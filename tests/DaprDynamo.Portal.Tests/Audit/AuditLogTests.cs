@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
@@ -32,7 +33,8 @@ public sealed class AuditLogTests : IDisposable
     public async Task Outcome_recorded_after_a_restart_is_added_to_the_earlier_audit_entry()
     {
         var log = Open();
-        var started = await log.BeginAsync("operator", "let node-2 leave", "10.0.0.9", "change=leave&node=node-2");
+        var user = new ClaimsPrincipal(new ClaimsIdentity([new(ClaimTypes.Name, "operator"), new("client-address", "10.0.0.9")], "test"));
+        var started = await log.BeginAsync(user, "let node-2 leave", "change=leave&node=node-2");
         await log.WriteAsync("operator", "put key", "done", from: null);
         Assert.True((await log.ReadLatestAsync(10))[1].IsPending);
 

@@ -105,6 +105,7 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
 
         Assert.Equal($$"""{"key":"{{_prefix}}a","value":1}""" + "\n", await response.Content.ReadAsStringAsync());
         Assert.EndsWith(".jsonl", response.Content.Headers.ContentDisposition!.FileName, StringComparison.Ordinal);
+        Assert.True(response.Headers.CacheControl!.NoStore);
         Assert.Equal("1 key", (await outcome).Summary);
         var entry = await fixture.ReadLatestAuditEntryAsync();
         Assert.Equal(("viewer", $"export keys with prefix {_prefix} as jsonl", "done: 1 key"), (entry.Who, entry.What, entry.Outcome));

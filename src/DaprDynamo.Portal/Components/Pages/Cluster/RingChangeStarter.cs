@@ -37,8 +37,6 @@ public sealed class RingChangeStarter(
     {
         ArgumentNullException.ThrowIfNull(user);
         ArgumentNullException.ThrowIfNull(change);
-        var who = user.Identity?.Name ?? "unknown";
-        var from = ClientOrigin.GetIpAddress(user);
         try
         {
             if (!(await authorization.AuthorizeAsync(user, null, Policies.ModifyPolicy)).Succeeded)
@@ -47,13 +45,13 @@ public sealed class RingChangeStarter(
             }
 
             var started = await BeginAsync(change, isForced);
-            var tracked = new TrackedChange(await audit.BeginAsync(who, started.AuditDescription, from, started.QueryString), started);
+            var tracked = new TrackedChange(await audit.BeginAsync(user, started.AuditDescription, started.QueryString), started);
             tracker.Track(tracked);
             return tracked;
         }
         catch (DaprDynamoException failure)
         {
-            await audit.WriteAsync(who, change.AuditDescription, $"rejected: {failure.Message}", from);
+            await audit.WriteAsync(user, change.AuditDescription, $"rejected: {failure.Message}");
             throw;
         }
     }

@@ -1,3 +1,4 @@
+using System.Security.Claims;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Audit;
@@ -14,6 +15,8 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 
 public sealed class RingChangeTrackerTests : IDisposable
 {
+    private static readonly ClaimsPrincipal Operator = new(new ClaimsIdentity([new Claim(ClaimTypes.Name, "operator")], "test"));
+
     private readonly TempFolder _folder = new();
     private readonly LiveCluster _cluster = new();
     private readonly FakeNodes _nodes = new();
@@ -29,7 +32,7 @@ public sealed class RingChangeTrackerTests : IDisposable
     public async Task Outcome_of_a_ring_change_started_before_a_portal_restart_is_recorded()
     {
         var change = new RingChange(RingChangeKind.Leave, "node-3");
-        await _audit.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString);
+        await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString);
         using var tracker = await StartAsync();
         await Poll.UntilAsync(() => tracker.Current.Unfinished.Count == 1, () => "The change is not tracked.");
         _cluster.Update(cluster => cluster.With("node-3", member => member with { State = MemberState.Left }));
@@ -45,7 +48,7 @@ public sealed class RingChangeTrackerTests : IDisposable
         var options = new PortalOptions { DataDirectory = _folder.Path };
         var twoHoursAgo = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-2));
         var earlier = new AuditLog(options, twoHoursAgo, NullLogger<AuditLog>.Instance);
-        await earlier.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString);
+        await earlier.BeginAsync(Operator, change.AuditDescription, change.QueryString);
 
         using var tracker = await StartAsync();
         var outcome = "";
@@ -67,7 +70,7 @@ public sealed class RingChangeTrackerTests : IDisposable
         using var tracker = await StartAsync();
         var change = new RingChange(RingChangeKind.Rebalance);
         var tracked =
-            new TrackedChange(await _audit.BeginAsync("operator", change.AuditDescription, from: null, change.QueryString), change);
+            new TrackedChange(await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString), change);
         tracker.Track(tracked);
         await Poll.UntilAsync(() => _nodes.Requests.Count >= 2, () => "The plan is not requested twice.");
         Assert.Null(tracker.Current.OutcomeOf(tracked));
