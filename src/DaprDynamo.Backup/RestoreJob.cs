@@ -35,46 +35,32 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     public async Task<RestoreResult> RunAsync(Stream input, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(input);
+        var keys = new BackupSelection(input, Prefix);
         if (input.CanSeek)
         {
-            var start = input.Position;
-            var keyCount = await VerifyAsync(input, cancellationToken);
-            OnVerified?.Invoke(keyCount);
-            input.Position = start;
+            // Ignore damage that is salvaged here. The second pass finds it again, and reports it.
+            await SalvageAsync(keys.VerifyAsync(maxPreviewEntries: 0, cancellationToken));
+            OnVerified?.Invoke(keys.KeyCount);
         }
 
-        var file = new BackupFileReader(input);
-        try
-        {
-            await _writer.WriteAsync(file.ReadAsync(cancellationToken).Where(entry => IsSelected(entry.Key)), cancellationToken);
-            return new RestoreResult(Report, file.Info, Damage: null);
-        }
-        catch (BackupFileException damage) when (Salvages && damage.IsSalvageable)
-        {
-            return new RestoreResult(Report, Backup: null, damage.Message);
-        }
+        var damage = await SalvageAsync(_writer.WriteAsync(keys.ReadAsync(cancellationToken), cancellationToken));
+        return new RestoreResult(Report, keys.Info, damage);
     }
 
-    /// <returns>The number of keys to restore.</returns>
-    private async Task<long> VerifyAsync(Stream input, CancellationToken cancellationToken)
+    /// <summary>Waits for one pass over the file. Damage ends the pass without an exception if the caller wants to salvage it.</summary>
+    /// <returns>What is wrong with the file; null if it is intact.</returns>
+    private async Task<string?> SalvageAsync(Task pass)
     {
-        var keyCount = 0L;
         try
         {
-            await foreach (var entry in new BackupFileReader(input).ReadAsync(cancellationToken))
-            {
-                keyCount += IsSelected(entry.Key) ? 1 : 0;
-            }
+            await pass;
+            return null;
         }
         catch (BackupFileException damage) when (Salvages && damage.IsSalvageable)
         {
-            // The second pass finds the same damage, and reports it.
+            return damage.Message;
         }
-
-        return keyCount;
     }
-
-    private bool IsSelected(string key) => key.StartsWith(Prefix, StringComparison.Ordinal);
 }
 
 /// <summary>The result of a restore.</summary>

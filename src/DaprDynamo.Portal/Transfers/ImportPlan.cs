@@ -20,39 +20,23 @@ public sealed record ImportPlan(
     internal static async Task<ImportPlan> CreateAsync(
         UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
     {
+        file.Content.Position = 0;
         if (file.IsBackup)
         {
             return await CreateForBackupAsync(file, form.RestoredPrefix, cancellationToken);
         }
 
         // The checked file needs no disposal, because it makes no copy of a stream that can seek.
-        file.Content.Position = 0;
         var data = await ImportFile.CheckAsync(file.Content, form.ToOptions(file.Name, temporaryDirectory), null, cancellationToken);
         return new ImportPlan(Describe("import", file, form.Prefix), data.Check, null, data.ReadEntriesAsync);
     }
 
     private static async Task<ImportPlan> CreateForBackupAsync(UploadedFile file, string prefix, CancellationToken cancellationToken)
     {
-        var reader = new BackupFileReader(file.Content);
-        var preview = new List<Entry>();
-        var keyCount = 0L;
-        await foreach (var entry in Read(reader, cancellationToken))
-        {
-            keyCount++;
-            if (preview.Count < ImportCheck.MaxPreviewEntries)
-            {
-                preview.Add(entry);
-            }
-        }
-
-        var check = new ImportCheck("Backup", keyCount, InvalidCount: 0, Problems: [], Notes: [], preview);
-        return new ImportPlan(Describe("restore", file, prefix), check, reader.Info, token => Read(new(file.Content), token));
-
-        IAsyncEnumerable<Entry> Read(BackupFileReader backup, CancellationToken token)
-        {
-            file.Content.Position = 0;
-            return backup.ReadAsync(token).Where(entry => entry.Key.StartsWith(prefix, StringComparison.Ordinal));
-        }
+        var keys = new BackupSelection(file.Content, prefix);
+        var preview = await keys.VerifyAsync(ImportCheck.MaxPreviewEntries, cancellationToken);
+        var check = new ImportCheck("Backup", keys.KeyCount, InvalidCount: 0, Problems: [], Notes: [], preview);
+        return new ImportPlan(Describe("restore", file, prefix), check, keys.Info, keys.ReadAsync);
     }
 
     private static string Describe(string verb, UploadedFile file, string prefix) =>
