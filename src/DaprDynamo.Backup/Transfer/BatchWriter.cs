@@ -26,6 +26,14 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     internal async Task WriteAsync(IReadOnlyList<Entry> entries, Action<WriteReport> record, CancellationToken cancellationToken)
     {
         List<PendingEntry> pending = [.. entries.Select(static entry => new PendingEntry(entry))];
+        foreach (var each in pending)
+        {
+            if (EntryRules.FindError(each.Entry) is { } error)
+            {
+                each.Reject(error);
+            }
+        }
+
         var retries = new RetryWindow(options);
         while (true)
         {
@@ -59,14 +67,10 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     {
         var now = options.Time.GetUtcNow();
         var batched = new List<PendingEntry>(pending.Count);
-        foreach (var each in pending)
+        foreach (var each in pending.Where(static each => each.Outcome is null))
         {
             each.LiveValues = [.. each.Entry.Values.Where(value => value.ExpiresAt is not { } expiry || expiry > now)];
-            if (EntryRules.FindError(each.Entry) is { } error)
-            {
-                each.Reject(error);
-            }
-            else if (each.LiveValues.Count == 0)
+            if (each.LiveValues.Count == 0)
             {
                 each.Outcome = ExpiredKey;
             }
