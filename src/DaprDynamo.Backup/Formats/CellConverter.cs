@@ -67,8 +67,8 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
             return ConvertBoolean(text);
         }
 
-        var error = JsonSyntaxError.Find(Encoding.UTF8.GetBytes(text), KeyApi.MaxAnswerDepth);
-        return error is null ? (text, null) : (null, $"is not valid JSON: {error.Cause}");
+        var error = JsonInput.FindSyntaxError(Encoding.UTF8.GetBytes(text), KeyApi.MaxAnswerDepth);
+        return error is null ? (text, null) : (null, $"is not valid JSON: {error.Cause}.");
     }
 
     private (string? Json, string? Problem) ConvertNumber(string text)

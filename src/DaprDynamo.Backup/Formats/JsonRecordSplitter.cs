@@ -224,7 +224,7 @@ internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
 
     private JsonSyntaxError? FindSyntaxError()
     {
-        if (JsonSyntaxError.Find(Record.Span, KeyApi.MaxAnswerDepth) is null)
+        if (JsonInput.FindError(Record.Span, KeyApi.MaxAnswerDepth) is null)
         {
             return null;
         }
@@ -232,14 +232,14 @@ internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
         // Repeat the check for the message. It counts only LF as a line break, and would reject a character that the size limit has split.
         var normalized = Encoding.UTF8.GetString(Record.Span)
             .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-        return JsonSyntaxError.Find(Encoding.UTF8.GetBytes(normalized), KeyApi.MaxAnswerDepth);
+        return JsonInput.FindSyntaxError(Encoding.UTF8.GetBytes(normalized), KeyApi.MaxAnswerDepth);
     }
 
     private ImportException Locate(JsonSyntaxError error) => error.Line == 1
-        ? new(Position.Line, $"Invalid JSON at column {_recordColumn + error.Column - 1}: {error.Cause}")
+        ? new(Position.Line, $"Invalid JSON at column {_recordColumn + error.Column - 1}: {error.Cause}.")
         : new(
             Position.Line + error.Line - 1,
-            $"Invalid JSON at column {error.Column}: {error.Cause} The record starts on line {Position.Line}.");
+            $"Invalid JSON at column {error.Column}: {error.Cause}. The record starts on line {Position.Line}.");
 
     private ImportException SyntaxError(string cause) => new(_lines.Line, $"Invalid JSON at column {_column}: {cause}");
 }

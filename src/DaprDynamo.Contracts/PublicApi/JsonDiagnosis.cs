@@ -11,7 +11,8 @@ namespace DaprDynamo.Contracts.PublicApi;
 /// </summary>
 /// <param name="Offset">The position of the error, in bytes.</param>
 /// <param name="Cause">The explanation of the error, as a clause without an initial capital letter or a final period.</param>
-internal readonly record struct JsonDiagnosis(int Offset, string Cause)
+/// <param name="IsIncomplete">Whether more input could make the text valid.</param>
+internal readonly record struct JsonDiagnosis(int Offset, string Cause, bool IsIncomplete = false)
 {
     private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdefABCDEF"u8);
 
@@ -51,7 +52,7 @@ internal readonly record struct JsonDiagnosis(int Offset, string Cause)
         catch (JsonException)
         {
             return IsValidPrefix(utf8, maxDepth)
-                ? new(utf8.TrimEnd(WhiteSpace).Length, "the input ends before the value is complete")
+                ? new(utf8.TrimEnd(WhiteSpace).Length, "the input ends before the value is complete", IsIncomplete: true)
                 : ExplainSyntaxError(utf8, consumed, previous, open);
         }
     }

@@ -33,32 +33,24 @@ public static class JsonInput
     /// A message with the cause of the first error and its line and column, such as "Invalid JSON at line 1, column 7: a trailing comma
     /// is not allowed." Both count from 1, and columns count characters. Null if the text is valid.
     /// </returns>
-    public static string? FindError(ReadOnlySpan<byte> utf8, int maxDepth = KeyApi.MaxValueDepth) => FindError(utf8, out _, maxDepth);
+    public static string? FindError(ReadOnlySpan<byte> utf8, int maxDepth = KeyApi.MaxValueDepth) =>
+        utf8.Trim(JsonDiagnosis.WhiteSpace).IsEmpty
+            ? "Invalid JSON: the input is empty."
+            : FindEncodingError(utf8) ?? FindSyntaxError(utf8, maxDepth)?.Message;
 
-    /// <inheritdoc cref="FindError(ReadOnlySpan{byte}, int)"/>
-    /// <param name="utf8">The text, as <see cref="ToUtf8"/> returns it.</param>
-    /// <param name="line">The line of a syntax error, counting from 1; null if the text is valid, empty or not UTF-8.</param>
+    /// <summary>Checks the syntax as <see cref="FindError"/> does, for a caller that needs the position or the cause separately.</summary>
+    /// <param name="utf8">Valid UTF-8, as <see cref="ToUtf8"/> returns it. An empty text counts as incomplete.</param>
     /// <param name="maxDepth">The maximum nesting depth, including any levels around the value.</param>
-    public static string? FindError(ReadOnlySpan<byte> utf8, out int? line, int maxDepth = KeyApi.MaxValueDepth)
+    /// <returns>The first error; null if the text is exactly one JSON value.</returns>
+    public static JsonSyntaxError? FindSyntaxError(ReadOnlySpan<byte> utf8, int maxDepth = KeyApi.MaxValueDepth)
     {
-        line = null;
-        if (utf8.Trim(JsonDiagnosis.WhiteSpace).IsEmpty)
-        {
-            return "Invalid JSON: the input is empty.";
-        }
-
-        if (FindEncodingError(utf8) is { } encodingError)
-        {
-            return encodingError;
-        }
-
         if (JsonDiagnosis.Of(utf8, maxDepth) is not { } error)
         {
             return null;
         }
 
-        line = LineOf(utf8, error.Offset);
-        return $"Invalid JSON at {FormatLineAndColumn(utf8, error.Offset)}: {error.Cause}.";
+        var (line, column) = PositionOf(utf8, error.Offset);
+        return new JsonSyntaxError(line, column, error.Cause, error.IsIncomplete);
     }
 
     private static Encoding? DetectUtf16OrUtf32(ReadOnlySpan<byte> input) => input switch
@@ -96,16 +88,14 @@ public static class JsonInput
             offset += length;
         }
 
-        return $"The input is not valid UTF-8 at {FormatLineAndColumn(text, offset)} (byte 0x{text[offset]:X2}). "
+        var (line, column) = PositionOf(text, offset);
+        return FormattableString.Invariant($"The input is not valid UTF-8 at line {line}, column {column} (byte 0x{text[offset]:X2}). ")
             + "It may be in a legacy encoding such as Windows-1252. Save it as UTF-8.";
     }
 
-    private static int LineOf(ReadOnlySpan<byte> utf8, int offset) => utf8[..offset].Count((byte)'\n') + 1;
-
-    private static string FormatLineAndColumn(ReadOnlySpan<byte> utf8, int offset)
+    private static (int Line, int Column) PositionOf(ReadOnlySpan<byte> utf8, int offset)
     {
         var before = utf8[..offset];
-        var column = Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1;
-        return FormattableString.Invariant($"line {LineOf(utf8, offset)}, column {column}");
+        return (before.Count((byte)'\n') + 1, Encoding.UTF8.GetCharCount(before[(before.LastIndexOf((byte)'\n') + 1)..]) + 1);
     }
 }

@@ -31,9 +31,9 @@ public sealed record JsonDraft(JsonElement? Value, string? Error, int SizeBytes)
         }
 
         var utf8 = Encoding.UTF8.GetBytes(text);
-        if (JsonInput.FindError(utf8, out var line) is { } error)
+        if (JsonInput.FindSyntaxError(utf8) is { } error)
         {
-            return new(null, error, 0) { ErrorLine = line };
+            return new(null, error.Message, 0) { ErrorLine = error.Line };
         }
 
         var value = JsonElement.Parse(utf8, ApiJson.DocumentOptions);
