@@ -19,7 +19,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
 {
     private const string Table = """
         BadRequest: everyone
-            listKeys: from, Last-Event-ID, allReplicas
+            listKeys: from, Last-Event-ID
         changes: program at node, allowed origin, operator, own page, sidecar
         cross-origin: page at node, page at portal, page with cookie, page at sidecar
         read-only: viewer, read-only portal
@@ -37,7 +37,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             sendBatch: create, put, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
-            listKeys: prefix, after, limit, values
+            listKeys: prefix, after, limit, values, allReplicas
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
@@ -169,6 +169,9 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         var name = operation.Id == "createKey" ? $"{key}-new" : key;
         var inPath = option == "encoding" ? Base64Url.EncodeToString(Encoding.UTF8.GetBytes(name)) : name;
         var query = operation.Parameters.Any(parameter => parameter.Name == "prefix") && option != "prefix" ? $"prefix={key}&" : "";
+
+        // Send allReplicas together with values. Alone it is a bad request for every caller, which shows nothing about their rights.
+        query += option == "allReplicas" ? "values=true&" : "";
         if (operation.Parameters.SingleOrDefault(parameter => parameter.Name == option) is { Name: not "key" } described)
         {
             var sample = SampleOf(option, key, state);
