@@ -1,3 +1,6 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
 namespace DaprDynamo.Backup.Files;
 
 /// <summary>
@@ -5,10 +8,12 @@ namespace DaprDynamo.Backup.Files;
 /// never leaves an incomplete file under that name, and never destroys the previous one. The temporary name is fixed, so that a repeated
 /// command reuses what a killed one left behind. Only the owner may read the file, because it contains the store's data.
 /// </summary>
-public sealed class ReplacementFile : IAsyncDisposable
+public sealed partial class ReplacementFile : IAsyncDisposable
 {
     /// <summary>The suffix that the file's name has while it is being written.</summary>
     public const string PartialSuffix = ".partial";
+
+    private const int OpenReadOnlyFlag = 0;
 
     private readonly FileStream _stream;
 
@@ -53,7 +58,7 @@ public sealed class ReplacementFile : IAsyncDisposable
     /// <summary>Returns whether a path names an ordinary file that is not empty, so that replacing it would destroy something.</summary>
     public static bool HasContent(string path) => HasContent(FollowLinks(path));
 
-    /// <summary>Forces the content to disk, and then replaces the previous file atomically.</summary>
+    /// <summary>Forces the content to disk, replaces the previous file atomically, and forces the new name to disk.</summary>
     /// <exception cref="IOException">The disk is full or failing.</exception>
     public async Task CommitAsync()
     {
@@ -62,6 +67,7 @@ public sealed class ReplacementFile : IAsyncDisposable
         if (_path is not null)
         {
             File.Move(_path + PartialSuffix, _path, overwrite: true);
+            FlushFolder(Path.GetDirectoryName(_path)!);
         }
 
         _isCommitted = true;
@@ -76,6 +82,22 @@ public sealed class ReplacementFile : IAsyncDisposable
             File.Delete(_path + PartialSuffix);
         }
     }
+
+    /// <summary>Makes a rename durable. Until then, a power failure can bring back the previous file, or leave none.</summary>
+    private static void FlushFolder(string folder)
+    {
+        // Skip Windows, which cannot flush a folder, and a folder that this process may write to but not read.
+        var descriptor = OperatingSystem.IsWindows() ? -1 : Open(folder, OpenReadOnlyFlag);
+        if (descriptor >= 0)
+        {
+            using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
+            RandomAccess.FlushToDisk(handle);
+        }
+    }
+
+    // .NET's own methods refuse to open a folder.
+    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Open(string path, int flags);
 
     private static bool IsDevice(FileInfo file) => file.DirectoryName is "/dev" or "/dev/fd";
 

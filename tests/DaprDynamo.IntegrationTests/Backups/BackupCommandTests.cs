@@ -1,3 +1,4 @@
+using DaprDynamo.IntegrationTests.Storage;
 using DaprDynamo.IntegrationTests.Tool;
 using DaprDynamo.IntegrationTests.Tool.Options;
 using DaprDynamo.LocalCluster.Clients;
@@ -59,6 +60,25 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         (await _tool.RunAsync(backup)).ShouldEndWith(ExitCodes.Failed);
 
         Assert.Equal("Restored 1 key.", (await _tool.RunAsync("restore", FilePath)).Output.TrimEnd());
+    }
+
+    [Fact]
+    public async Task Backup_syncs_its_file_then_renames_it_and_then_syncs_the_folder()
+    {
+        Strace.Require();
+        var log = Path.Combine(_tool.Folder, "calls.log");
+        string[] backup = ["backup", FilePath, "--prefix", _prefix, "--address", node.Address.ToString()];
+
+        await using var tool = Strace.Run([.. SystemCallLog.Options, "-o", log], typeof(DataFiles), backup, _tool.Folder);
+
+        Assert.True(await tool.WaitForExitAsync() == ExitCodes.Success, tool.Output.ToString());
+        var steps = SystemCallLog.Read(log).Select(call => call switch
+        {
+            DiskCall.BeginSync sync => $"sync {Path.GetFileName(sync.Path)}",
+            DiskCall.Rename rename => $"rename to {Path.GetFileName(rename.NewPath)}",
+            _ => null,
+        });
+        Assert.Equal(["sync a.backup.partial", "rename to a.backup", $"sync {Path.GetFileName(_tool.Folder)}"], steps.OfType<string>());
     }
 
     [Theory]
