@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text.Json;
@@ -24,13 +23,31 @@ public sealed class BackupFileReader(Stream input)
     /// <summary>The description of the file; null until it has been read to its end without an error.</summary>
     public BackupInfo? Info { get; private set; }
 
+    /// <summary>Returns whether a file begins with the header of a backup, of any format version. The rest may be damaged.</summary>
+    /// <exception cref="IOException">The file could not be read.</exception>
+    public static async Task<bool> HasHeaderAsync(Stream file, CancellationToken cancellationToken = default)
+    {
+        await using var raw = await BackupInput.OpenAsync(file, cancellationToken);
+        await using var text = raw.Decompress();
+        var start = new byte[BackupFormat.HeaderStart.Length];
+        try
+        {
+            await text.ReadExactlyAsync(start, cancellationToken);
+            return BackupFormat.HeaderStart.SequenceEqual(start);
+        }
+        catch (Exception other) when (other is EndOfStreamException or InvalidDataException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Reads the entries.</summary>
     /// <exception cref="BackupFileException">The file is not a backup, has a newer format, or is truncated or corrupt.</exception>
     /// <exception cref="IOException">The file could not be read.</exception>
     public async IAsyncEnumerable<Entry> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await using var raw = await BackupInput.OpenAsync(input, cancellationToken);
-        await using Stream text = raw.IsGzip ? new GZipStream(raw, CompressionMode.Decompress) : raw;
+        await using var text = raw.Decompress();
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var lines = new LineReader(text, EntryJson.MaxSizeBytes);
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Compression;
 
 namespace DaprDynamo.Backup.Files;
 
@@ -40,6 +41,9 @@ internal sealed class BackupInput : Stream
         var sizeBytes = await input.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellationToken);
         return new BackupInput(input, start.AsMemory(0, sizeBytes));
     }
+
+    /// <summary>Returns the text of the file, whether or not it is compressed.</summary>
+    internal Stream Decompress() => IsGzip ? new GZipStream(this, CompressionMode.Decompress) : this;
 
     /// <summary>Returns whether the bytes read so far end like a gzip file of this uncompressed size (RFC 1952, ISIZE).</summary>
     internal bool EndsWithGzipSize(long uncompressedSizeBytes) =>

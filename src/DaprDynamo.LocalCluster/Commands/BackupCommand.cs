@@ -21,7 +21,7 @@ internal static class BackupCommand
     {
         var file = new Argument<string>("file")
         {
-            Description = "The file to write, or - for standard output. An existing file is replaced only by a finished backup.",
+            Description = "The file to write, or - for standard output. An existing backup is replaced only by a finished one.",
         };
         var prefix = TransferArguments.CreatePrefixOption("Back up only the keys with this prefix.");
         var allowDegraded = new Option<bool>("--allow-degraded")
@@ -37,6 +37,7 @@ internal static class BackupCommand
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             RejectUnusableStandardOutput(run, path);
+            await RejectOtherFileAsync(run, path);
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";
             var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
@@ -68,13 +69,28 @@ internal static class BackupCommand
         }
     }
 
+    /// <summary>Throws if the backup would replace a file that is not a backup, because the name is then probably a mistake.</summary>
+    private static async Task RejectOtherFileAsync(Invocation run, string path)
+    {
+        if (!DataFiles.WouldReplaceContent(path))
+        {
+            return;
+        }
+
+        await using var existing = DataFiles.OpenInput(run.Terminal, path);
+        if (!await BackupFileReader.HasHeaderAsync(existing, run.Stopping))
+        {
+            throw new ToolException($"'{path}' exists and is not a backup. Delete it, or use another name.", ExitCodes.BadArguments);
+        }
+    }
+
     /// <summary>
     /// Throws if a backup without keys would replace one that has some. After the loss of a cluster, a scheduled backup, or typing
     /// <c>backup</c> instead of <c>restore</c>, would otherwise destroy the only copy of the data.
     /// </summary>
     private static async Task RejectEmptyReplacementAsync(string path, BackupInfo backup, CancellationToken cancellationToken)
     {
-        if (backup.KeyCount > 0 || path == DataFiles.StandardStream || !ReplacementFile.HasContent(path))
+        if (backup.KeyCount > 0 || !DataFiles.WouldReplaceContent(path))
         {
             return;
         }

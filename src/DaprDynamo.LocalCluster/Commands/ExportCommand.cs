@@ -15,7 +15,7 @@ internal static class ExportCommand
     {
         var file = new Argument<string>("file")
         {
-            Description = "The file to write, or - for standard output. An existing file is replaced only by a finished export.",
+            Description = "The file to write, or - for standard output.",
             DefaultValueFactory = _ => DataFiles.StandardStream,
             Arity = ArgumentArity.ZeroOrOne,
         };
@@ -23,17 +23,18 @@ internal static class ExportCommand
         var format = FormatArguments.CreateFormatOption("The format. Default: the file's extension, or jsonl if there is none.");
         var columns = FormatArguments.CreateColumnsOption(
             "For CSV: the properties of the values that become columns after the key. Default: the whole value, as JSON.");
+        var overwrite = new Option<bool>("--overwrite") { Description = "Replace the file if it exists, once the export has finished." };
         var transfer = new TransferArguments();
         var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
         {
-            file, prefix, format, columns, transfer.Rate, transfer.Timeout,
+            file, prefix, format, columns, overwrite, transfer.Rate, transfer.Timeout,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             var chosenFormat = run.ValueOf(format) ?? FormatOf(path);
             var chosenColumns = run.ValueOf(columns) ?? [];
-            if (FindMistake(run, path, chosenFormat, chosenColumns) is { } mistake)
+            if (FindMistake(run, path, chosenFormat, chosenColumns, run.ValueOf(overwrite)) is { } mistake)
             {
                 throw new ToolException(mistake, ExitCodes.BadArguments);
             }
@@ -69,7 +70,7 @@ internal static class ExportCommand
             $"The extension '{extension}' names no format. Use .jsonl, .json or .csv, or add --format.", ExitCodes.BadArguments),
     };
 
-    private static string? FindMistake(Invocation run, string path, DataFormat format, IReadOnlyList<string> columns)
+    private static string? FindMistake(Invocation run, string path, DataFormat format, IReadOnlyList<string> columns, bool overwrites)
     {
         if (columns.Count > 0 && format != DataFormat.Csv)
         {
@@ -82,6 +83,9 @@ internal static class ExportCommand
             DataFiles.StandardStream when run.IsJson => "--json reports on an export to a file. To export a JSON array, use --format json.",
             DataFiles.StandardStream when run.Terminal.IsStdoutTerminal =>
                 "Name a file, or redirect standard output. To look at keys and values, use 'list --values'.",
+            DataFiles.StandardStream when overwrites => "--overwrite applies only to a file, not to standard output.",
+            _ when !overwrites && DataFiles.WouldReplaceContent(path) =>
+                $"'{path}' already exists. Add --overwrite to replace it. To load it into the cluster, use 'import'.",
             _ => null,
         };
     }

@@ -16,6 +16,20 @@ internal static class DataFiles
     internal static string NormalizeOutputPath(string path) =>
         path is "/dev/stdout" or "/dev/fd/1" or "/proc/self/fd/1" ? StandardStream : path;
 
+    /// <summary>Returns whether writing to a path would replace a file that is not empty.</summary>
+    /// <exception cref="ToolException">The path cannot be examined, for example because it is a cycle of symbolic links.</exception>
+    internal static bool WouldReplaceContent(string path)
+    {
+        try
+        {
+            return path != StandardStream && ReplacementFile.HasContent(path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw CannotWrite(path, failure);
+        }
+    }
+
     /// <summary>Opens a file or standard input for reading.</summary>
     /// <exception cref="ToolException">The file cannot be opened, or standard input is a terminal.</exception>
     internal static Stream OpenInput(Terminal terminal, string path)
@@ -56,9 +70,12 @@ internal static class DataFiles
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new ToolException($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {Explain(failure)}");
+            throw CannotWrite(path, failure);
         }
     }
+
+    private static ToolException CannotWrite(string path, Exception failure) =>
+        new($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {Explain(failure)}");
 
     private static string Explain(Exception failure) => failure switch
     {

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using DaprDynamo.IntegrationTests.Storage;
 using DaprDynamo.IntegrationTests.Tool;
 using DaprDynamo.IntegrationTests.Tool.Options;
@@ -60,6 +61,24 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         (await _tool.RunAsync(backup)).ShouldEndWith(ExitCodes.Failed);
 
         Assert.Equal("Restored 1 key.", (await _tool.RunAsync("restore", FilePath)).Output.TrimEnd());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Backup_does_not_replace_a_file_of_another_kind(bool isCompressed)
+    {
+        await using (var file = File.Create(FilePath))
+        await using (Stream content = isCompressed ? new GZipStream(file, CompressionLevel.Fastest) : file)
+        {
+            await content.WriteAsync("id,name\n1,Ann\n2,Bob\n3,Cy\n4,Di\n5,Ed\n"u8.ToArray());
+        }
+
+        var before = await File.ReadAllBytesAsync(FilePath);
+        var result = (await _tool.RunAsync("backup", FilePath, "--prefix", _prefix)).ShouldEndWith(ExitCodes.BadArguments);
+
+        Assert.Contains("exists and is not a backup", result.Messages, StringComparison.Ordinal);
+        Assert.Equal(before, await File.ReadAllBytesAsync(FilePath));
     }
 
     [Fact]

@@ -104,14 +104,19 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     }
 
     [Fact]
-    public async Task Failed_export_keeps_the_previous_file()
+    public async Task Existing_file_is_replaced_only_on_request_and_by_a_finished_export()
     {
         (await _tool.RunAsync("put", $"{_prefix}a", "7")).ShouldSucceed();
         await File.WriteAllTextAsync(PathOf("a.csv"), "previous");
+        string[] export = ["export", PathOf("a.csv"), "--prefix", _prefix];
 
-        (await _tool.RunAsync("export", PathOf("a.csv"), "--prefix", _prefix, "--columns", "name")).ShouldEndWith(ExitCodes.Failed);
-
+        var refused = (await _tool.RunAsync(export)).ShouldEndWith(ExitCodes.BadArguments);
+        (await _tool.RunAsync([.. export, "--overwrite", "--columns", "name"])).ShouldEndWith(ExitCodes.Failed);
         Assert.Equal("previous", await File.ReadAllTextAsync(PathOf("a.csv")));
+        (await _tool.RunAsync([.. export, "--overwrite"])).ShouldSucceed();
+
+        Assert.Contains("already exists. Add --overwrite", refused.Messages, StringComparison.Ordinal);
+        Assert.Contains($"{_prefix}a,7", await File.ReadAllTextAsync(PathOf("a.csv")), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -119,6 +124,7 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [InlineData("--columns applies only to CSV", "export", "people.json", "--columns", "name")]
     [InlineData("use --format json", "export", "--json")]
     [InlineData("use --format json", "export", "/dev/stdout", "--json")]
+    [InlineData("--overwrite applies only to a file", "export", "--overwrite")]
     [InlineData("is not a column with a type", "import", "-", "--type", "age=number", "--type", "vip=bool")]
     [InlineData("is not an encoding", "import", "-", "--encoding", "ansi")]
     [InlineData("There is no such file", "import", "absent.csv")]

@@ -9,19 +9,26 @@ internal static partial class CommandSpecs
         ForKeys(new()
         {
             ["--prefix"] = new(t => t.Has("--columns") ? $"{t.Prefix}none" : t.Prefix, t => t.Prints(t.Prefix)),
-            ["--format"] = new(_ => "csv", t => File.ReadAllText(t.File).StartsWith("key,", StringComparison.Ordinal)),
-            ["--columns"] = new(_ => "name", t => File.ReadAllText(t.File) == "key,name\r\n"),
+            ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).StartsWith("key,", StringComparison.Ordinal)),
+            ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "key,name\r\n"),
+            ["--overwrite"] = Flag(t => File.ReadAllText(ExportFileOf(t)) != Trial.FileValue),
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
         }),
-        new CommandForm(t => [t.File], t => File.ReadAllText(t.File).Contains(t.Key) != t.Has("--columns")) { Always = ["--prefix"] })
+        new CommandForm(t => [ExportFileOf(t)], t => File.ReadAllText(ExportFileOf(t)).Contains(t.Key) != t.Has("--columns"))
+        {
+            Always = ["--prefix"],
+        })
     {
         Combinations =
         [
             ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
-            ["--format", "--columns"], ["--address", "--port"],
+            ["--format", "--columns", "--overwrite"], ["--address", "--port"],
         ],
     };
+
+    /// <summary>Returns a file that exists if the command may overwrite it, and otherwise a new one.</summary>
+    private static string ExportFileOf(Trial trial) => trial.Has("--overwrite") ? trial.File : Path.Combine(trial.Tool.Folder, "new.json");
 
     /// <summary>Specifies the <c>import</c> command, with a file that needs every option for reading.</summary>
     private static CommandSpec Import()
