@@ -8,16 +8,15 @@ namespace DaprDynamo.Backup.Formats;
 /// <summary>Converts CSV cells to JSON values. Numbers are converted as text, so they lose no digits.</summary>
 /// <param name="options">The decimal mark, and the names of options for messages.</param>
 /// <param name="delimiter">The file's delimiter. Semicolons are typical of regions in which <c>1.234</c> is a whole number.</param>
-internal sealed partial class CellConverter(ImportOptions options, char delimiter)
+/// <param name="evidence">The decimal marks that the file uses, which apply unless the options name one.</param>
+/// <param name="notes">Receives a note for each decimal mark that was assumed.</param>
+internal sealed partial class CellConverter(ImportOptions options, char delimiter, DecimalMarkEvidence evidence, ImportNotes notes)
 {
     private const string Sign = @"^(?<sign>[+\-\u2212])?";
     private const string Exponent = @"(?<exponent>[eE][+\-]?[0-9]+)?\z";
     private const string GroupMarks = @" '\u00A0\u202F\u2019";
     private const string FirstGroup = "[1-9][0-9]{0,2}";
     private const string Group = "[0-9]{3}";
-
-    [GeneratedRegex($@"{Sign}(?=\.?[0-9])(?<whole>[0-9]*)(\.(?<fraction>[0-9]+))?{Exponent}")]
-    private static partial Regex PlainNumber { get; }
 
     [GeneratedRegex($@"{Sign}(?=\.?[0-9])(?<whole>{FirstGroup}([,{GroupMarks}]{Group})+|[0-9]*)(\.(?<fraction>[0-9]+))?{Exponent}")]
     private static partial Regex NumberWithDecimalPoint { get; }
@@ -26,8 +25,8 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
     private static partial Regex NumberWithDecimalComma { get; }
 
     /// <summary>Writes a cell as a value of a type. An empty cell becomes <c>null</c>, unless the type is text.</summary>
-    /// <returns>Null on success. Otherwise the problem, and nothing was written.</returns>
-    internal string? Write(Utf8JsonWriter json, string column, string cell, CellType type)
+    /// <returns>Null on success. Otherwise the problem, and <c>null</c> was written.</returns>
+    internal string? Write(Utf8JsonWriter json, long line, string column, string cell, CellType type)
     {
         if (type == CellType.Text)
         {
@@ -39,17 +38,12 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
         var (converted, problem) = type switch
         {
             _ when text.Length == 0 => ("null", null),
-            CellType.Number => ConvertNumber(text),
+            CellType.Number => ConvertNumber(line, column, text),
             CellType.Boolean => ConvertBoolean(text),
             _ => CheckJson(text),
         };
-        if (converted is null)
-        {
-            return $"{ImportMessage.Quote(cell)} in column {ImportMessage.Quote(column)} {problem}";
-        }
-
-        json.WriteRawValue(converted, skipInputValidation: true);
-        return null;
+        json.WriteRawValue(converted ?? "null", skipInputValidation: true);
+        return problem is null ? null : $"{ImportMessage.Quote(cell)} in column {ImportMessage.Quote(column)} {problem}";
     }
 
     private static (string? Json, string? Problem) ConvertBoolean(string text) => text.ToUpperInvariant() switch
@@ -71,32 +65,60 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
         return error is null ? (text, null) : (null, $"is not valid JSON: {error.Cause}.");
     }
 
-    private (string? Json, string? Problem) ConvertNumber(string text)
+    /// <returns>The number as JSON; null if the text is not a number with this decimal mark.</returns>
+    private static string? ReadNumber(string text, DecimalMark mark)
     {
-        var number = (options.DecimalMark switch
-        {
-            DecimalMark.Point => NumberWithDecimalPoint,
-            DecimalMark.Comma => NumberWithDecimalComma,
-            _ => PlainNumber,
-        }).Match(text);
-        if (options.DecimalMark is null && NeedsDecimalMark(text, number.Success))
-        {
-            return (null, $"depends on the decimal mark. Set {options.Names.DecimalMark} to 'point' (1,234.5) or 'comma' (1.234,5).");
-        }
-
+        var number = (mark == DecimalMark.Point ? NumberWithDecimalPoint : NumberWithDecimalComma).Match(text);
         if (!number.Success)
         {
-            var mark = options.DecimalMark == DecimalMark.Comma ? "comma" : "point";
-            return (null, options.DecimalMark is null ? "is not a number." : $"is not a number with a decimal {mark}.");
+            return null;
         }
 
         var sign = number.Groups["sign"].Value is "" or "+" ? "" : "-";
         var whole = string.Concat(number.Groups["whole"].Value.Where(char.IsAsciiDigit)).TrimStart('0').PadLeft(1, '0');
         var fraction = number.Groups["fraction"] is { Success: true } digits ? $".{digits.Value}" : "";
-        return (sign + whole + fraction + number.Groups["exponent"].Value, null);
+        return sign + whole + fraction + number.Groups["exponent"].Value;
     }
 
-    private bool NeedsDecimalMark(string text, bool isPlainNumber) => isPlainNumber
-        ? delimiter == ';' && text.Contains('.', StringComparison.Ordinal) && NumberWithDecimalComma.IsMatch(text)
-        : NumberWithDecimalPoint.IsMatch(text) || NumberWithDecimalComma.IsMatch(text);
+    private static string NameOf(DecimalMark mark) => mark == DecimalMark.Comma ? "comma" : "point";
+
+    private (string? Json, string? Problem) ConvertNumber(long line, string column, string text)
+    {
+        if (options.DecimalMark is { } mark)
+        {
+            return ReadNumber(text, mark) is { } json ? (json, null) : (null, $"is not a number with a decimal {NameOf(mark)}.");
+        }
+
+        var withPoint = ReadNumber(text, DecimalMark.Point);
+        var withComma = ReadNumber(text, DecimalMark.Comma);
+        if (withPoint == withComma)
+        {
+            return (withPoint, withPoint is null ? "is not a number." : null);
+        }
+
+        if (withPoint is null || withComma is null)
+        {
+            evidence.Add(column, withPoint is null ? DecimalMark.Comma : DecimalMark.Point);
+            return (withPoint ?? withComma, null);
+        }
+
+        switch (evidence.Query(column))
+        {
+            case (HasPoint: true, HasComma: false):
+                return (withPoint, null);
+            case (HasPoint: false, HasComma: true):
+                AddNote(line, column, "was read with a decimal comma, like other cells of the column", DecimalMark.Point);
+                return (withComma, null);
+            case (HasPoint: false, HasComma: false) when delimiter != ';':
+                AddNote(line, column, "was read with a decimal point, because no cell of the column shows the mark", DecimalMark.Comma);
+                return (withPoint, null);
+            default:
+                return (null, $"depends on the decimal mark. Set {options.Names.DecimalMark} to 'point' (1,234.5) or 'comma' (1.234,5).");
+        }
+    }
+
+    private void AddNote(long line, string column, string reading, DecimalMark alternative) => notes.Add(
+        line,
+        $"A number like 1.234 or 1,234 in column {ImportMessage.Quote(column)} {reading}. "
+        + $"If that is wrong, set {options.Names.DecimalMark} to '{NameOf(alternative)}'.");
 }

@@ -23,12 +23,12 @@ internal sealed partial class CsvRecordMapper
     private bool _isFirstRow = true;
 
     /// <exception cref="ImportException">The header does not fit the options.</exception>
-    internal CsvRecordMapper(CsvLayout layout, ImportOptions options, ImportNotes notes)
+    internal CsvRecordMapper(CsvLayout layout, ImportOptions options, DecimalMarkEvidence decimalMarks, ImportNotes notes)
     {
         _options = options;
         _notes = notes;
         _header = new CsvHeader(layout.Header, options);
-        _converter = new CellConverter(options, layout.Delimiter);
+        _converter = new CellConverter(options, layout.Delimiter, decimalMarks, notes);
         _minWidth = Array.FindLastIndex(layout.Header.Cells, name => name.Length > 0) + 1;
         _maxWidth = _header.Names.Count;
         foreach (var title in layout.Titles)
@@ -67,7 +67,7 @@ internal sealed partial class CsvRecordMapper
         var cells = _header.IsGuarded ? Array.ConvertAll(row.Cells, FormulaGuard.Remove) : row.Cells;
         var key = cells[_header.KeyIndex];
         AddNotes(row, cells, key);
-        if (WriteFields(cells) is { } cellProblem)
+        if (WriteFields(row.Line, cells) is { } cellProblem)
         {
             return ParsedRecord.Invalid(position, cellProblem);
         }
@@ -156,25 +156,23 @@ internal sealed partial class CsvRecordMapper
         }
     }
 
-    /// <summary>Writes the fields as a JSON object.</summary>
+    /// <summary>Writes the fields as a JSON object. It converts every cell, because each may show its column's decimal mark.</summary>
     /// <returns>The problem with the first cell that does not have its column's type; null if there is none.</returns>
-    private string? WriteFields(string[] cells)
+    private string? WriteFields(long line, string[] cells)
     {
         _json.ResetWrittenCount();
         using var json = new Utf8JsonWriter(_json, WriterOptions);
         json.WriteStartObject();
+        string? firstProblem = null;
         foreach (var field in _header.Fields.Where(field => !field.IsOmittedIfEmpty || cells[field.Index].Length > 0))
         {
             json.WritePropertyName(field.Property);
-            var problem = _converter.Write(json, _header.Names[field.Index], cells[field.Index], field.Type);
-            if (problem is not null)
-            {
-                return problem;
-            }
+            var problem = _converter.Write(json, line, _header.Names[field.Index], cells[field.Index], field.Type);
+            firstProblem ??= problem;
         }
 
         json.WriteEndObject();
-        return null;
+        return firstProblem;
     }
 
     /// <summary>Copies the object without the white space that JSON cells may contain.</summary>

@@ -6,13 +6,15 @@ namespace DaprDynamo.Backup.Formats;
 
 /// <summary>
 /// A JSON Lines, JSON or CSV file that has been checked for an import. The file is read twice: once to find every problem, so that the
-/// caller can stop before anything is written, and once to stream its entries. Neither pass holds the file in memory.
+/// caller can stop before anything is written, and once to stream its entries. No pass holds the file in memory. The check is
+/// repeated if a late cell has shown the decimal mark of earlier ones.
 /// </summary>
 public sealed class ImportFile : IAsyncDisposable
 {
     private readonly Stream _input;
     private readonly long _start;
     private readonly ImportOptions _options;
+    private readonly DecimalMarkEvidence _decimalMarks = new();
 
     // The copy of an input that cannot be read twice; otherwise null.
     private readonly Stream? _copy;
@@ -46,7 +48,13 @@ public sealed class ImportFile : IAsyncDisposable
         var file = new ImportFile(input, options);
         try
         {
-            file.Check = await file.ReadAndCheckAsync(onProgress, cancellationToken);
+            var firstPass = new RecordReader(input, options, file._decimalMarks, file._copy);
+            file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, cancellationToken);
+            if (file._decimalMarks.HasLateEvidence)
+            {
+                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, cancellationToken);
+            }
+
             return file;
         }
         catch
@@ -61,11 +69,9 @@ public sealed class ImportFile : IAsyncDisposable
     /// <exception cref="IOException">The file could not be read.</exception>
     public async IAsyncEnumerable<Entry> ReadEntriesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var source = _copy ?? _input;
-        source.Position = _start;
         var index = 0;
         var validCount = 0L;
-        await foreach (var record in new RecordReader(source, _options, copy: null).ReadAsync(cancellationToken))
+        await foreach (var record in Rewind().ReadAsync(cancellationToken))
         {
             var isDuplicate = index < _duplicates.Length ? _duplicates[index] : throw FileChanged();
             index++;
@@ -87,9 +93,16 @@ public sealed class ImportFile : IAsyncDisposable
 
     private static ImportException FileChanged() => new("The file has changed during the import.");
 
-    private async Task<ImportCheck> ReadAndCheckAsync(Action<long>? onProgress, CancellationToken cancellationToken)
+    /// <summary>Returns a reader for another pass over a file that has been read to its end.</summary>
+    private RecordReader Rewind()
     {
-        var reader = new RecordReader(_input, _options, _copy);
+        var source = _copy ?? _input;
+        source.Position = _start;
+        return new RecordReader(source, _options, _decimalMarks, copy: null);
+    }
+
+    private async Task<ImportCheck> ReadAndCheckAsync(RecordReader reader, Action<long>? onProgress, CancellationToken cancellationToken)
+    {
         using var keys = new DuplicateFinder(_options.TemporaryDirectory);
         var preview = new List<(int Index, Entry Entry)>();
         var firstProblems = new SortedList<int, ImportMessage>();

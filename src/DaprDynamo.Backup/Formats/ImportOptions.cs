@@ -55,7 +55,7 @@ public sealed record ImportOptions
     /// <summary>The CSV columns whose cells are converted. All other cells stay strings.</summary>
     public IReadOnlyList<(string Column, CellType Type)> Types { get; init; } = [];
 
-    /// <summary>The decimal mark of number columns. If it is null, only numbers that have one possible meaning are accepted.</summary>
+    /// <summary>The decimal mark of number columns. If it is null, the unambiguous numbers of each column decide.</summary>
     public DecimalMark? DecimalMark { get; init; }
 
     /// <summary>The names by which messages refer to these options.</summary>

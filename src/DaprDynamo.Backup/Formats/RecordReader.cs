@@ -4,7 +4,7 @@ using DaprDynamo.Backup.Transfer;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Reads a file once from start to end, in any format and encoding, and applies the rules that all formats share.</summary>
-internal sealed class RecordReader(Stream input, ImportOptions options, Stream? copy)
+internal sealed class RecordReader(Stream input, ImportOptions options, DecimalMarkEvidence decimalMarks, Stream? copy)
 {
     /// <summary>What the reader has assumed or changed so far.</summary>
     internal ImportNotes Notes { get; } = new();
@@ -78,7 +78,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, Stream? 
         }
 
         var layout = await CsvLayout.FindAsync(sample, options, cancellationToken);
-        var mapper = new CsvRecordMapper(layout, options, Notes);
+        var mapper = new CsvRecordMapper(layout, options, decimalMarks, Notes);
         await using var rows = new CsvRowReader(text, layout.Delimiter, RecordSizeLimit.For(options));
 
         // Stay one row behind, because the mapper must know which row is the last.

@@ -56,6 +56,7 @@ public sealed class CsvImportTests
     [InlineData("number", null, "\u22121.5E+3", "-1.5E+3")]
     [InlineData("number", null, "12345678901234567890123", "12345678901234567890123")]
     [InlineData("number", null, "0.125", "0.125")]
+    [InlineData("number", null, "12,5", "12.5")]
     [InlineData("number", null, "", "null")]
     [InlineData("number", DecimalMark.Point, "1,234.5", "1234.5")]
     [InlineData("number", DecimalMark.Point, "1.234", "1.234")]
@@ -73,7 +74,7 @@ public sealed class CsvImportTests
     }
 
     [Theory]
-    [InlineData("number", null, "12,5", "depends on the decimal mark. Set --decimal")]
+    [InlineData("number", null, "1,234", "depends on the decimal mark. Set --decimal")]
     [InlineData("number", null, "1.234", "depends on the decimal mark")]
     [InlineData("number", DecimalMark.Point, "12,5", "is not a number with a decimal point.")]
     [InlineData("number", DecimalMark.Comma, "12.5", "is not a number with a decimal comma.")]
