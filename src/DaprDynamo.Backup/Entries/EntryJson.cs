@@ -15,8 +15,11 @@ public static class EntryJson
     /// <summary>The maximum nesting depth of an entry: that of a value, plus the entry, the list of siblings and one sibling.</summary>
     public const int MaxDepth = KeyApi.MaxValueDepth + 3;
 
-    /// <summary>The maximum size of an entry's JSON. It is that of a message between nodes, so any stored record fits.</summary>
-    public const int MaxSizeBytes = 64 * 1024 * 1024;
+    /// <summary>
+    /// The maximum size of an entry's JSON in a backup, in bytes. It holds the 8 MiB of siblings that each of a key's at most 16 replicas
+    /// can accept independently, and 1 MiB of JSON around them.
+    /// </summary>
+    public const int MaxSizeBytes = ((16 * 8) + 1) * 1024 * 1024;
 
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = MaxDepth };
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder, SkipValidation = true };

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text.Json;
 using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Files;
@@ -13,10 +14,14 @@ namespace DaprDynamo.Backup.Files;
 /// </summary>
 public sealed class BackupFileWriter : IAsyncDisposable
 {
+    // An upper bound of the bytes that a line needs for its key, in which each byte may become an escape sequence, and for its syntax.
+    private const int MaxLineOverheadBytes = 8 * KeyApi.MaxKeySizeBytes;
+
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly ArrayBufferWriter<byte> _block = new();
     private readonly GZipStream _gzip;
     private readonly HeaderRecord _header;
+    private readonly List<Rejection> _oversizedKeys = [];
 
     /// <summary>Creates a writer. It writes nothing until the first block of entries is full, or the file is completed.</summary>
     /// <param name="output">The destination, which the caller disposes of.</param>
@@ -33,10 +38,23 @@ public sealed class BackupFileWriter : IAsyncDisposable
     /// <summary>The number of entries that have been written.</summary>
     public long KeyCount { get; private set; }
 
-    /// <summary>Appends an entry.</summary>
-    /// <exception cref="IOException">The destination could not be written.</exception>
+    /// <summary>Appends an entry, even if it is too large to restore; see <see cref="BackupInfo.OversizedKeys"/>.</summary>
+    /// <exception cref="IOException">The destination could not be written, or the entry is too large for the format.</exception>
     public async ValueTask WriteAsync(Entry entry, CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(entry);
+
+        // Never write a line that readers reject, because they could not read any key after it.
+        if (EntryRules.SizeInRequest(entry) + MaxLineOverheadBytes > EntryJson.MaxSizeBytes)
+        {
+            throw new IOException($"The siblings of '{entry.Key}' exceed the {EntryJson.MaxSizeBytes:N0} bytes of a line. Merge them.");
+        }
+
+        if (_oversizedKeys.Count < WriteReport.MaxRejections && EntryRules.FindSiblingsError(entry) is { } reason)
+        {
+            _oversizedKeys.Add(new Rejection(entry.Key, Line: null, reason));
+        }
+
         var start = _block.WrittenCount;
         EntryJson.Write(entry, _block);
         _block.Write("\n"u8);
@@ -58,7 +76,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(new(KeyCount, warnings)), BackupJsonContext.Default.EndRecord));
         await WriteBlockAsync(cancellationToken);
         await _gzip.DisposeAsync();
-        return new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, warnings);
+        return new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, warnings) { OversizedKeys = _oversizedKeys };
     }
 
     /// <inheritdoc/>

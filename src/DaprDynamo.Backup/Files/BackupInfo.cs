@@ -1,3 +1,5 @@
+using DaprDynamo.Backup.Transfer;
+
 namespace DaprDynamo.Backup.Files;
 
 /// <summary>Describes a complete backup file.</summary>
@@ -5,7 +7,19 @@ namespace DaprDynamo.Backup.Files;
 /// <param name="Prefix">The prefix of the keys that were backed up; empty for all keys.</param>
 /// <param name="KeyCount">The number of keys in the file.</param>
 /// <param name="Warnings">Why the backup may lack acknowledged writes, as sentences; empty unless the cluster was degraded.</param>
-public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long KeyCount, IReadOnlyList<string> Warnings);
+public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long KeyCount, IReadOnlyList<string> Warnings)
+{
+    /// <summary>
+    /// The keys that are in the file, but have more siblings than a restore can write; at most <see cref="WriteReport.MaxRejections"/>.
+    /// Only the writer of a file lists them, because a restore reports them itself.
+    /// </summary>
+    public IReadOnlyList<Rejection> OversizedKeys { get; init; } = [];
+
+    /// <summary>Returns a warning for each of the <see cref="OversizedKeys"/>, in sentences.</summary>
+    /// <param name="formatKey">Converts a key to the text to display.</param>
+    public IEnumerable<string> DescribeOversizedKeys(Func<string, string> formatKey) => OversizedKeys.Select(oversized =>
+        $"'{formatKey(oversized.Key)}' is in the backup, but cannot be restored. {oversized.Reason} Merge them, and back up again.");
+}
 
 /// <summary>A file is not a backup, has a newer format, or is truncated or corrupt. The message names the cause.</summary>
 public sealed class BackupFileException(string message, Exception? cause = null) : Exception(message, cause)

@@ -28,6 +28,16 @@ public static class EntryRules
     internal static long SizeInRequest(Entry entry) =>
         entry.Values.Sum(static value => (long)value.Json.Utf8.Length + SiblingOverheadSizeBytes);
 
+    /// <summary>Returns why one write cannot set all values of an entry, as a sentence; null if their number and size allow it.</summary>
+    internal static string? FindSiblingsError(Entry entry) => entry.Values.Count switch
+    {
+        0 => "The entry has no value.",
+        > KeyApi.MaxSiblingsPerWrite => $"The key has {entry.Values.Count:N0} siblings, but the limit is {KeyApi.MaxSiblingsPerWrite:N0}.",
+        > 1 when SizeInRequest(entry) > KeyApi.MaxSiblingsBodySizeBytes =>
+            $"The key's siblings are larger than {KeyApi.MaxSiblingsBodySizeBytes:N0} bytes together.",
+        _ => null,
+    };
+
     private static string? FindKeyError(string key)
     {
         try
@@ -40,15 +50,6 @@ public static class EntryRules
             return "The key contains an unpaired surrogate.";
         }
     }
-
-    private static string? FindSiblingsError(Entry entry) => entry.Values.Count switch
-    {
-        0 => "The entry has no value.",
-        > KeyApi.MaxSiblingsPerWrite => $"The key has {entry.Values.Count} siblings, but the limit is {KeyApi.MaxSiblingsPerWrite}.",
-        > 1 when SizeInRequest(entry) > KeyApi.MaxSiblingsBodySizeBytes =>
-            $"The key's siblings are larger than {KeyApi.MaxSiblingsBodySizeBytes:N0} bytes together.",
-        _ => null,
-    };
 
     /// <summary>Checks a value's size and syntax. The exact limit of a base64 data URL is left to the store, which decodes it.</summary>
     private static string? FindValueError(ReadOnlySpan<byte> json)

@@ -41,16 +41,17 @@ public static class KeyApi
     public const string SiblingsMediaType = "application/vnd.daprdynamo.siblings+json";
 
     /// <summary>
-    /// The maximum number of values in a <see cref="KeySiblingsRequest"/>. Ordinary writes stop at 64 siblings, but a key can have more,
-    /// because its replicas accept concurrent writes independently.
+    /// The maximum number of values in a <see cref="KeySiblingsRequest"/>. Ordinary writes stop at 64 siblings, but each of a key's
+    /// replicas, of which there are at most 16, can accept that many before it learns of the others' writes.
     /// </summary>
-    public const int MaxSiblingsPerWrite = 256;
+    public const int MaxSiblingsPerWrite = 16 * 64;
 
     /// <summary>
-    /// The maximum size of a <see cref="KeySiblingsRequest"/>, in bytes. Ordinary writes stop at 8 MiB of siblings, and the rest is for
-    /// concurrent writes that other replicas have accepted.
+    /// The maximum size of a <see cref="KeySiblingsRequest"/>, in bytes. It holds the 8 MiB of siblings that each of three replicas can
+    /// accept independently, and 1 MiB of JSON around them. It cannot be much larger, because a message between nodes has at most 64 MiB
+    /// and may carry both the old and the new record.
     /// </summary>
-    public const int MaxSiblingsBodySizeBytes = 12 * 1024 * 1024;
+    public const int MaxSiblingsBodySizeBytes = ((3 * 8) + 1) * 1024 * 1024;
 
     /// <summary>The maximum nesting depth of the arrays and objects in a value.</summary>
     public const int MaxValueDepth = 127;

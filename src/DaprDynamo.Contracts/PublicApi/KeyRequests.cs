@@ -26,7 +26,7 @@ public sealed record KeyPutRequest
 /// <remarks>Send it with the content type <see cref="KeyApi.SiblingsMediaType"/>.</remarks>
 public sealed record KeySiblingsRequest
 {
-    /// <summary>From 1 to 256 values.</summary>
+    /// <summary>From 1 to 1,024 values.</summary>
     public required IReadOnlyList<SiblingRequest> Siblings { get; init; }
 }
 

@@ -167,6 +167,11 @@ internal static class BackupCommand
                 $"Warning: the backup is marked as degraded, and may lack acknowledged writes. {string.Join(' ', backup.Warnings)}");
         }
 
+        foreach (var warning in backup.DescribeOversizedKeys(KeyText.Format))
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: {warning}");
+        }
+
         var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
         if (path == DataFiles.StandardStream)
         {
@@ -174,8 +179,16 @@ internal static class BackupCommand
             return;
         }
 
-        await run.PrintAsync(
-            new { file = path, keys = backup.KeyCount, backup.Prefix, backup.StartedAt, degraded = isDegraded, backup.Warnings },
-            $"Backed up {keys} to {path}.");
+        var json = new
+        {
+            file = path,
+            keys = backup.KeyCount,
+            backup.Prefix,
+            backup.StartedAt,
+            degraded = isDegraded,
+            backup.Warnings,
+            oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
+        };
+        await run.PrintAsync(json, $"Backed up {keys} to {path}.");
     }
 }

@@ -99,6 +99,11 @@ internal sealed class ProxyEndpoints(
         if (IsSiblingsWrite(context))
         {
             SiblingsWrites.RaiseBodySizeLimit(context.Request);
+            if (bodies.CanNeverRead(context.Request))
+            {
+                await Problem.SiblingsExceedMemory.WriteAsync(context);
+                return;
+            }
         }
 
         byte[]? body;

@@ -117,7 +117,10 @@ internal sealed class DownloadEndpoint(
         var scope = request.AcceptsDegradedCluster ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
         var backup = await BackupJob.RunAsync(keys.Client, response.Body, options with { Scope = scope }, Report, cancellationToken);
         var mark = backup.Warnings.Count > 0 ? ", marked as degraded" : "";
-        return new TransferOutcome(null, CountText.OfKeys(backup.KeyCount) + mark) { Warnings = backup.Warnings };
+        return new TransferOutcome(null, CountText.OfKeys(backup.KeyCount) + mark)
+        {
+            Warnings = [.. backup.Warnings, .. backup.DescribeOversizedKeys(AuditLog.TruncateKey)],
+        };
 
         void Report(long keyCount) => download.Status = $"{CountText.OfKeys(keyCount)} sent";
     }

@@ -160,7 +160,7 @@ public static class KeyApiDescription
                 {ConditionalWriteDescription}
 
                 With the content type `{KeyApi.SiblingsMediaType}`, a conditional write or an overwrite stores
-                several values as siblings, each with its own expiry. The body can then be up to 12 MiB. Restoring a backup uses this.
+                several values as siblings, each with its own expiry. The body can then be up to 25 MiB. Restoring a backup uses this.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Put)],
             Body = ApiSchemas.PutRequestBody,

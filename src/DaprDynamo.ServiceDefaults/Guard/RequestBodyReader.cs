@@ -23,6 +23,13 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     /// <summary>The total size of the bodies of the requests in flight, in bytes.</summary>
     public long InFlightSizeBytes => Interlocked.Read(ref _inFlightSizeBytes);
 
+    /// <summary>Returns whether a request announces a body that exceeds the whole budget, so that no retry can succeed.</summary>
+    public bool CanNeverRead(HttpRequest request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return request.ContentLength > _maxSizeBytes;
+    }
+
     /// <summary>Reads a request's whole body, which counts against the budget until the request completes.</summary>
     /// <returns>The body; null if it would exceed the budget.</returns>
     /// <exception cref="IOException">The body is malformed, incomplete, or larger than the server allows.</exception>

@@ -33,7 +33,11 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Split it into smaller batches.";
 
     /// <summary>The message for a write of several siblings that exceeds the size limit.</summary>
-    protected const string SiblingsTooLargeDetail = "The siblings are too large: the limit of the body is 12,582,912 bytes.";
+    protected const string SiblingsTooLargeDetail = "The siblings are too large: the limit of the body is 26,214,400 bytes.";
+
+    /// <summary>The message for a write of siblings that is within the limit, but can never fit in the memory for request bodies.</summary>
+    protected const string SiblingsExceedMemoryDetail =
+        "The siblings are too large for this server's memory. Give it more memory, or send the request to another node.";
 
     /// <summary>The message for a truncated request body.</summary>
     protected const string BrokenBodyDetail = "The body is incomplete.";

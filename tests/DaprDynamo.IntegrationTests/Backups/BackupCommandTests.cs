@@ -1,10 +1,13 @@
 using System.IO.Compression;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.IntegrationTests.Storage;
 using DaprDynamo.IntegrationTests.Tool;
 using DaprDynamo.IntegrationTests.Tool.Options;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;
@@ -79,6 +82,36 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
 
         Assert.Contains("exists and is not a backup", result.Messages, StringComparison.Ordinal);
         Assert.Equal(before, await File.ReadAllBytesAsync(FilePath));
+    }
+
+    /// <summary>The node is a fake, because a real record of this size needs writes on many replicas that are cut off.</summary>
+    [Fact]
+    public async Task Backup_warns_of_a_key_that_a_restore_rejects()
+    {
+        var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0"]);
+        builder.Logging.ClearProviders();
+        await using var fake = builder.Build();
+        fake.MapGet(KeyApi.Path, () => new
+        {
+            keys = new[] { new { key = "hot", value = new int[KeyApi.MaxSiblingsPerWrite + 1], clock = "c", etag = "\"e\"" } },
+            next = (string?)null,
+            coverage = new ReplicaCoverageResponse
+            {
+                ClusterId = "fake",
+                UnreadNodes = [],
+                OutdatedNodes = [],
+                PendingHints = 0,
+                HasUnreadPartitions = false,
+            },
+        });
+        await fake.StartAsync();
+
+        var backup = (await _tool.RunAsync("backup", FilePath, "--json", "--address", fake.Urls.First())).ShouldSucceed();
+        var restore = (await _tool.RunAsync("restore", FilePath)).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.Contains("Warning: 'hot' is in the backup, but cannot be restored.", backup.Messages, StringComparison.Ordinal);
+        Assert.Equal("""["hot"]""", backup.Json.GetProperty("oversizedKeys").GetRawText());
+        Assert.Contains("Cannot store 'hot'. The key has 1,025 siblings", restore.Messages, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Tests.Access;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.TestKit.InProcess;
@@ -83,6 +84,19 @@ public sealed class ProxyLimitTests
         });
         await using var portal = await PortalUnderTest.StartAsync($"--Portal:Nodes:0={node.Address}", "--Portal:ProxyTimeoutMs=1000");
         await Assert.ThrowsAnyAsync<Exception>(() => portal.Http.GetByteArrayAsync("/v1/cart"));
+    }
+
+    [Fact]
+    public async Task Siblings_that_can_never_fit_in_memory_get_413_instead_of_503()
+    {
+        await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));
+        await using var portal = await PortalUnderTest.StartAsync(
+            services => services.AddSingleton(new RequestBodyReader(maxSizeBytes: 10)), $"--Portal:Nodes:0={node.Address}");
+        using var body = new StringContent("""{"siblings":[{"value":1},{"value":2}]}""", Encoding.UTF8, KeyApi.SiblingsMediaType);
+
+        using var response = await portal.Http.PutAsync("/v1/cart?overwrite=true", body);
+
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
     }
 
     [Fact]

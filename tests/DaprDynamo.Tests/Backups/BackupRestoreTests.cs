@@ -130,22 +130,21 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         Assert.Equal(entries.Take(restoredCount).Select(TextOf), await ReadClusterAsync(Small, _prefix));
     }
 
-    /// <summary>The record exceeds the limits of ordinary writes, as it can after concurrent writes on different replicas.</summary>
+    /// <summary>The record has what all three replicas of a key can accept while they cannot reach each other.</summary>
     [Fact]
     public async Task Largest_record_is_restored_through_the_portal_and_backed_up_again()
     {
         await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={clusters.Large[1].Address}"]);
         await portal.WaitUntilReadyAsync();
         var client = Clusters.ClientOf(clusters.Large.Http, portal.Address);
-        var values = Enumerable.Range(0, 66).Select(number => Value(
-            $"\"{$"{number}".PadLeft(number < 10 ? KeyApi.MaxValueSizeBytes - 2 : 10, 'x')}\"", Tomorrow.AddSeconds(number)));
-        var entry = EntryOf(_prefix, [.. values]);
+        var entry = RecordSizeTests.LargestEntry(_prefix);
         using var again = new MemoryStream();
 
         var report = await RestoreAsync(client, await FileOfAsync([entry]), new WriteOptions());
-        await BackupJob.RunAsync(client, again, new SourceOptions { Prefix = _prefix, Scope = ReadScope.AllReplicas });
+        var backup = await BackupJob.RunAsync(client, again, new SourceOptions { Prefix = _prefix, Scope = ReadScope.AllReplicas });
 
         Assert.Equal(new WriteReport { Written = 1 }, report);
+        Assert.Empty(backup.OversizedKeys);
         Assert.True(TextOf(entry) == Assert.Single(await ReadFileAsync(again.ToArray())));
     }
 

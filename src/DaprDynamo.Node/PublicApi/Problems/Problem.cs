@@ -103,6 +103,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
 
     internal static Problem SiblingsTooLarge { get; } = new(413, ProblemTypes.TooLarge, SiblingsTooLargeDetail);
 
+    internal static Problem SiblingsExceedMemory { get; } = new(413, ProblemTypes.TooLarge, SiblingsExceedMemoryDetail);
+
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
     internal static Problem ResponseSizeLimitReached { get; } = new(

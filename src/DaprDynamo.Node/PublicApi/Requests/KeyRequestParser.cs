@@ -113,6 +113,11 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         try
         {
             SiblingsWrites.RaiseBodySizeLimit(request);
+            if (bodies.CanNeverRead(request) && request.ContentLength <= KeyApi.MaxSiblingsBodySizeBytes)
+            {
+                return (null, Problem.SiblingsExceedMemory);
+            }
+
             var (bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
             return bytes is null ? (null, problem) : rules.ApplySiblingsToWrite(write, options, SiblingsBody.Parse(bytes));
         }

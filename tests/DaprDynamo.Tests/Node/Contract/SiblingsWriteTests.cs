@@ -51,9 +51,9 @@ public sealed class SiblingsWriteTests(ContractNodes nodes)
     [InlineData("", Two, 400, "needs 'overwrite=true'")]
     [InlineData("?overwrite=true&ttl=5", Two, 400, "on each sibling")]
     [InlineData("?overwrite=true", """{"value":1}""", 400, "only 'siblings'")]
-    [InlineData("?overwrite=true", """{"siblings":[]}""", 400, "1 to 256 objects")]
-    [InlineData("?overwrite=true", """{"siblings":[1]}""", 400, "1 to 256 objects")]
-    [InlineData("?overwrite=true", """{"siblings":[MANY{"value":1}]}""", 400, "1 to 256 objects")]
+    [InlineData("?overwrite=true", """{"siblings":[]}""", 400, "1 to 1024 objects")]
+    [InlineData("?overwrite=true", """{"siblings":[1]}""", 400, "1 to 1024 objects")]
+    [InlineData("?overwrite=true", """{"siblings":[MANY{"value":1}]}""", 400, "1 to 1024 objects")]
     [InlineData("?overwrite=true", """{"siblings":[{"value":1},{"ttl":5}]}""", 400, "no property 'value'")]
     [InlineData("?overwrite=true", """{"siblings":[{"value":1,"expiresAt":"2030-01-31T12:00:00Z"}]}""", 400, "an optional 'ttl'")]
     [InlineData("?overwrite=true", """{"siblings":[{"value":1},{"value":2,"ttl":"keep"}]}""", 400, "seconds or a time")]
@@ -77,7 +77,7 @@ public sealed class SiblingsWriteTests(ContractNodes nodes)
     {
         var reply = await PutAsync("?overwrite=true", Two.PadRight(KeyApi.MaxSiblingsBodySizeBytes + 1), "Expect: 100-continue");
 
-        Assert.Equal((413, "The siblings are too large: the limit of the body is 12,582,912 bytes."), (reply.Status, reply["detail"]));
+        Assert.Equal((413, "The siblings are too large: the limit of the body is 26,214,400 bytes."), (reply.Status, reply["detail"]));
     }
 
     [Fact]
