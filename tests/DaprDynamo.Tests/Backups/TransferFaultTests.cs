@@ -2,7 +2,6 @@ using System.Net;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static DaprDynamo.Tests.Backups.Samples;
 
@@ -152,18 +151,6 @@ public sealed class TransferFaultTests
     private EntrySource Source(ReadScope scope) => new(_store, new SourceOptions { Scope = scope, Time = _clock });
 
     private EntryWriter Writer() => new(_store, new WriteOptions { Time = _clock });
-
-    /// <summary>A clock on which every delay ends immediately, because starting it advances the time.</summary>
-    private sealed class SkippingClock : FakeTimeProvider
-    {
-        internal TimeSpan Skipped => GetUtcNow() - Start;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Advance(dueTime);
-            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
-        }
-    }
 
     private sealed class FakeStore : IDaprDynamoClient
     {
