@@ -16,15 +16,16 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
     private readonly TempFolder _folder = new();
 
     [Fact]
-    public async Task Images_of_node_and_portal_work_together_as_a_non_root_user()
+    public async Task Images_of_node_portal_and_tool_work_together_as_a_non_root_user()
     {
         Needs.Linux("it runs the files of a Linux image");
         Needs.Chromium();
         Needs.DockerRegistry();
         await using var registry = await ImageRegistry.StartAsync(_folder.Path);
-        await PublishAsync(registry, "DaprDynamo.Node", "DaprDynamo.Portal");
-        var nodeImage = await UnpackAsync(registry, "daprdynamo-node", "Dynamo__DataDirectory", ["5081/tcp", "6081/tcp"]);
-        var portalImage = await UnpackAsync(registry, "daprdynamo-portal", "Portal__DataDirectory", ["5080/tcp"]);
+        await PublishAsync(registry, "DaprDynamo.Node", "DaprDynamo.Portal", "DaprDynamo.LocalCluster");
+        var nodeImage = await UnpackServerAsync(registry, "daprdynamo-node", "Dynamo__DataDirectory", ["5081/tcp", "6081/tcp"]);
+        var portalImage = await UnpackServerAsync(registry, "daprdynamo-portal", "Portal__DataDirectory", ["5080/tcp"]);
+        var toolImage = await UnpackAsync(registry, "daprdynamo-tool");
         var port = LoopbackPorts.FindFreeRange(2);
         var nodeUrl = $"http://127.0.0.1:{port}";
         var portalUrl = $"http://127.0.0.1:{port + 1}";
@@ -37,6 +38,11 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
         await Artifact.AssertPortalWorksAsync(browser, portalUrl);
         Assert.NotEmpty(Directory.GetFileSystemEntries(nodeImage.DataFolder));
         Assert.True(File.Exists(Path.Combine(portalImage.DataFolder, "history.db")));
+
+        // Pass only arguments, as the Helm chart's backup job does.
+        var backup = Path.Combine(_folder.Path, "a.backup");
+        await using var tool = toolImage.Start([], "backup", backup, "--address", nodeUrl);
+        Assert.True(await tool.WaitForExitAsync() == 0 && tool.Output.Contains("Backed up 1 key"), tool.Output.ToString());
     }
 
     public void Dispose() => _folder.Dispose();
@@ -55,32 +61,45 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
         }
     }
 
-    /// <summary>Unpacks an image and checks its configuration.</summary>
-    private async Task<UnpackedImage> UnpackAsync(ImageRegistry registry, string name, string dataVariable, string[] ports)
+    /// <summary>Unpacks an image and checks its user and version.</summary>
+    private async Task<UnpackedImage> UnpackAsync(ImageRegistry registry, string name)
     {
         var root = Directory.CreateDirectory(Path.Combine(_folder.Path, name)).FullName;
         var configuration = (await registry.UnpackAsync(name, PortalHost.Version, root))["config"]!;
-        var variables = configuration["Env"]!.AsArray()
+
+        Assert.Equal("1654", (string?)configuration["User"]);
+        Assert.Equal(PortalHost.Version, (string?)configuration["Labels"]!["org.opencontainers.image.version"]);
+        return new UnpackedImage(root, configuration);
+    }
+
+    /// <summary>Unpacks the image of a server, and also checks its ports and its data directory.</summary>
+    private async Task<ServerImage> UnpackServerAsync(ImageRegistry registry, string name, string dataVariable, string[] ports)
+    {
+        var image = await UnpackAsync(registry, name);
+        var variables = image.Configuration["Env"]!.AsArray()
             .Select(variable => ((string)variable!).Split('=', 2))
             .ToDictionary(pair => pair[0], pair => pair[1]);
 
-        Assert.Equal("1654", (string?)configuration["User"]);
-        Assert.Equal(ports, configuration["ExposedPorts"]!.AsObject().Select(port => port.Key).Order());
-        Assert.Equal(PortalHost.Version, (string?)configuration["Labels"]!["org.opencontainers.image.version"]);
+        Assert.Equal(ports, image.Configuration["ExposedPorts"]!.AsObject().Select(port => port.Key).Order());
         Assert.Equal(ports[0], $"{variables["ASPNETCORE_HTTP_PORTS"]}/tcp");
         Assert.StartsWith("/home/app/", variables[dataVariable], StringComparison.Ordinal);
-        return new UnpackedImage(root, configuration, dataVariable, root + variables[dataVariable]);
+        return new ServerImage(image, dataVariable, image.Root + variables[dataVariable]);
     }
 
-    private sealed record UnpackedImage(string Root, JsonNode Configuration, string DataVariable, string DataFolder)
+    private sealed record UnpackedImage(string Root, JsonNode Configuration)
     {
         /// <summary>Runs the image's entry point, with its paths below <see cref="Root"/>.</summary>
-        internal ChildProcess Start(string url, params string[] arguments)
+        internal ChildProcess Start(Dictionary<string, string> variables, params string[] arguments)
         {
             var command = Configuration["Entrypoint"]!.AsArray().Select(part => (string)part!).ToList();
-            var variables = new Dictionary<string, string> { [DataVariable] = DataFolder, ["ASPNETCORE_URLS"] = url };
             var workingDirectory = Root + (string)Configuration["WorkingDir"]!;
             return ChildProcess.StartProgram(command[1], command[0], [Root + command[1], .. arguments], workingDirectory, variables);
         }
+    }
+
+    private sealed record ServerImage(UnpackedImage Image, string DataVariable, string DataFolder)
+    {
+        internal ChildProcess Start(string url, params string[] arguments) =>
+            Image.Start(new() { [DataVariable] = DataFolder, ["ASPNETCORE_URLS"] = url }, arguments);
     }
 }
