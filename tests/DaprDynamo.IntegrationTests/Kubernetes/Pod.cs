@@ -10,7 +10,7 @@ internal sealed partial class Pod
     private readonly RenderedChart _chart;
     private readonly JsonNode _container;
 
-    /// <summary>Creates a pod from the template of a StatefulSet or Deployment.</summary>
+    /// <summary>Creates a pod from the template of a StatefulSet, Deployment or Job.</summary>
     /// <param name="chart">The rendered chart, which provides the secrets that the pod refers to.</param>
     /// <param name="owner">The resource that the pod belongs to.</param>
     /// <param name="name">The pod's name.</param>
@@ -30,6 +30,12 @@ internal sealed partial class Pod
 
     internal JsonNode Annotations { get; }
 
+    /// <summary>The name of the job that the pod belongs to; null if it belongs to none.</summary>
+    internal string? JobName { get; init; }
+
+    /// <summary>The arguments for the image's entry point, with the values of the variables that they refer to.</summary>
+    internal IEnumerable<string> Arguments => _container["args"]!.AsArray().Select(argument => Expand(argument!, Environment));
+
     /// <summary>The container's environment variables. A reference to a missing variable, secret or field throws.</summary>
     internal Dictionary<string, string> Environment
     {
@@ -40,7 +46,7 @@ internal sealed partial class Pod
             {
                 // Like Kubernetes, this rejects a value that is not a string, and a duplicate name.
                 variables.Add((string)variable!["name"]!, variable["value"] is { } value
-                    ? Reference().Replace(value.GetValue<string>(), reference => variables[reference.Groups[1].Value])
+                    ? Expand(value, variables)
                     : ValueFrom(variable["valueFrom"]!));
             }
 
@@ -61,6 +67,9 @@ internal sealed partial class Pod
     [GeneratedRegex(@"\$\(([A-Za-z_]+)\)")]
     private static partial Regex Reference();
 
+    private static string Expand(JsonNode text, Dictionary<string, string> variables) =>
+        Reference().Replace(text.GetValue<string>(), reference => variables[reference.Groups[1].Value]);
+
     private string ValueFrom(JsonNode source)
     {
         if (source["secretKeyRef"] is { } secret)
@@ -73,6 +82,7 @@ internal sealed partial class Pod
         {
             "metadata.name" => Name,
             "metadata.labels['topology.kubernetes.io/zone']" => Zone,
+            "metadata.labels['batch.kubernetes.io/job-name']" when JobName is not null => JobName,
             var field => throw new InvalidDataException($"Pods have no field {field}."),
         };
     }

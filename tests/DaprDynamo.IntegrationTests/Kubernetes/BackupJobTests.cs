@@ -1,0 +1,49 @@
+using DaprDynamo.Backup.Files;
+using DaprDynamo.Client;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Kubernetes;
+
+/// <summary>
+/// Runs the tool as a process with the arguments and environment of the chart's CronJob. Only the service's address and the volume's path
+/// are replaced.
+/// </summary>
+public sealed class BackupJobTests
+{
+    private const string Name = $"{RenderedChart.Release}-daprdynamo";
+
+    [Fact]
+    public async Task Job_backs_up_a_cluster_that_requires_the_API_token_to_its_volume()
+    {
+        var chart = await RenderedChart.RenderAsync(
+            "backup.enabled=true", "backup.existingClaim=backups", "backup.arguments={--rate=2000}");
+        var job = chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!;
+        var pod = new Pod(chart, job, "nightly-1-abcde") { JobName = "nightly-1" };
+        var container = job["spec"]!["template"]!["spec"]!["containers"]![0]!;
+        var mountPath = (string)container["volumeMounts"]!.AsArray().Single(mount => (string?)mount!["name"] == "backups")!["mountPath"]!;
+        var nodeSettings = new Pod(chart, chart.One("StatefulSet", Name), $"{Name}-0").Environment;
+        var apiToken = nodeSettings["Dynamo__ApiToken"];
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:ApiToken"] = apiToken,
+            ["Dynamo:ClusterToken"] = nodeSettings["Dynamo__ClusterToken"],
+        });
+        var options = new DaprDynamoClientOptions { BaseAddress = node.Address, BearerToken = apiToken, TimeoutMs = 120_000 };
+        await new DaprDynamoClient(node.Http, options).CreateAsync("cart", 7);
+        using var volume = new TempFolder();
+        var environment = pod.Environment;
+        environment[ClusterConnectionSettings.AddressVariable] = node.Address.ToString();
+        var arguments = pod.Arguments.Select(argument => argument.Replace(mountPath, volume.Path, StringComparison.Ordinal));
+
+        await using var tool = ChildProcess.Start("backup job", "DaprDynamo.LocalCluster.dll", arguments, volume.Path, environment);
+
+        Assert.Null(container["command"]);
+        Assert.True(await tool.WaitForExitAsync() == 0, tool.Output.ToString());
+        await using var file = File.OpenRead(Path.Combine(volume.Path, "nightly-1.backup"));
+        var entry = Assert.Single(await new BackupFileReader(file).ReadAsync().ToListAsync());
+        Assert.Equal(("cart", "7"), (entry.Key, entry.Values[0].Json.ToString()));
+    }
+}
