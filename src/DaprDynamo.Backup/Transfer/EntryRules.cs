@@ -1,4 +1,3 @@
-using System.Text;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -13,13 +12,11 @@ public static class EntryRules
     // The bytes that a request needs for one sibling in addition to its value: the property names and the expiry.
     private const int SiblingOverheadSizeBytes = 64;
 
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>Returns why the store does not accept an entry, as a sentence; null if no reason is known.</summary>
     public static string? FindError(Entry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
-        return FindKeyError(entry.Key)
+        return KeyPath.FindError(entry.Key)
             ?? FindSiblingsError(entry)
             ?? entry.Values.Select(static value => FindValueError(value.Json.Utf8.Span)).FirstOrDefault(static error => error is not null);
     }
@@ -37,19 +34,6 @@ public static class EntryRules
             $"The key's siblings are larger than {KeyApi.MaxSiblingsBodySizeBytes:N0} bytes together.",
         _ => null,
     };
-
-    private static string? FindKeyError(string key)
-    {
-        try
-        {
-            var sizeBytes = StrictUtf8.GetByteCount(key);
-            return sizeBytes is 0 or > KeyApi.MaxKeySizeBytes ? KeyPath.SizeDetail(sizeBytes) : null;
-        }
-        catch (EncoderFallbackException)
-        {
-            return "The key contains an unpaired surrogate.";
-        }
-    }
 
     /// <summary>Checks a value's size and syntax. The exact limit of a base64 data URL is left to the store, which decodes it.</summary>
     private static string? FindValueError(ReadOnlySpan<byte> json)
