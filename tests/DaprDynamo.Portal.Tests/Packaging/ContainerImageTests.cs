@@ -22,10 +22,11 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
         Needs.Chromium();
         Needs.DockerRegistry();
         await using var registry = await ImageRegistry.StartAsync(_folder.Path);
-        await PublishAsync(registry, "DaprDynamo.Node", "DaprDynamo.Portal", "DaprDynamo.LocalCluster");
+        await PublishAsync(registry, "DaprDynamo.Node", "DaprDynamo.Portal", "DaprDynamo.LocalCluster", "DaprDynamo.StateStore");
         var nodeImage = await UnpackServerAsync(registry, "daprdynamo-node", "Dynamo__DataDirectory", ["5081/tcp", "6081/tcp"]);
         var portalImage = await UnpackServerAsync(registry, "daprdynamo-portal", "Portal__DataDirectory", ["5080/tcp"]);
         var toolImage = await UnpackAsync(registry, "daprdynamo-tool");
+        await UnpackAsync(registry, "daprdynamo-state-store");
         var port = LoopbackPorts.FindFreeRange(2);
         var nodeUrl = $"http://127.0.0.1:{port}";
         var portalUrl = $"http://127.0.0.1:{port + 1}";
