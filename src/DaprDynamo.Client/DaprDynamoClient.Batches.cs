@@ -2,7 +2,7 @@ using DaprDynamo.Client.Batches;
 
 namespace DaprDynamo.Client;
 
-/// <content>The method that sends a batch of operations.</content>
+/// <content>The methods that send operations in batches.</content>
 public sealed partial class DaprDynamoClient
 {
     /// <summary>
@@ -31,4 +31,10 @@ public sealed partial class DaprDynamoClient
         ArgumentNullException.ThrowIfNull(batch);
         return new BatchSender(_keyConnection, Json, _time).SendAsync(batch.Operations, cancellationToken);
     }
+
+    /// <summary>
+    /// Makes this client combine concurrent reads and linearizable writes into batches. Call it before the first request. It is for hosts
+    /// whose callers cannot form batches themselves, such as the Dapr state store.
+    /// </summary>
+    internal void EnableCoalescing() => _keyConnection.EnableCoalescing();
 }

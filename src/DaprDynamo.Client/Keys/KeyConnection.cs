@@ -18,9 +18,14 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     // not running fails well before its timeout.
     private const int MaxRoundsIfNoNodeReachable = 5;
 
+    private RequestCoalescer? _coalescer;
+
     internal ClientLog Log => cluster.Log;
 
     internal StreamRouting StreamRouting => cluster.StreamRouting;
+
+    /// <summary>Starts to combine concurrent requests into batches. See <see cref="RequestCoalescer"/>.</summary>
+    internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
 
     /// <summary>
     /// Sends a request, and never resends a write that may have been applied. If node discovery is enabled, reads and requests that were
@@ -114,8 +119,14 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         var startedAt = time.GetTimestamp();
-        DaprDynamoException? unknown = null;
-        var mayHaveArrived = false;
+        using var member = _coalescer?.TryJoin(request, cancellationToken);
+        var (result, unknown) = member is null ? default : await member.WaitAsync().ConfigureAwait(false);
+        if (result is not null)
+        {
+            return result;
+        }
+
+        var mayHaveArrived = unknown is not null;
         for (var rounds = 1; ; rounds++)
         {
             var remaining = request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt));

@@ -63,6 +63,15 @@ public class KeyPathTests
     }
 
     [Fact]
+    public void FindError_names_the_rule_that_a_key_breaks()
+    {
+        Assert.Null(KeyPath.FindError(new string('é', 512)));
+        Assert.Equal(KeyPath.SizeDetail(1026), KeyPath.FindError(new string('é', 513)));
+        Assert.Equal(KeyPath.SizeDetail(0), KeyPath.FindError(""));
+        Assert.Equal("A key cannot contain an unpaired surrogate.", KeyPath.FindError("a\uD800"));
+    }
+
+    [Fact]
     public void Any_key_round_trips_through_percent_encoding_and_base64url() =>
         Prop.ForAll(ArbMap.Default.ArbFor<NonEmptyString>().Filter(text => IsKey(text.Get)), text =>
         {
