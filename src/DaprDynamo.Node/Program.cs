@@ -7,4 +7,5 @@ return await HostCommand.RunAsync<NodeOptions>(
     args,
     "Runs a DaprDynamo storage node.",
     NodeOptions.Section,
-    () => HostRunner.RunAsync(() => NodeHost.Build(args), NodeStartupFailure.Recognize));
+    () => HostRunner.RunAsync(() => NodeHost.Build(args), NodeStartupFailure.Recognize),
+    HostArgument.Http);

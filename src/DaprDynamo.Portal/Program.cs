@@ -11,7 +11,7 @@ return await HostCommand.RunAsync<PortalOptions>(
     "The DaprDynamo admin portal.",
     PortalOptions.Section,
     () => HostRunner.RunAsync(() => PortalHost.Build(args, configureServices: AddProcessServices)),
-    (PortalHost.ReadOnlySwitch, "Disables all changes through the portal."));
+    [.. HostArgument.Http, new(PortalHost.ReadOnlySwitch, "Disables all changes through the portal.", IsSwitch: true)]);
 
 // These services affect the whole process, so a portal that shares its process with nodes does not get them.
 static void AddProcessServices(IServiceCollection services) => services.AddHostedService<NativeHeapTrimmer>();

@@ -114,11 +114,13 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
     {
         foreach (var option in AllOptions)
         {
-            Assert.Equal(ExitCodes.BadArguments, await HostCommand.RunAsync<NodeOptions>([option], "", NodeOptions.Section, RunAsync));
-            Assert.Equal(ExitCodes.BadArguments, await HostCommand.RunAsync<PortalOptions>([option], "", PortalOptions.Section, RunAsync));
+            Assert.Equal(ExitCodes.BadArguments, await RunAsync<NodeOptions>(option, NodeOptions.Section));
+            Assert.Equal(ExitCodes.BadArguments, await RunAsync<PortalOptions>(option, PortalOptions.Section));
         }
 
-        static Task<int> RunAsync() => Task.FromResult(ExitCodes.Success);
+        static Task<int> RunAsync<TOptions>(string option, string section)
+            where TOptions : new() =>
+            HostCommand.RunAsync<TOptions>([option], "", section, static () => Task.FromResult(ExitCodes.Success), HostArgument.Http);
     }
 
     private static IEnumerable<(string Path, Command Command)> Walk(string path, Command command) =>

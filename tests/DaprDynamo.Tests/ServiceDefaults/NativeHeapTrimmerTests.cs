@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
+using DaprDynamo.ServiceDefaults.Startup;
 using Xunit;
 
-namespace DaprDynamo.Portal.Tests;
+namespace DaprDynamo.Tests.ServiceDefaults;
 
 public sealed class NativeHeapTrimmerTests
 {
