@@ -148,6 +148,21 @@ public sealed class KeyListTests : PortalTestContext
         list.WaitForAssertion(() => Assert.Equal(["cart/", "cart/1", "cart/2", "user/", "user/1"], Names(list)), TestTimeout.Current);
     }
 
+    [Theory]
+    [InlineData(null, "", null, "cart/1 cart/2 shop|| user/1")]
+    [InlineData(null, "", "shop||bob", "cart/1 cart/2 shop|| shop||bob user/1")]
+    [InlineData(null, "shop", null, "shop||bob")]
+    [InlineData("none", "", null, "cart/1 cart/2 shop||bob user/1")]
+    public void Dapr_state_is_a_tree_unless_the_user_filters_or_chooses_the_list(
+        string? delimiter, string prefix, string? selected, string rows)
+    {
+        _keys.All.Insert(2, FakeKeySet.Of("shop||bob"));
+
+        var list = RenderList(new KeyQuery { Prefix = prefix }, delimiter, selected);
+
+        list.WaitForAssertion(() => Assert.Equal(rows.Split(' '), Names(list)), TestTimeout.Current);
+    }
+
     [Fact]
     public void Empty_filter_result_offers_to_show_all_keys()
     {
