@@ -20,10 +20,12 @@ internal sealed class StopSignals : IDisposable
         _stop.Dispose();
     }
 
-    private void OnSignal(PosixSignalContext context)
+    /// <summary>Requests the shutdown, and decides whether the signal also ends the process immediately.</summary>
+    internal void OnSignal(PosixSignalContext context)
     {
-        // Suppress process termination for the first signal only. A second signal ends the process immediately, in case the shutdown hangs.
-        context.Cancel = !_stop.IsCancellationRequested;
+        // A second Ctrl-C ends the process, in case the shutdown hangs. A second SIGTERM does not, because it need not be deliberate:
+        // "dapr run" sends one to the whole process group, and "dotnet run" forwards its own.
+        context.Cancel = !_stop.IsCancellationRequested || context.Signal == PosixSignal.SIGTERM;
         _stop.Cancel();
     }
 }
