@@ -21,7 +21,7 @@ internal static class StateValue
     internal static RawJson Encode(ReadOnlyMemory<byte> value)
     {
         // A value that looks like an envelope gets one too. Otherwise, reading it would return its contents.
-        if (!value.Span.StartsWith(EnvelopeStart) && IsCompactJson(value.Span))
+        if (IsCompactJson(value.Span) && !TryFindBase64(value.Span, out _))
         {
             return new(value);
         }
@@ -36,16 +36,49 @@ internal static class StateValue
     /// <summary>Returns the application's value: the contents of an envelope, or else the stored JSON itself.</summary>
     internal static ReadOnlyMemory<byte> Decode(RawJson stored)
     {
-        var json = stored.Utf8.Span;
-        if (!json.StartsWith(EnvelopeStart))
+        if (!TryFindBase64(stored.Utf8.Span, out var base64))
         {
             return stored.Utf8;
         }
 
-        var base64 = json[EnvelopeStart.Length..^1];
         var value = new byte[Base64.GetMaxDecodedFromUtf8Length(base64.Length)];
         var status = Base64.DecodeFromUtf8(base64, value, out _, out var sizeBytes);
         return status == OperationStatus.Done ? value.AsMemory(0, sizeBytes) : stored.Utf8;
+    }
+
+    /// <summary>
+    /// Finds the contents of an envelope in valid JSON. Escape sequences are resolved, because a program that copies the value through the
+    /// HTTP API may write <c>/</c> as <c>\/</c>, or <c>+</c> as <c>\u002B</c>.
+    /// </summary>
+    /// <returns>False if the JSON is not a string that starts like an envelope.</returns>
+    private static bool TryFindBase64(ReadOnlySpan<byte> json, out ReadOnlySpan<byte> base64)
+    {
+        var prefix = EnvelopeStart[1..];
+        var text = json is [(byte)'"', .. var quoted, _] ? quoted : [];
+        if (text.Contains((byte)'\\'))
+        {
+            text = Unescape(json);
+        }
+
+        var isEnvelope = text.StartsWith(prefix);
+        base64 = isEnvelope ? text[prefix.Length..] : [];
+        return isEnvelope;
+    }
+
+    /// <summary>Returns the text of a JSON string; empty if it contains an unpaired surrogate.</summary>
+    private static ReadOnlySpan<byte> Unescape(ReadOnlySpan<byte> json)
+    {
+        var reader = new Utf8JsonReader(json);
+        reader.Read();
+        var text = new byte[json.Length];
+        try
+        {
+            return text.AsSpan(0, reader.CopyString(text));
+        }
+        catch (InvalidOperationException)
+        {
+            return [];
+        }
     }
 
     /// <summary>Returns whether the store accepts the bytes as a value, and returns them unchanged.</summary>

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
 using Google.Protobuf;
@@ -14,6 +15,9 @@ public sealed class StateValueTests(StateStoreFixture store)
 {
     private const string EnvelopeStart = "\"data:application/vnd.daprdynamo.state;base64,";
 
+    // An envelope of the bytes FB FF FE, with the escape sequences that some JSON libraries write.
+    private const string EscapedEnvelope = @"""\u0064ata:application\/vnd.daprdynamo.state;base64,\u002B\/\/\u002b""";
+
     private static readonly string[] CompactJson =
     [
         "123", "-0.10e+02", "true", "null", "\"\"", "\"hello world\"", "\"⏱️ <é> \\u00e9 \\/\"", "{\"a\":1,\"a\":[2,{}]}",
@@ -23,7 +27,7 @@ public sealed class StateValueTests(StateStoreFixture store)
     private static readonly string[] OtherText =
     [
         "", " ", "plain text", "{\"a\": 1}", "1\n", "1 2", "[1,]", "{", "nul", "\uFEFF1", "\"\\ud800\"", "\"a\tb\"", "[1/**/]",
-        EnvelopeStart + "AQID\"", EnvelopeStart + "?\"", EnvelopeStart, Nested(KeyApi.MaxValueDepth + 1),
+        EnvelopeStart + "AQID\"", EnvelopeStart + "?\"", EnvelopeStart, EscapedEnvelope, Nested(KeyApi.MaxValueDepth + 1),
     ];
 
     private readonly FakeSidecar _sidecar = store.Sidecar;
@@ -59,6 +63,17 @@ public sealed class StateValueTests(StateStoreFixture store)
             var expected = CompactJson.Contains(value) ? value : envelope;
             Assert.Equal(expected, (await store.ClientOfNode(1).GetAsync<RawJson>(key)).Value.ToString());
         }
+    }
+
+    [Fact]
+    public async Task Envelope_that_another_program_rewrote_with_escapes_is_decoded()
+    {
+        var key = NewKey();
+        var client = store.ClientOfNode(1);
+        await client.OverwriteAsync(key, new RawJson(Encoding.UTF8.GetBytes(EscapedEnvelope)));
+
+        Assert.Equal(EscapedEnvelope, (await client.GetAsync<RawJson>(key, ReadConsistency.Strong)).Value.ToString());
+        Assert.Equal([0xFB, 0xFF, 0xFE], (await _sidecar.GetAsync(key)).Value.ToByteArray());
     }
 
     [Fact]
