@@ -71,6 +71,20 @@ public static class StateStoreHost
         return OptionsOf(host.Services).SocketPath;
     }
 
+    /// <summary>
+    /// Deletes the saved settings and tokens of the components that sidecars have initialized since the host started. Call it between
+    /// stopping and disposing the host, while no other state store can use the folder.
+    /// </summary>
+    /// <exception cref="IOException">The saved settings cannot be changed.</exception>
+    public static void DeleteSettingsOfThisRun(IHost host)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        if (!OperatingSystem.IsWindows())
+        {
+            host.Services.GetRequiredService<ComponentRegistry>().ForgetThisRun();
+        }
+    }
+
     private static void AddOptions(IServiceCollection services) => services
         .AddValidatedOptions<StateStoreOptions>(StateStoreOptions.Section)
         .PostConfigure(static options =>

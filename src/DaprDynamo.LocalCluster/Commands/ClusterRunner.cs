@@ -25,7 +25,9 @@ internal static class ClusterRunner
             await nodes.StartAsync(Console.WriteLine, cancellationToken);
 
             // The state store starts last, because a sidecar's Init fails while no node responds.
-            await using var stateStore = options.RunsStateStore ? await LocalStateStore.StartAsync(cancellationToken) : null;
+            await using var stateStore = options.RunsStateStore
+                ? await LocalStateStore.StartAsync(isEphemeral: options.DataDirectory is null, cancellationToken)
+                : null;
             if (stateStore is not null)
             {
                 Console.WriteLine($"Dapr state store: {stateStore.SocketPath}");

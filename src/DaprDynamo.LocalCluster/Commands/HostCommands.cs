@@ -32,7 +32,7 @@ internal static class HostCommands
         _ when args.Any(arg => arg is "--help" or "-h" or "-?") => null,
         [NodeName, .. var settings] => Run(typeof(NodeHost), settings),
         [PortalName, .. var settings] => Run(typeof(PortalHost), settings),
-        [StateStoreName, .. var settings] => Run(typeof(StateStoreHost), settings),
+        [StateStoreName, .. var settings] => RunStateStore(settings),
         _ => null,
     };
 
@@ -51,6 +51,12 @@ internal static class HostCommands
 
     private static Option<string> CreateUrls() =>
         new("--urls") { Description = "Address to listen on, such as http://127.0.0.1:5000.", HelpName = "url" };
+
+    private static int RunStateStore(string[] settings)
+    {
+        StateStoreLauncher.ReplaceCurrentProgramIfPossible(settings);
+        return Run(typeof(StateStoreHost), settings);
+    }
 
     private static int Run(Type typeInProgram, string[] settings) =>
         AppDomain.CurrentDomain.ExecuteAssemblyByName(typeInProgram.Assembly.GetName(), settings);

@@ -11,14 +11,21 @@ namespace DaprDynamo.LocalCluster.Nodes;
 internal sealed class LocalStateStore : IAsyncDisposable
 {
     private readonly WebApplication _host;
+    private readonly bool _isEphemeral;
 
-    private LocalStateStore(WebApplication host) => _host = host;
+    private LocalStateStore(WebApplication host, bool isEphemeral)
+    {
+        _host = host;
+        _isEphemeral = isEphemeral;
+    }
 
     internal string SocketPath => StateStoreHost.SocketPathOf(_host);
 
     /// <summary>Creates the socket and starts to serve it.</summary>
+    /// <param name="isEphemeral">Whether the cluster keeps no data. The components' settings are then deleted at exit too.</param>
+    /// <param name="cancellationToken">Cancels the startup.</param>
     /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a socket in use.</exception>
-    internal static async Task<LocalStateStore> StartAsync(CancellationToken cancellationToken)
+    internal static async Task<LocalStateStore> StartAsync(bool isEphemeral, CancellationToken cancellationToken)
     {
         WebApplication? host = null;
         try
@@ -28,7 +35,7 @@ internal sealed class LocalStateStore : IAsyncDisposable
                 defaults => defaults.MinimumLogLevel = LogEventLevel.Warning,
                 services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>());
             await host.StartAsync(cancellationToken);
-            return new(host);
+            return new(host, isEphemeral);
         }
         catch (Exception failure)
         {
@@ -49,7 +56,13 @@ internal sealed class LocalStateStore : IAsyncDisposable
     /// <summary>Completes the requests in flight, and deletes the socket.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _host.StopAsync(CancellationToken.None);
-        await _host.DisposeAsync();
+        await using (_host)
+        {
+            await _host.StopAsync(CancellationToken.None);
+            if (_isEphemeral)
+            {
+                StateStoreHost.DeleteSettingsOfThisRun(_host);
+            }
+        }
     }
 }

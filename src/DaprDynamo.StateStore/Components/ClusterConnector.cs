@@ -10,11 +10,14 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     // The key need not exist.
     private const string ProbeKey = "daprdynamo||probe";
 
-    // A sidecar exits if Init takes longer than five seconds, even if Init then succeeds.
-    private const int BriefTimeoutMs = 2000;
-
     // Each client applies its own timeout.
     private readonly HttpClient _http = new(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
+
+    /// <summary>
+    /// How long <see cref="ProbeAsync"/> tries. A sidecar waits five seconds for Init, and then exits with a message that names no cause.
+    /// The rest of that time is for the check of the component's name.
+    /// </summary>
+    internal int ProbeTimeoutMs { get; init; } = 3500;
 
     internal static HttpMessageHandler CreateHandler() => new SocketsHttpHandler
     {
@@ -29,10 +32,11 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         ActivityHeadersPropagator = null,
     };
 
-    /// <summary>Reads a key, to find out whether a client's addresses and token are right.</summary>
+    /// <summary>Reads a key, to find out whether a component's addresses and token are right.</summary>
     /// <returns>The failure; null if a node accepted the token, even if the cluster is currently overloaded or lacks replicas.</returns>
-    internal static async Task<DaprDynamoException?> ProbeAsync(DaprDynamoClient client, CancellationToken cancellationToken)
+    internal async Task<DaprDynamoException?> ProbeAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
+        var client = new DaprDynamoClient(_http, OptionsFor(settings) with { TimeoutMs = ProbeTimeoutMs }, time: null, logger);
         try
         {
             await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
@@ -44,11 +48,13 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         }
     }
 
-    /// <summary>Like <see cref="ProbeAsync"/>, but reports a failure before a sidecar's Init would time out.</summary>
-    internal Task<DaprDynamoException?> ProbeBrieflyAsync(ClusterSettings settings, CancellationToken cancellationToken) =>
-        ProbeAsync(new(_http, OptionsFor(settings) with { TimeoutMs = BriefTimeoutMs }, time: null, logger), cancellationToken);
-
-    internal DaprDynamoClient CreateClient(ClusterSettings settings) => new(_http, OptionsFor(settings), time: null, logger);
+    /// <summary>Creates the client that serves a component's requests.</summary>
+    internal DaprDynamoClient CreateClient(ClusterSettings settings)
+    {
+        var client = new DaprDynamoClient(_http, OptionsFor(settings), time: null, logger);
+        client.EnableCoalescing();
+        return client;
+    }
 
     public void Dispose() => _http.Dispose();
 

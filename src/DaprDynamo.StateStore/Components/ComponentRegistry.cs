@@ -22,10 +22,11 @@ internal sealed partial class ComponentRegistry(
     private const int MaxComponents = 1000;
 
     // A sidecar that reloads a component closes the old connection first, but the new Init can be processed before the close.
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _initLock = new(1, 1);
     private volatile ImmutableDictionary<string, Component> _components = ImmutableDictionary<string, Component>.Empty;
+    private IReadOnlyList<SavedComponent> _loaded = [];
 
     /// <summary>Loads the components of an earlier run. The host calls this before it serves requests.</summary>
     /// <exception cref="StartupFailureException">The saved settings are not accessible.</exception>
@@ -33,7 +34,8 @@ internal sealed partial class ComponentRegistry(
     {
         try
         {
-            _components = _components.SetItems(file.Read().Select(
+            _loaded = file.Read();
+            _components = _components.SetItems(_loaded.Select(
                 saved => KeyValuePair.Create(saved.Name, new Component(saved, connector.CreateClient(saved.Settings)))));
         }
         catch (Exception failure) when (failure is JsonException or ArgumentException)
@@ -53,6 +55,10 @@ internal sealed partial class ComponentRegistry(
 
     public void Dispose() => _initLock.Dispose();
 
+    /// <summary>Removes the components that sidecars initialized during this run from the file. The host must have stopped.</summary>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    internal void ForgetThisRun() => file.Write(_loaded.Where(saved => ReferenceEquals(saved, _components[saved.Name].Saved)));
+
     /// <summary>Returns the client for a request, and records that the connection uses the component.</summary>
     /// <exception cref="RpcException">No sidecar has initialized the component.</exception>
     internal DaprDynamoClient Use(string name, SidecarConnection connection)
@@ -67,13 +73,11 @@ internal sealed partial class ComponentRegistry(
     /// <exception cref="RpcException">The settings are wrong, or conflict with those in use. Nothing was changed.</exception>
     internal async Task InitAsync(string name, ClusterSettings settings, SidecarConnection connection, CancellationToken cancellationToken)
     {
-        // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters. Settings that worked
-        // earlier are accepted without a response, so waiting long for one would only make the sidecar time out.
-        var client = connector.CreateClient(settings);
-        var workedEarlier = _components.GetValueOrDefault(name)?.Saved.Settings == settings;
-        var probeFailure = workedEarlier
-            ? await connector.ProbeBrieflyAsync(settings, cancellationToken)
-            : await ClusterConnector.ProbeAsync(client, cancellationToken);
+        // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters. The two probes run
+        // concurrently, because the sidecar would not wait for one after the other.
+        var outdatedProbe = FindOutdatedSettingsAsync(name, settings, cancellationToken);
+        var probeFailure = await connector.ProbeAsync(settings, cancellationToken);
+        var outdated = await outdatedProbe;
         var sidecar = connection.FindProcess();
         await _initLock.WaitAsync(cancellationToken);
         try
@@ -82,13 +86,13 @@ internal sealed partial class ComponentRegistry(
             var isUnchanged = current?.Saved.Settings == settings;
             ThrowIfSettingsWrong(settings, probeFailure, isUnchanged);
             var otherSidecars = current?.Saved.Sidecars.Where(other => other != sidecar && other.IsRunning()).ToList() ?? [];
-            if (current is not null && !isUnchanged)
+            if (current is not null && !isUnchanged && current.Saved.Settings != outdated)
             {
                 await ThrowIfConflictingAsync(current, settings, otherSidecars, connection, cancellationToken);
             }
 
             var saved = new SavedComponent(name, settings, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar]);
-            Save(new Component(saved, isUnchanged ? current!.Client : client));
+            Save(new Component(saved, isUnchanged ? current!.Client : connector.CreateClient(settings)));
             connection.RecordUse(name);
             LogInitialized(name, settings.Nodes);
         }
@@ -117,10 +121,21 @@ internal sealed partial class ComponentRegistry(
         }
     }
 
-    /// <summary>
-    /// Rejects new settings for a component that another sidecar uses. The exception is a new token for the same nodes after they have
-    /// stopped accepting the old one, which is how a token is rotated.
-    /// </summary>
+    /// <summary>Detects the rotation of a token, which may change the settings of a component that other sidecars use.</summary>
+    /// <returns>The current settings if only their token differs, and the nodes reject it; otherwise null.</returns>
+    private async Task<ClusterSettings?> FindOutdatedSettingsAsync(
+        string name, ClusterSettings settings, CancellationToken cancellationToken)
+    {
+        var current = _components.GetValueOrDefault(name)?.Saved.Settings;
+        if (current is null || current == settings || current.Nodes != settings.Nodes)
+        {
+            return null;
+        }
+
+        return await connector.ProbeAsync(current, cancellationToken) is DaprDynamoUnauthorizedException ? current : null;
+    }
+
+    /// <summary>Rejects new settings for a component that another sidecar uses.</summary>
     private async Task ThrowIfConflictingAsync(
         Component current,
         ClusterSettings settings,
@@ -129,19 +144,12 @@ internal sealed partial class ComponentRegistry(
         CancellationToken cancellationToken)
     {
         var (name, currentSettings, _) = current.Saved;
-        var hasSameNodes = currentSettings.Nodes == settings.Nodes;
-        var currentFailure = hasSameNodes ? await ClusterConnector.ProbeAsync(current.Client, cancellationToken) : null;
-        if (currentFailure is DaprDynamoUnauthorizedException)
-        {
-            return;
-        }
-
         Task othersClosed = Task.WhenAll(connections.FindUsersOf(name).Where(user => user != connection).Select(user => user.Closed));
         await othersClosed.WaitAsync(CloseTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (otherSidecars.Count > 0 || !othersClosed.IsCompleted)
         {
             var user = otherSidecars is [var first, ..] ? $"Another sidecar (process {first.Id})" : "Another sidecar";
-            var difference = hasSameNodes ? "another 'apiToken'" : $"the nodes {currentSettings.Nodes}";
+            var difference = currentSettings.Nodes == settings.Nodes ? "another 'apiToken'" : $"the nodes {currentSettings.Nodes}";
             throw new RpcException(new(
                 StatusCode.AlreadyExists,
                 $"{user} uses the component '{name}' with {difference}. Rename this component, or stop all sidecars that use the name."));

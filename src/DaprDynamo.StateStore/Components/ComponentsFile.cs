@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DaprDynamo.StateStore.Sockets;
 
 namespace DaprDynamo.StateStore.Components;
 
@@ -29,25 +30,44 @@ internal sealed partial class ComponentsFile(string socketsFolder)
             : throw new JsonException("The file is not a list of components.");
     }
 
-    /// <summary>Replaces the file atomically, so that a crash leaves either the old or the new contents.</summary>
+    /// <summary>
+    /// Replaces the file atomically, so that a crash leaves either the old or the new contents. Deletes it if there are no components.
+    /// </summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     internal void Write(IEnumerable<SavedComponent> components)
     {
         CreatePrivateFolder();
+        var saved = components.ToArray();
+        if (saved.Length == 0)
+        {
+            File.Delete(FullPath);
+            return;
+        }
+
         var temporary = FullPath + ".new";
         File.Delete(temporary);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerAccess };
         using (var stream = new FileStream(temporary, options))
         {
-            JsonSerializer.Serialize(stream, components.ToArray(), Json.Default.Components);
+            JsonSerializer.Serialize(stream, saved, Json.Default.Components);
             stream.Flush(flushToDisk: true);
         }
 
         File.Move(temporary, FullPath, overwrite: true);
     }
 
-    // The mode is also set on an existing folder. That fails if another user created it, whose settings must not be used.
-    private void CreatePrivateFolder() => Directory.CreateDirectory(Path.GetDirectoryName(FullPath)!, FolderMode).UnixFileMode = FolderMode;
+    /// <summary>Creates the file's folder, and rejects one of another user, who could have put any settings there.</summary>
+    private void CreatePrivateFolder()
+    {
+        var folder = Directory.CreateDirectory(Path.GetDirectoryName(FullPath)!, FolderMode);
+        if (OperatingSystem.IsLinux() && !Posix.IsOwnedByCurrentUser(folder.FullName))
+        {
+            throw new UnauthorizedAccessException("Its folder belongs to another user. Delete it, or use another sockets folder.");
+        }
+
+        // On other systems, this statement is the check: only the owner and root can change the mode.
+        folder.UnixFileMode = FolderMode;
+    }
 
     [JsonSourceGenerationOptions(
         JsonSerializerDefaults.Web, WriteIndented = true, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]

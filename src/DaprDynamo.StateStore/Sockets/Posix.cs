@@ -1,15 +1,23 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 
 namespace DaprDynamo.StateStore.Sockets;
 
-/// <summary>The functions of the C library that .NET does not offer: locking a folder, and changing a file's group.</summary>
+/// <summary>The functions of the C library that .NET does not offer: locking a folder, and a file's owner and group.</summary>
 internal static partial class Posix
 {
     private const int LockExclusive = 2;
     private const int LockWithoutWaiting = 4;
     private const int Unlock = 8;
     private const uint UnchangedOwner = uint.MaxValue;
+    private const int WorkingDirectory = -100;
+    private const int DoNotFollowLink = 0x100;
+    private const uint OwnerField = 8;
+
+    // 'struct statx' consists of this many 32-bit words on every architecture.
+    private const int StatusWordCount = 64;
+    private const int OwnerWordIndex = 5;
 
     // The error code EWOULDBLOCK: another process holds the lock.
     private static readonly int WouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
@@ -50,6 +58,16 @@ internal static partial class Posix
         }
     }
 
+    /// <summary>Returns whether a file belongs to the user who runs this process. A symbolic link is not followed.</summary>
+    /// <exception cref="IOException">The file does not exist, or is not accessible.</exception>
+    [SupportedOSPlatform("linux")]
+    internal static bool IsOwnedByCurrentUser(string path)
+    {
+        Span<uint> status = stackalloc uint[StatusWordCount];
+        var result = ReadStatus(WorkingDirectory, path, DoNotFollowLink, OwnerField, status);
+        return result == 0 ? status[OwnerWordIndex] == CurrentUserId() : throw new IOException(Marshal.GetLastPInvokeErrorMessage());
+    }
+
     private static uint FindGroupId(string group)
     {
         if (uint.TryParse(group, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
@@ -79,6 +97,12 @@ internal static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "getgrnam", StringMarshalling = StringMarshalling.Utf8)]
     private static partial nint FindGroup(string name);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int ReadStatus(int folderDescriptor, string path, int flags, uint fields, Span<uint> status);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    private static partial uint CurrentUserId();
 
     private sealed class FolderHandle() : SafeHandle(invalidHandleValue: 0, ownsHandle: true)
     {

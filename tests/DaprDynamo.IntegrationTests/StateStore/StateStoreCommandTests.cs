@@ -1,6 +1,11 @@
+using System.Net.Sockets;
 using DaprDynamo.IntegrationTests.LocalCluster;
+using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.TestKit.Processes;
+using Grpc.Core;
+using Grpc.Net.Client;
 using Xunit;
+using StateStoreClient = DaprDynamo.StateStore.Protocol.StateStore.StateStoreClient;
 
 namespace DaprDynamo.IntegrationTests.StateStore;
 
@@ -43,15 +48,40 @@ public sealed class StateStoreCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Local_cluster_has_a_socket_until_it_stops_if_asked_for_one()
+    public async Task Tool_becomes_the_state_stores_own_program_to_get_its_runtime_settings()
     {
-        await using var cluster = StartTool("--nodes", "1", "--ephemeral", "--port", $"{LoopbackPorts.FindFreeRange(2)}", "--state-store");
-        await LocalClusterProcess.WaitUntilReadyAsync(cluster);
+        Needs.Linux("it reads a command line from /proc");
+        await using var process = await StateStoreProcess.StartAsync(SocketsFolder, usesTool: true);
 
+        var arguments = (await File.ReadAllTextAsync($"/proc/{process.Id}/cmdline")).Split('\0');
+
+        Assert.Contains("DaprDynamo.StateStore.dll", arguments.Select(Path.GetFileName));
+        process.SendTerminate();
+        Assert.Equal(0, await process.WaitForExitAsync());
+        Assert.Empty(Directory.GetFiles(SocketsFolder, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public async Task Ephemeral_local_cluster_has_a_socket_and_leaves_neither_it_nor_a_token()
+    {
+        var port = LoopbackPorts.FindFreeRange(2);
+        await using var cluster = StartTool("--nodes", "1", "--ephemeral", "--port", $"{port}", "--state-store");
+        await LocalClusterProcess.WaitUntilReadyAsync(cluster);
         Assert.True(cluster.Output.Contains($"Dapr state store: {SocketPath}") && File.Exists(SocketPath), cluster.Output.ToString());
+
+        // Init fails if the node is too slow to respond before a sidecar would time out.
+        var settingsFile = Path.Combine(SocketsFolder, ".daprdynamo", "components.json");
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await SendInitAsync($"http://127.0.0.1:{port + 1}");
+                return File.Exists(settingsFile);
+            },
+            cluster.Output.ToString);
         cluster.SendInterrupt();
+
         Assert.Equal(0, await cluster.WaitForExitAsync());
-        Assert.False(File.Exists(SocketPath));
+        Assert.Empty(Directory.GetFiles(SocketsFolder, "*", SearchOption.AllDirectories));
     }
 
     [Theory]
@@ -68,6 +98,25 @@ public sealed class StateStoreCommandTests : IDisposable
     }
 
     public void Dispose() => _folder.Dispose();
+
+    /// <summary>Tries to initialize a component as a sidecar does.</summary>
+    private async Task SendInitAsync(string node)
+    {
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = async (_, cancellationToken) =>
+            {
+                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), cancellationToken);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
+        };
+        using var channel = GrpcChannel.ForAddress("http://localhost", new() { HttpHandler = handler });
+        var request = new InitRequest { Metadata = new() { Entries = { ["nodes"] = node, ["apiToken"] = "secret" } } };
+        var init = new StateStoreClient(channel).InitAsync(request, new Metadata { { "x-component-instance", "statestore" } });
+        await Record.ExceptionAsync(() => init.ResponseAsync);
+    }
 
     private ChildProcess StartTool(params string[] arguments) =>
         ChildProcess.Start("tool", "DaprDynamo.LocalCluster.dll", arguments, _folder.Path, StateStoreProcess.VariablesFor(SocketsFolder));

@@ -34,6 +34,9 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>The name of the process in failure messages.</summary>
     public string Name { get; }
 
+    /// <summary>The process ID.</summary>
+    public int Id => _process.Id;
+
     /// <summary>The combined standard output and standard error.</summary>
     public CapturedOutput Output { get; } = new();
 

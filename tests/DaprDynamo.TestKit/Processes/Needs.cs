@@ -2,7 +2,7 @@ namespace DaprDynamo.TestKit.Processes;
 
 /// <summary>
 /// Checks the prerequisites of a test, such as installed programs. A missing one skips the test with the reason, but fails it in CI
-/// (<c>CI=true</c>), where <c>.ci/install</c> provides them all. Only <see cref="Daprd"/> may skip a test in CI.
+/// (<c>CI=true</c>), where <c>.ci/install</c> provides them all. Only the lack of Dapr or of root may skip a test in CI.
 /// </summary>
 public static class Needs
 {
@@ -56,6 +56,25 @@ public static class Needs
         if (Programs.Daprd is null)
         {
             throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "There is no 'daprd': run 'dapr init', or set DAPRD_PATH.");
+        }
+    }
+
+    /// <summary>Skips the test, in CI too, if there is no Dapr CLI.</summary>
+    public static void DaprCli()
+    {
+        if (Programs.DaprCli is null)
+        {
+            throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "There is no 'dapr' on the path.");
+        }
+    }
+
+    /// <summary>Skips the test, in CI too, unless it runs as root on Linux.</summary>
+    /// <param name="reason">What the test does that only root may do.</param>
+    public static void LinuxRoot(string reason)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
+        {
+            throw new InvalidOperationException($"{SkipEvenInCiMessagePrefix}The test must run as root on Linux: {reason}.");
         }
     }
 

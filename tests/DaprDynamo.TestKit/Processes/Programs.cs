@@ -25,6 +25,9 @@ public static class Programs
     public static string? Daprd { get; } =
         FindDaprd(Environment.GetEnvironmentVariable, Environment.GetFolderPath(Environment.SpecialFolder.UserProfile));
 
+    /// <summary>The path of the Dapr CLI; null if it is not installed.</summary>
+    public static string? DaprCli { get; } = Find("dapr");
+
     /// <summary>The directory that contains the solution file.</summary>
     public static string RepositoryRoot { get; } = FindRoot();
 

@@ -6,8 +6,8 @@ public sealed class StateSidecar : IAsyncDisposable
     /// <summary>The sidecar's app ID, which prefixes every key.</summary>
     public const string AppId = "shop";
 
-    // The sidecar calls no other application. An unknown name resolver keeps it from announcing itself on the network with mDNS.
-    private const string Configuration = """
+    /// <summary>A sidecar's configuration. Its unknown name resolver keeps it from announcing itself on the network with mDNS.</summary>
+    public const string Configuration = """
         apiVersion: dapr.io/v1alpha1
         kind: Configuration
         metadata: {name: state}

@@ -8,11 +8,15 @@ public static class StateStoreProcess
         new(StringComparer.Ordinal) { ["DAPR_COMPONENTS_SOCKETS_FOLDER"] = socketsFolder };
 
     /// <summary>Starts the state store, and waits until it serves its socket.</summary>
-    public static async Task<ChildProcess> StartAsync(string socketsFolder)
+    /// <param name="socketsFolder">The folder in which the state store creates its socket.</param>
+    /// <param name="usesTool">Whether to run <c>daprdynamo state-store</c> instead of the program of the container image.</param>
+    public static async Task<ChildProcess> StartAsync(string socketsFolder, bool usesTool = false)
     {
         // The working directory also receives the runtime's diagnostic sockets, which a sidecar must not find.
         var workingDirectory = Directory.CreateDirectory(Path.Combine(socketsFolder, "work")).FullName;
-        var process = ChildProcess.Start("state store", "DaprDynamo.StateStore.dll", [], workingDirectory, VariablesFor(socketsFolder));
+        var assembly = usesTool ? "DaprDynamo.LocalCluster.dll" : "DaprDynamo.StateStore.dll";
+        string[] arguments = usesTool ? ["state-store"] : [];
+        var process = ChildProcess.Start("state store", assembly, arguments, workingDirectory, VariablesFor(socketsFolder));
         try
         {
             await Poll.UntilAsync(() => process.HasExited || IsServing(process), process.Output.ToString);

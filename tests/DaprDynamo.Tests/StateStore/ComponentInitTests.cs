@@ -1,8 +1,11 @@
 using System.Diagnostics;
+using System.Net;
 using System.Runtime.Versioning;
+using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.StateStore.Components;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tests.Client;
 using Grpc.Core;
 using Xunit;
 using static DaprDynamo.Tests.StateStore.FakeSidecar;
@@ -42,6 +45,50 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
         Assert.Equal("1", await sidecar.ReadAsync(_key));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(SavedFile.FullPath));
         Assert.Equal([store.SocketPath], Directory.GetFiles(_folder.Path));
+    }
+
+    [Fact]
+    public async Task Deleting_the_settings_of_a_run_keeps_those_of_earlier_runs()
+    {
+        await InitAndStopAsync(cluster.NodeAddress);
+        await using var store = await TestStateStore.StartAsync(_folder.Path);
+        using var sidecar = store.Connect("other");
+        await sidecar.InitAsync(cluster.NodeAddress);
+
+        await store.StopAndDeleteSettingsAsync();
+
+        Assert.Equal("statestore", Assert.Single(SavedFile.Read()).Name);
+    }
+
+    [Fact]
+    public async Task Settings_in_a_folder_of_another_user_are_rejected_even_by_root()
+    {
+        Needs.LinuxRoot("it gives a folder to another user");
+        await InitAndStopAsync(cluster.NodeAddress);
+        await using var chown = ChildProcess.StartProgram("chown", "chown", ["65534", ".daprdynamo"], _folder.Path);
+        Assert.Equal(0, await chown.WaitForExitAsync());
+
+        var failure = await Assert.ThrowsAsync<StartupFailureException>(() => TestStateStore.StartAsync(_folder.Path));
+
+        Assert.Contains($"{SavedFile.FullPath}. Its folder belongs to another user.", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Startup_with_saved_settings_sends_no_request_that_could_delay_the_socket()
+    {
+        await InitAndStopAsync(cluster.NodeAddress);
+        var requests = 0;
+        using var handler = new RespondingHandler(_ =>
+        {
+            Interlocked.Increment(ref requests);
+            return new(HttpStatusCode.ServiceUnavailable);
+        });
+
+        await using var store = await TestStateStore.StartAsync(_folder.Path, handler);
+        using var sidecar = store.Connect();
+        await sidecar.Grpc.PingAsync(new());
+
+        Assert.Equal(0, requests);
     }
 
     [Theory]

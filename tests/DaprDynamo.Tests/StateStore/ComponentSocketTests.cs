@@ -64,6 +64,29 @@ public sealed class ComponentSocketTests : IDisposable
     }
 
     [Fact]
+    public async Task Another_user_can_connect_only_as_a_member_of_the_group()
+    {
+        const int Connected = 0;
+        const int CannotConnect = 7;
+        Needs.LinuxRoot("it runs a client as another user");
+        var setpriv = Needs.Program("setpriv");
+        var curl = Needs.Program("curl");
+        File.SetUnixFileMode(_folder.Path, File.GetUnixFileMode(_folder.Path) | UnixFileMode.OtherExecute);
+        await using var store = await TestStateStore.StartAsync(Path.Combine(_folder.Path, "new"), null, "--StateStore:SocketGroup=65532");
+
+        Assert.Equal((Connected, CannotConnect), (await ConnectAsync(group: "65532"), await ConnectAsync(group: "65533")));
+
+        async Task<int> ConnectAsync(string group)
+        {
+            // The relative path spares the user the test's parent folders, which may be private.
+            string[] user = ["--reuid=65534", "--regid=65534", $"--groups={group}"];
+            string[] request = ["-q", "--noproxy", "*", "--http2-prior-knowledge", "--unix-socket", "new/daprdynamo.sock", "http://socket"];
+            await using var client = ChildProcess.StartProgram("curl", setpriv, [.. user, curl, .. request], _folder.Path);
+            return await client.WaitForExitAsync();
+        }
+    }
+
+    [Fact]
     public void Unknown_group_is_rejected_and_leaves_no_socket()
     {
         AssertCannotOpen("There is no group 'no-such-group'", group: "no-such-group");

@@ -1,15 +1,20 @@
 using System.Net;
+using System.Runtime.Versioning;
 using System.Text;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.Tests.Client;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.Tests.StateStore.FakeSidecar;
 
 namespace DaprDynamo.Tests.StateStore;
 
 /// <summary>What an application is told when requests between the state store and the nodes fail.</summary>
+[UnsupportedOSPlatform("windows")]
 [Collection(StateStoreFixture.Collection)]
 public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetime, IDisposable
 {
@@ -118,23 +123,29 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
         await AssertFailsAsync(_sidecar.BulkSetAsync(Set(NewKey(), "1", "etag"), Set(_key, "1")), 503, $"failed at '{_key}'");
     }
 
-    [Fact]
-    public async Task Init_with_known_settings_does_not_outwait_the_sidecar_during_an_outage()
+    [Theory]
+    [InlineData(ProblemTypes.NotServing, true)]
+    [InlineData("about:blank", false)]
+    public async Task Probe_ends_before_the_sidecars_timeout_and_accepts_503_only_from_a_node(string type, bool isAccepted)
     {
         var sidecarInitTimeout = TimeSpan.FromSeconds(5);
         var probes = 0;
-        _intercept = (_, _) =>
+        using var handler = new RespondingHandler(request =>
         {
-            Interlocked.Increment(ref probes);
-            var response = Problem(HttpStatusCode.ServiceUnavailable, ProblemTypes.NoMajority);
+            Interlocked.Add(ref probes, request.RequestUri!.AbsolutePath == KeyApi.NodesPath ? 0 : 1);
+            var response = Problem(HttpStatusCode.ServiceUnavailable, type);
             response.Headers.RetryAfter = new(sidecarInitTimeout);
-            return Task.FromResult(response);
-        };
+            return response;
+        });
+        using var connector = new ClusterConnector(handler, NullLogger<DaprDynamoClient>.Instance);
 
-        await _sidecar.InitAsync(cluster.NodeAddress);
+        var failure = await connector.ProbeAsync(new("http://node.invalid", ApiToken: null), CancellationToken.None);
 
-        // A second request would mean that Init had waited for as long as the node asked.
-        Assert.Equal(1, probes);
+        Assert.True(TimeSpan.FromMilliseconds(connector.ProbeTimeoutMs) + ComponentRegistry.CloseTimeout < sidecarInitTimeout);
+        Assert.Equal(isAccepted, failure is null);
+
+        // A second request to a node would mean that the probe had waited for as long as the node asked.
+        Assert.True(!isAccepted || probes == 1, $"{probes} requests were sent.");
     }
 
     public async Task DisposeAsync()

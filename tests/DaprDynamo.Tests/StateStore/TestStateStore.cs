@@ -1,8 +1,11 @@
+using DaprDynamo.Client;
 using DaprDynamo.StateStore;
+using DaprDynamo.StateStore.Components;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Tests.StateStore;
 
@@ -33,7 +36,17 @@ internal sealed class TestStateStore : IAsyncDisposable
         var host = StateStoreHost.Build(
             [$"--StateStore:SocketsFolder={folder}", .. settings],
             defaults => defaults.LogSink = log,
-            handler is null ? null : services => services.AddSingleton(handler));
+            services =>
+            {
+                services.AddSingleton(_ => handler ?? ClusterConnector.CreateHandler());
+
+                // The product's probe timeout is shorter than a request can take on an overloaded machine.
+                services.AddSingleton(provider => new ClusterConnector(
+                    provider.GetRequiredService<HttpMessageHandler>(), provider.GetRequiredService<ILogger<DaprDynamoClient>>())
+                {
+                    ProbeTimeoutMs = 10_000,
+                });
+            });
         try
         {
             await host.StartAsync();
@@ -44,6 +57,13 @@ internal sealed class TestStateStore : IAsyncDisposable
             await host.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Stops serving, and deletes the settings of this run, as an ephemeral local cluster does.</summary>
+    internal async Task StopAndDeleteSettingsAsync()
+    {
+        await _host.StopAsync();
+        StateStoreHost.DeleteSettingsOfThisRun(_host);
     }
 
     /// <summary>Opens a connection as a sidecar does, without initializing the component.</summary>
