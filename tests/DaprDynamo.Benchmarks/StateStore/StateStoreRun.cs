@@ -7,9 +7,9 @@ namespace DaprDynamo.Benchmarks.StateStore;
 
 /// <summary>
 /// Compares gets and sets through one real sidecar: the DaprDynamo component with three durable nodes, and Dapr's Redis component with an
-/// fsync for every write. If Redis is not installed, Dapr's in-memory component takes its place.
+/// fsync for every write. If Redis is not installed, Dapr's in-memory component takes its place. The two take short turns.
 /// </summary>
-internal sealed class StateStoreRun(int connections, TimeSpan warmUp, TimeSpan duration)
+internal sealed class StateStoreRun(int connections, TimeSpan duration, bool usesTool)
 {
     private const int KeysPerClient = 100;
     private const double BytesPerMiB = 1024 * 1024;
@@ -19,15 +19,15 @@ internal sealed class StateStoreRun(int connections, TimeSpan warmUp, TimeSpan d
     internal static Command CreateCommand()
     {
         Option<int> connections = new("--connections") { Description = "How many connections send", DefaultValueFactory = _ => 32 };
-        Option<int> warmUp = new("--warm-up") { Description = "How many seconds to warm up each request", DefaultValueFactory = _ => 25 };
         Option<int> seconds = new("--seconds") { Description = "How long each measurement takes", DefaultValueFactory = _ => 6 };
+        Option<bool> tool = new("--tool") { Description = "Run 'daprdynamo state-store' instead of the container image's program" };
         Command command = new("state-store", "Compare the Dapr state store with Dapr's Redis component; needs daprd")
         {
-            connections, warmUp, seconds,
+            connections, seconds, tool,
         };
-        command.SetAction((parsed, _) => new StateStoreRun(
-            parsed.GetValue(connections), TimeSpan.FromSeconds(parsed.GetValue(warmUp)), TimeSpan.FromSeconds(parsed.GetValue(seconds)))
-            .RunAsync());
+        command.SetAction((parsed, _) =>
+            new StateStoreRun(parsed.GetValue(connections), TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(tool))
+                .RunAsync());
         return command;
     }
 
@@ -40,7 +40,7 @@ internal sealed class StateStoreRun(int connections, TimeSpan warmUp, TimeSpan d
         var redisPort = LoopbackPorts.FindFreeRange(1);
         await using var redis = StartRedisIfInstalled(redisPort, redisFolder.Path);
         await using var cluster = await NodeCluster.StartAsync(new());
-        await using var component = await StateStoreProcess.StartAsync(sockets.Path);
+        await using var component = await StateStoreProcess.StartAsync(sockets.Path, usesTool);
         var (baselineName, baselineMetadata) =
             redis is null ? ("in-memory", "") : ("redis", $"{{name: redisHost, value: '127.0.0.1:{redisPort}'}}");
         await using var sidecar = await StateSidecar.StartAsync(
@@ -51,11 +51,8 @@ internal sealed class StateStoreRun(int connections, TimeSpan warmUp, TimeSpan d
             ]);
         using var ours = CreateLoad(sidecar, "daprdynamo");
         using var baseline = CreateLoad(sidecar, baselineName);
-        await ours.PrepareAsync(warmUp);
-
-        // Dapr's own components are compiled ahead of time, so they need little warm-up.
-        await baseline.PrepareAsync(TimeSpan.FromSeconds(1));
-
+        await ours.CreateKeysAsync();
+        await baseline.CreateKeysAsync();
         Dictionary<string, Func<TimeSpan>> processorTimes = new()
         {
             ["sidecar"] = () => sidecar.Process.Usage.ProcessorTime,
@@ -64,19 +61,22 @@ internal sealed class StateStoreRun(int connections, TimeSpan warmUp, TimeSpan d
             ["Redis"] = () => redis?.Usage.ProcessorTime ?? TimeSpan.Zero,
             ["clients"] = () => Environment.CpuUsage.TotalTime,
         };
-        RequestStatistics[] results =
-        [
-            await MeasureAsync("daprdynamo gets", () => ours.MeasureGetsAsync(duration), processorTimes),
-            await MeasureAsync($"{baselineName} gets", () => baseline.MeasureGetsAsync(duration), processorTimes),
-            await MeasureAsync("daprdynamo sets", () => ours.MeasurePutsAsync(duration), processorTimes),
-            await MeasureAsync($"{baselineName} sets", () => baseline.MeasurePutsAsync(duration), processorTimes),
-        ];
+
+        // Dapr's own components are compiled ahead of time, so they need no warm-up.
+        await JitWarmUp.RunAsync(
+            async () =>
+            {
+                await ours.MeasurePutsAsync(JitWarmUp.BurstDuration);
+                await ours.MeasureGetsAsync(JitWarmUp.BurstDuration);
+            },
+            () => processorTimes.Values.Aggregate(TimeSpan.Zero, static (sum, read) => sum + read()));
+
+        (string Name, StoreLoad Load)[] systems = [("daprdynamo", ours), (baselineName, baseline)];
+        var failures = await CompareAsync("gets", static (load, turn) => load.MeasureGetsAsync(turn), systems, processorTimes);
+        failures += await CompareAsync("sets", static (load, turn) => load.MeasurePutsAsync(turn), systems, processorTimes);
         Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"Share of the {baselineName} rate: gets {results[0].RequestsPerSecond / results[1].RequestsPerSecond:0.00}, "
-            + $"sets {results[2].RequestsPerSecond / results[3].RequestsPerSecond:0.00}. "
-            + $"The component's resident memory: {component.Usage.MemorySizeBytes / BytesPerMiB:0} MiB."));
-        return results.Any(static result => result.Failures > 0) ? 1 : 0;
+            CultureInfo.InvariantCulture, $"The component's resident memory: {component.Usage.MemorySizeBytes / BytesPerMiB:0} MiB."));
+        return failures > 0 ? 1 : 0;
     }
 
     private static ChildProcess? StartRedisIfInstalled(int port, string folder) => Programs.Find("redis-server") is { } program
@@ -87,17 +87,40 @@ internal sealed class StateStoreRun(int connections, TimeSpan warmUp, TimeSpan d
             folder)
         : null;
 
-    /// <summary>Runs one measurement, and prints its rate and each process's CPU time per request.</summary>
-    private static async Task<RequestStatistics> MeasureAsync(
-        string name, Func<Task<RequestStatistics>> measureAsync, Dictionary<string, Func<TimeSpan>> processorTimes)
+    /// <summary>Measures one kind of request, and prints each system's rate and the CPU time that each process used in its turns.</summary>
+    /// <returns>The number of failed requests.</returns>
+    private async Task<long> CompareAsync(
+        string requests,
+        Func<StoreLoad, TimeSpan, Task<RequestStatistics>> sendAsync,
+        (string Name, StoreLoad Load)[] systems,
+        Dictionary<string, Func<TimeSpan>> processorTimes)
     {
-        var before = processorTimes.ToDictionary(process => process.Key, process => process.Value());
-        var result = await measureAsync();
-        var costs = processorTimes.Select(process => string.Create(
-            CultureInfo.InvariantCulture,
-            $"{process.Key} {(process.Value() - before[process.Key]).TotalMicroseconds / result.Requests:0}"));
-        Console.WriteLine($"{name}: {result}\n  CPU time per request in µs: {string.Join(", ", costs)}");
-        return result;
+        var usedTimes = Array.ConvertAll(systems, _ => processorTimes.Keys.ToDictionary(static name => name, static _ => TimeSpan.Zero));
+        var results = await InterleavedLoad.MeasureAsync(
+            [.. Enumerable.Range(0, systems.Length).Select(index => (Func<TimeSpan, Task<RequestStatistics>>)(t => TurnAsync(index, t)))],
+            duration);
+        foreach (var (system, result, used) in systems.Zip(results, usedTimes))
+        {
+            var costs = used.Select(process =>
+                string.Create(CultureInfo.InvariantCulture, $"{process.Key} {process.Value.TotalMicroseconds / result.Requests:0}"));
+            Console.WriteLine($"{system.Name} {requests}: {result}\n  CPU time per request in µs: {string.Join(", ", costs)}");
+        }
+
+        var share = results[0].RequestsPerSecond / results[^1].RequestsPerSecond;
+        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Share of the {systems[^1].Name} rate of {requests}: {share:0.00}"));
+        return results.Sum(static result => result.Failures);
+
+        async Task<RequestStatistics> TurnAsync(int index, TimeSpan turn)
+        {
+            var before = processorTimes.ToDictionary(static process => process.Key, static process => process.Value());
+            var result = await sendAsync(systems[index].Load, turn);
+            foreach (var (name, read) in processorTimes)
+            {
+                usedTimes[index][name] += read() - before[name];
+            }
+
+            return result;
+        }
     }
 
     private StoreLoad CreateLoad(StateSidecar sidecar, string component)
