@@ -1,12 +1,6 @@
-# A sample application that keeps shopping carts in the state store: dapr run -f dapr/dapr.cart.yaml
-#
-# Start the local cluster first: dotnet run --project src/DaprDynamo.LocalCluster -- --state-store
-# This file cannot start the state store too. A sidecar looks for the state store only once, and "dapr run" does not wait for one app
-# before it starts the next sidecar.
+# A local cluster with its state store, and a sample application that keeps shopping carts in it: dapr run -f dapr/dapr.cart.yaml
 version: 1
 common:
-  resourcesPaths:
-    - state-store
   # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
   # A single space disables these services, which only actors and jobs need.
@@ -14,8 +8,23 @@ common:
   schedulerHostAddress: " "
   configFilePath: config.mdns.yaml
 apps:
+  # "dapr run" gives every app a sidecar, but the cluster does not use its own.
+  - appID: cluster
+    appDirPath: ..
+    resourcesPaths:
+      - components
+    daprHTTPPort: 3511
+    daprGRPCPort: 14011
+    daprInternalGRPCPort: 14111
+    metricsPort: 9111
+    command: ["dotnet", "run", "--project", "src/DaprDynamo.LocalCluster", "--", "--state-store"]
   - appID: cart
     appDirPath: ..
+    resourcesPaths:
+      - dapr/state-store
+    # A sidecar looks for the state store only once, and "dapr run" does not wait for one app before it starts the next sidecar. This
+    # folder therefore replaces daprd with a script, .dapr/bin/daprd, that waits for the state store and then runs the installed daprd.
+    runtimePath: dapr/wait-for-state-store
     daprHTTPPort: 3510
     daprGRPCPort: 14010
     daprInternalGRPCPort: 14110

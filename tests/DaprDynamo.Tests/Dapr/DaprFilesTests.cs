@@ -53,7 +53,7 @@ public class DaprFilesTests
         "apps[].appID", "apps[].appDirPath", "apps[].configFilePath", "apps[].appPort", "apps[].appProtocol", "apps[].daprHTTPPort",
         "apps[].daprGRPCPort", "apps[].daprInternalGRPCPort",
         "apps[].metricsPort", "apps[].enableAppHealthCheck", "apps[].appHealthCheckPath", "apps[].maxBodySize", "apps[].readBufferSize",
-        "apps[].command[]", "apps[].env.*",
+        "apps[].command[]", "apps[].env.*", "apps[].resourcesPaths[]", "apps[].runtimePath",
     ];
 
     private static readonly string[] ResiliencyKeys =

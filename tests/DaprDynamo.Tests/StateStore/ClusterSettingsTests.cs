@@ -54,15 +54,17 @@ public sealed class ClusterSettingsTests
     public void Only_the_cart_sample_loads_the_component_file_which_names_the_local_cluster()
     {
         var run = YamlFile.Read("dapr/dapr.cart.yaml");
-        var app = Assert.Single(run.Items("apps"));
-        var component = YamlFile.Read($"dapr/{run["common.resourcesPaths[0]"]}/statestore.yaml");
+        var apps = run.Items("apps");
+        var component = YamlFile.Read($"{apps[1]["resourcesPaths[0]"]}/statestore.yaml");
 
         var settings = ClusterSettings.Parse(
             component.Items("spec.metadata").Select(item => KeyValuePair.Create(item["name"], item["value"])));
 
         Assert.Equal(("state.daprdynamo", "http://127.0.0.1:5081,http://127.0.0.1:5082"), (component["spec.type"], settings.Nodes));
         Assert.True(File.Exists(Path.Combine(run.Folder, run["common.configFilePath"])));
-        Assert.Single(Directory.GetFiles(Path.Combine(run.Folder, app["appDirPath"], app["command[3]"]), "*.csproj"));
+        Assert.All(apps, app => Assert.Single(Directory.GetFiles(Path.Combine(run.Folder, "..", app["command[3]"]), "*.csproj")));
+        Assert.Equal(("components", "--state-store"), (apps[0]["resourcesPaths[0]"], apps[0]["command[5]"]));
+        Assert.True(File.Exists(Path.Combine(YamlFile.RepositoryRoot, apps[1]["runtimePath"], ".dapr", "bin", "daprd")));
         Assert.DoesNotContain(
             Directory.GetFiles(Path.Combine(YamlFile.RepositoryRoot, "components")),
             file => File.ReadAllText(file).Contains("state.daprdynamo", StringComparison.Ordinal));
