@@ -26,7 +26,7 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
         var nodeImage = await UnpackServerAsync(registry, "daprdynamo-node", "Dynamo__DataDirectory", ["5081/tcp", "6081/tcp"]);
         var portalImage = await UnpackServerAsync(registry, "daprdynamo-portal", "Portal__DataDirectory", ["5080/tcp"]);
         var toolImage = await UnpackAsync(registry, "daprdynamo-tool");
-        await UnpackAsync(registry, "daprdynamo-state-store");
+        var stateStoreImage = await UnpackAsync(registry, "daprdynamo-state-store");
         var port = LoopbackPorts.FindFreeRange(2);
         var nodeUrl = $"http://127.0.0.1:{port}";
         var portalUrl = $"http://127.0.0.1:{port + 1}";
@@ -44,6 +44,12 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
         var backup = Path.Combine(_folder.Path, "a.backup");
         await using var tool = toolImage.Start([], "backup", backup, "--address", nodeUrl);
         Assert.True(await tool.WaitForExitAsync() == 0 && tool.Output.Contains("Backed up 1 key"), tool.Output.ToString());
+
+        // Pass only the variable that Dapr's Kubernetes injector sets.
+        var sockets = Path.Combine(_folder.Path, "sockets");
+        await using var stateStore = stateStoreImage.Start(new() { ["DAPR_COMPONENT_SOCKETS_FOLDER"] = sockets });
+        await Poll.UntilAsync(() => StateStoreProcess.IsServing(stateStore), stateStore.Output.ToString);
+        Assert.True(File.Exists(Path.Combine(sockets, "daprdynamo.sock")));
     }
 
     public void Dispose() => _folder.Dispose();
