@@ -8,5 +8,5 @@ if (HostCommands.TryRun(args) is { } exitCode)
 }
 
 WindowsConsole.UseUnicode();
-using var signals = new StopSignals();
+using var signals = new StopSignals(TimeProvider.System);
 return await ToolCommands.RunAsync(args, Terminal.ForCurrentProcess(), signals.Token);

@@ -5,12 +5,25 @@ namespace DaprDynamo.LocalCluster;
 /// <summary>Turns Ctrl-C and SIGTERM into a cancellation token, so that the cluster shuts down gracefully and exits with 0.</summary>
 internal sealed class StopSignals : IDisposable
 {
+    /// <summary>
+    /// A SIGTERM that follows the first signal within this time is a duplicate of it: <c>dapr run</c> sends SIGTERM to the whole process
+    /// group, and <c>dotnet run</c> also forwards its own.
+    /// </summary>
+    internal static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(5);
+
     private static readonly PosixSignal[] Signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT];
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _lock = new();
+    private readonly TimeProvider _time;
     private readonly List<PosixSignalRegistration> _registrations;
+    private long? _firstSignalAt;
 
-    internal StopSignals() => _registrations = [.. Signals.Select(signal => PosixSignalRegistration.Create(signal, OnSignal))];
+    internal StopSignals(TimeProvider time)
+    {
+        _time = time;
+        _registrations = [.. Signals.Select(signal => PosixSignalRegistration.Create(signal, OnSignal))];
+    }
 
     internal CancellationToken Token => _stop.Token;
 
@@ -23,9 +36,14 @@ internal sealed class StopSignals : IDisposable
     /// <summary>Requests the shutdown, and decides whether the signal also ends the process immediately.</summary>
     internal void OnSignal(PosixSignalContext context)
     {
-        // A second Ctrl-C ends the process, in case the shutdown hangs. A second SIGTERM does not, because it need not be deliberate:
-        // "dapr run" sends one to the whole process group, and "dotnet run" forwards its own.
-        context.Cancel = !_stop.IsCancellationRequested || context.Signal == PosixSignal.SIGTERM;
+        lock (_lock)
+        {
+            // A deliberate second signal ends the process, in case the shutdown hangs.
+            context.Cancel = _firstSignalAt is not { } firstSignalAt
+                || (context.Signal == PosixSignal.SIGTERM && _time.GetElapsedTime(firstSignalAt) < DuplicateWindow);
+            _firstSignalAt ??= _time.GetTimestamp();
+        }
+
         _stop.Cancel();
     }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using DaprDynamo.LocalCluster;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.LocalCluster;
@@ -7,15 +8,18 @@ namespace DaprDynamo.IntegrationTests.LocalCluster;
 public sealed class StopSignalsTests
 {
     [Theory]
-    [InlineData(PosixSignal.SIGINT, false)]
-    [InlineData(PosixSignal.SIGTERM, true)]
-    public void Second_Ctrl_C_ends_the_process_but_a_second_SIGTERM_does_not(PosixSignal signal, bool continuesShutdown)
+    [InlineData(PosixSignal.SIGINT, false, false)]
+    [InlineData(PosixSignal.SIGTERM, false, true)]
+    [InlineData(PosixSignal.SIGTERM, true, false)]
+    public void Second_signal_ends_the_process_unless_it_is_a_prompt_SIGTERM(PosixSignal signal, bool isLate, bool continuesShutdown)
     {
-        using var signals = new StopSignals();
+        var time = new FakeTimeProvider();
+        using var signals = new StopSignals(time);
         var first = new PosixSignalContext(signal);
         var second = new PosixSignalContext(signal);
 
         signals.OnSignal(first);
+        time.Advance(isLate ? StopSignals.DuplicateWindow : StopSignals.DuplicateWindow / 2);
         signals.OnSignal(second);
 
         Assert.Equal((true, true, continuesShutdown), (signals.Token.IsCancellationRequested, first.Cancel, second.Cancel));
