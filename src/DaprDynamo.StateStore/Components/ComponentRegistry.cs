@@ -26,7 +26,7 @@ internal sealed partial class ComponentRegistry(
 
     private readonly SemaphoreSlim _initLock = new(1, 1);
     private volatile ImmutableDictionary<string, Component> _components = ImmutableDictionary<string, Component>.Empty;
-    private IReadOnlyList<SavedComponent> _loaded = [];
+    private IReadOnlyList<Component> _loaded = [];
 
     /// <summary>Loads the components of an earlier run. The host calls this before it serves requests.</summary>
     /// <exception cref="StartupFailureException">The saved settings are not accessible.</exception>
@@ -34,9 +34,8 @@ internal sealed partial class ComponentRegistry(
     {
         try
         {
-            _loaded = file.Read();
-            _components = _components.SetItems(_loaded.Select(
-                saved => KeyValuePair.Create(saved.Name, new Component(saved, connector.CreateClient(saved.Settings)))));
+            _loaded = [.. file.Read().Select(saved => new Component(saved, connector.CreateClient(saved.Settings)))];
+            _components = _components.SetItems(_loaded.Select(static component => KeyValuePair.Create(component.Saved.Name, component)));
         }
         catch (Exception failure) when (failure is JsonException or ArgumentException)
         {
@@ -57,7 +56,8 @@ internal sealed partial class ComponentRegistry(
 
     /// <summary>Removes the components that sidecars initialized during this run from the file. The host must have stopped.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
-    internal void ForgetThisRun() => file.Write(_loaded.Where(saved => ReferenceEquals(saved, _components[saved.Name].Saved)));
+    internal void ForgetThisRun() =>
+        file.Write(_loaded.Where(loaded => ReferenceEquals(loaded, _components[loaded.Saved.Name])).Select(static kept => kept.Saved));
 
     /// <summary>Returns the client for a request, and records that the connection uses the component.</summary>
     /// <exception cref="RpcException">No sidecar has initialized the component.</exception>

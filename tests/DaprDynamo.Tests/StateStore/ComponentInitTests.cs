@@ -61,6 +61,18 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     }
 
     [Fact]
+    public async Task Deleting_the_settings_of_a_run_also_deletes_invalid_ones()
+    {
+        Needs.Unix("Dapr's pluggable components use Unix sockets");
+        SavedFile.Write([new("statestore", new("not a URL", ApiToken: null), Sidecars: [])]);
+        await using var store = await TestStateStore.StartAsync(_folder.Path);
+
+        await store.StopAndDeleteSettingsAsync();
+
+        Assert.False(File.Exists(SavedFile.FullPath));
+    }
+
+    [Fact]
     public async Task Settings_in_a_folder_of_another_user_are_rejected_even_by_root()
     {
         Needs.LinuxRoot("it gives a folder to another user");
