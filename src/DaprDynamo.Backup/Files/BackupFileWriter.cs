@@ -21,7 +21,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
     private readonly ArrayBufferWriter<byte> _block = new();
     private readonly GZipStream _gzip;
     private readonly HeaderRecord _header;
-    private readonly List<Rejection> _oversizedKeys = [];
+    private readonly OversizedKeyCollector _oversized = new();
 
     /// <summary>Creates a writer. It writes nothing until the first block of entries is full, or the file is completed.</summary>
     /// <param name="output">The destination, which the caller disposes of.</param>
@@ -50,11 +50,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
             throw new IOException($"The siblings of '{entry.Key}' exceed the {EntryJson.MaxSizeBytes:N0} bytes of a line. Merge them.");
         }
 
-        if (_oversizedKeys.Count < WriteReport.MaxRejections && EntryRules.FindSiblingsError(entry) is { } reason)
-        {
-            _oversizedKeys.Add(new Rejection(entry.Key, Line: null, reason));
-        }
-
+        _oversized.AddIfOversized(entry);
         var start = _block.WrittenCount;
         EntryJson.Write(entry, _block);
         _block.Write("\n"u8);
@@ -76,7 +72,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(new(KeyCount, warnings)), BackupJsonContext.Default.EndRecord));
         await WriteBlockAsync(cancellationToken);
         await _gzip.DisposeAsync();
-        return new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, warnings) { OversizedKeys = _oversizedKeys };
+        return new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, warnings) { OversizedKeys = _oversized.Keys };
     }
 
     /// <inheritdoc/>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Transfer;
 
 namespace DaprDynamo.Backup.Formats;
 
@@ -17,10 +18,9 @@ public static class ExportWriter
     /// </param>
     /// <param name="onProgress">Called after each key with the number of keys so far.</param>
     /// <param name="cancellationToken">Cancels the export.</param>
-    /// <returns>The number of keys.</returns>
     /// <exception cref="ExportException">The values do not fit <paramref name="columns"/>.</exception>
     /// <exception cref="IOException">The destination could not be written.</exception>
-    public static async Task<long> WriteAsync(
+    public static async Task<ExportResult> WriteAsync(
         IAsyncEnumerable<Entry> entries,
         Stream output,
         DataFormat format,
@@ -37,9 +37,11 @@ public static class ExportWriter
             ? new CsvFormatter(buffer, columns)
             : new JsonFormatter(buffer, isArray: format == DataFormat.Json);
         var keyCount = 0L;
+        var oversized = new OversizedKeyCollector();
         await foreach (var entry in entries.WithCancellation(cancellationToken))
         {
             formatter.Write(entry);
+            oversized.AddIfOversized(entry);
             keyCount++;
             onProgress?.Invoke(keyCount);
             if (buffer.Length >= FullBufferSizeBytes)
@@ -51,7 +53,7 @@ public static class ExportWriter
         formatter.Complete();
         await SendAsync();
         await output.FlushAsync(cancellationToken);
-        return keyCount;
+        return new ExportResult(keyCount, oversized.Keys);
 
         async Task SendAsync()
         {
@@ -91,6 +93,19 @@ public static class ExportWriter
         {
         }
     }
+}
+
+/// <summary>The result of a finished export.</summary>
+/// <param name="KeyCount">The number of keys in the file.</param>
+/// <param name="OversizedKeys">
+/// The keys that are in the file, but have more siblings than an import can write; at most <see cref="WriteReport.MaxRejections"/>.
+/// </param>
+public sealed record ExportResult(long KeyCount, IReadOnlyList<Rejection> OversizedKeys)
+{
+    /// <summary>Returns a warning for each of the <see cref="OversizedKeys"/>, in sentences.</summary>
+    /// <param name="formatKey">Converts a key to the text to display.</param>
+    public IEnumerable<string> DescribeOversizedKeys(Func<string, string> formatKey) => OversizedKeys.Select(oversized =>
+        $"'{formatKey(oversized.Key)}' is in the export, but cannot be imported. {oversized.Reason} Merge them, and export again.");
 }
 
 /// <summary>Appends the text of one export format to a buffer in memory.</summary>

@@ -41,12 +41,12 @@ internal static class ExportCommand
 
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";
-            var keyCount = await DataFiles.WriteOutputAsync(
+            var export = await DataFiles.WriteOutputAsync(
                 run.Terminal, path, output => KeyProgress.ShowAsync(run.Terminal, "Exporting", progress => WriteAsync(output, progress)));
-            await PrintAsync(run, path, start, chosenFormat, keyCount);
+            await PrintAsync(run, path, start, chosenFormat, export);
             return ExitCodes.Success;
 
-            async Task<long> WriteAsync(Stream output, KeyProgress progress)
+            async Task<ExportResult> WriteAsync(Stream output, KeyProgress progress)
             {
                 var source = new EntrySource(cluster.Keys, transfer.ToSourceOptions(run, progress) with { Prefix = start });
                 try
@@ -90,11 +90,28 @@ internal static class ExportCommand
         };
     }
 
-    private static Task PrintAsync(Invocation run, string path, string prefix, DataFormat format, long keyCount)
+    private static async Task PrintAsync(Invocation run, string path, string prefix, DataFormat format, ExportResult export)
     {
-        var keys = CountText.OfKeys(keyCount) + KeyText.DescribePrefix(prefix);
-        return path == DataFiles.StandardStream
-            ? run.Terminal.WriteMessageAsync($"Exported {keys}.")
-            : run.PrintAsync(new { file = path, keys = keyCount, prefix, format = format.ToExtension() }, $"Exported {keys} to {path}.");
+        foreach (var warning in export.DescribeOversizedKeys(KeyText.Format))
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: {warning}");
+        }
+
+        var keys = CountText.OfKeys(export.KeyCount) + KeyText.DescribePrefix(prefix);
+        if (path == DataFiles.StandardStream)
+        {
+            await run.Terminal.WriteMessageAsync($"Exported {keys}.");
+            return;
+        }
+
+        var json = new
+        {
+            file = path,
+            keys = export.KeyCount,
+            prefix,
+            format = format.ToExtension(),
+            oversizedKeys = export.OversizedKeys.Select(static oversized => oversized.Key),
+        };
+        await run.PrintAsync(json, $"Exported {keys} to {path}.");
     }
 }

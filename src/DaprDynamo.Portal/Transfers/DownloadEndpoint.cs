@@ -110,8 +110,11 @@ internal sealed class DownloadEndpoint(
         if (request.Format is { } format)
         {
             var entries = new EntrySource(keys.Client, options).ReadAsync(cancellationToken);
-            var keyCount = await ExportWriter.WriteAsync(entries, response.Body, format, request.Columns, Report, cancellationToken);
-            return new TransferOutcome(null, CountText.OfKeys(keyCount));
+            var export = await ExportWriter.WriteAsync(entries, response.Body, format, request.Columns, Report, cancellationToken);
+            return new TransferOutcome(null, CountText.OfKeys(export.KeyCount))
+            {
+                Warnings = [.. export.DescribeOversizedKeys(AuditLog.TruncateKey)],
+            };
         }
 
         var scope = request.AcceptsDegradedCluster ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;

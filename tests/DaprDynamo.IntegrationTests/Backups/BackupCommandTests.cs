@@ -85,13 +85,13 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
     }
 
     /// <summary>The node is a fake, because a real record of this size needs writes on many replicas that are cut off.</summary>
-    [Fact]
-    public async Task Backup_warns_of_a_key_that_a_restore_rejects()
+    [Theory]
+    [InlineData("backup", "restore", "Warning: 'hot' is in the backup, but cannot be restored.")]
+    [InlineData("export", "import", "Warning: 'hot' is in the export, but cannot be imported.")]
+    public async Task Saving_warns_of_a_key_that_cannot_be_loaded_again(string save, string load, string warning)
     {
-        var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0"]);
-        builder.Logging.ClearProviders();
-        await using var fake = builder.Build();
-        fake.MapGet(KeyApi.Path, () => new
+        var path = Path.Combine(_tool.Folder, "keys");
+        await using var fake = await StartFakeNodeAsync(() => new
         {
             keys = new[] { new { key = "hot", value = new int[KeyApi.MaxSiblingsPerWrite + 1], clock = "c", etag = "\"e\"" } },
             next = (string?)null,
@@ -104,14 +104,14 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
                 HasUnreadPartitions = false,
             },
         });
-        await fake.StartAsync();
 
-        var backup = (await _tool.RunAsync("backup", FilePath, "--json", "--address", fake.Urls.First())).ShouldSucceed();
-        var restore = (await _tool.RunAsync("restore", FilePath)).ShouldEndWith(ExitCodes.Failed);
+        var saved = (await _tool.RunAsync(save, path, "--json", "--address", fake.Urls.First())).ShouldSucceed();
+        var loaded = (await _tool.RunAsync(load, path)).ShouldEndWith(ExitCodes.Failed);
 
-        Assert.Contains("Warning: 'hot' is in the backup, but cannot be restored.", backup.Messages, StringComparison.Ordinal);
-        Assert.Equal("""["hot"]""", backup.Json.GetProperty("oversizedKeys").GetRawText());
-        Assert.Contains("Cannot store 'hot'. The key has 1,025 siblings", restore.Messages, StringComparison.Ordinal);
+        Assert.Contains(warning, saved.Messages, StringComparison.Ordinal);
+        Assert.Equal("""["hot"]""", saved.Json.GetProperty("oversizedKeys").GetRawText());
+        Assert.Contains("The key has 1,025 siblings", loaded.Messages, StringComparison.Ordinal);
+        Assert.Contains(load == "restore" ? "Cannot store 'hot'." : "Line 1:", loaded.Messages, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -162,4 +162,15 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         Assert.Equal(expected, KeyProgress.Format("Restoring", keyCount, totalKeys, TimeSpan.FromSeconds(2)));
 
     public void Dispose() => _tool.Dispose();
+
+    /// <summary>Starts a server that gives the responses to listings and batches.</summary>
+    private static async Task<WebApplication> StartFakeNodeAsync(Func<object> respond)
+    {
+        var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0"]);
+        builder.Logging.ClearProviders();
+        var fake = builder.Build();
+        fake.Map(KeyApi.Path, respond);
+        await fake.StartAsync();
+        return fake;
+    }
 }
