@@ -23,6 +23,9 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     /// <summary>The totals so far. They remain available after a failure.</summary>
     public WriteReport Report => _writer.Report;
 
+    /// <inheritdoc cref="EntryWriter.HasHadUnknownOutcome"/>
+    public bool HasHadUnknownOutcome => _writer.HasHadUnknownOutcome;
+
     /// <summary>
     /// Restores the backup. A stream that can seek is verified completely before anything is written. From any other stream, the intact
     /// entries before the damage have been written when the damage is found.

@@ -17,6 +17,10 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     private static readonly WriteReport ExpiredKey = new() { Expired = 1 };
 
     private volatile bool _hasReachedCluster;
+    private volatile bool _hasHadUnknownOutcome;
+
+    /// <inheritdoc cref="EntryWriter.HasHadUnknownOutcome"/>
+    internal bool HasHadUnknownOutcome => _hasHadUnknownOutcome;
 
     /// <summary>Writes the entries.</summary>
     /// <param name="entries">The entries.</param>
@@ -44,6 +48,11 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             if (pending.Count == 0)
             {
                 return;
+            }
+
+            if (pending.Exists(static each => each.MayHaveBeenWritten))
+            {
+                _hasHadUnknownOutcome = true;
             }
 
             if (completedCount > 0)
@@ -126,6 +135,8 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             }
             else
             {
+                // The client may have sent the operation in an earlier request, whose outcome the failure of the last one does not cover.
+                each.MayHaveBeenWritten |= operation.Failure is { Outcome: OperationOutcome.Unknown };
                 each.Fail(batchFailure);
             }
         }
@@ -180,9 +191,10 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     /// <summary>An entry and the state of the attempts to write it.</summary>
     private sealed class PendingEntry(Entry entry)
     {
-        private bool _mayHaveBeenWritten;
-
         internal Entry Entry => entry;
+
+        /// <summary>Whether an attempt has failed with an unknown outcome.</summary>
+        internal bool MayHaveBeenWritten { get; set; }
 
         /// <summary>The values that had not expired when the latest attempt began.</summary>
         internal List<EntryValue> LiveValues { get; set; } = [];
@@ -198,7 +210,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         internal void Fail(DaprDynamoException failure)
         {
             Failure = failure;
-            _mayHaveBeenWritten |= failure.Outcome != OperationOutcome.NotApplied;
+            MayHaveBeenWritten |= failure.Outcome != OperationOutcome.NotApplied;
         }
 
         /// <summary>Gives the entry an outcome if the failure concerns only this entry, so that the others are still written.</summary>
@@ -223,7 +235,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         /// <summary>Classifies the result of a create. A key that an earlier attempt has created counts as written.</summary>
         internal WriteReport OutcomeOf(CreateResult<RawJson> result)
         {
-            var isOwnWrite = _mayHaveBeenWritten && result.Current.Siblings.ToHashSet().SetEquals(LiveValues.Select(value => value.Json));
+            var isOwnWrite = MayHaveBeenWritten && result.Current.Siblings.ToHashSet().SetEquals(LiveValues.Select(value => value.Json));
             return result.Created || isOwnWrite ? WrittenKey : ExistingKey;
         }
     }

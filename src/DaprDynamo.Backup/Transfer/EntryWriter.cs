@@ -26,6 +26,11 @@ public sealed class EntryWriter(IDaprDynamoClient client, WriteOptions options)
     /// <summary>The totals so far. After a failure, entries that have no outcome here may or may not have been written.</summary>
     public WriteReport Report { get; private set; } = new();
 
+    /// <summary>
+    /// Whether any attempt has failed with an unknown outcome. Keys may then have been written, even if the last request had no effect.
+    /// </summary>
+    public bool HasHadUnknownOutcome => _batches.HasHadUnknownOutcome;
+
     /// <summary>Writes the entries. No request is in flight when the method returns or throws.</summary>
     /// <param name="entries">The entries. If their enumeration throws, the entries before that point are written first.</param>
     /// <param name="cancellationToken">Cancels the transfer. Writes in flight may still take effect.</param>

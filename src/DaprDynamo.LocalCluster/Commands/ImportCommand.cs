@@ -79,7 +79,7 @@ internal static class ImportCommand
         }
         catch (DaprDynamoException failure)
         {
-            throw TransferArguments.DescribeInterruptedWrite(failure, writer.Report, isDryRun);
+            throw TransferArguments.DescribeInterruptedWrite(failure, writer.Report, writer.HasHadUnknownOutcome, isDryRun);
         }
         catch (Exception changed) when (changed is ImportException or IOException)
         {

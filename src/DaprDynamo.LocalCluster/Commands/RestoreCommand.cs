@@ -67,7 +67,7 @@ internal static class RestoreCommand
         }
         catch (DaprDynamoException failure)
         {
-            throw TransferArguments.DescribeInterruptedWrite(failure, job.Report, isDryRun);
+            throw TransferArguments.DescribeInterruptedWrite(failure, job.Report, job.HasHadUnknownOutcome, isDryRun);
         }
     }
 

@@ -32,11 +32,14 @@ internal sealed class TransferArguments
     /// <summary>Converts the failure of a transfer that may have written some keys, so that the message and exit code say so.</summary>
     /// <param name="failure">The failure of a request.</param>
     /// <param name="report">The totals until the failure.</param>
+    /// <param name="hasHadUnknownOutcome">Whether an earlier request may have written keys that the totals do not include.</param>
     /// <param name="isDryRun">Whether the transfer writes nothing.</param>
-    internal static ToolException DescribeInterruptedWrite(DaprDynamoException failure, WriteReport report, bool isDryRun)
+    internal static ToolException DescribeInterruptedWrite(
+        DaprDynamoException failure, WriteReport report, bool hasHadUnknownOutcome, bool isDryRun)
     {
         var (message, exitCode) = Failure.FromException(failure, isMutating: !isDryRun)!;
-        if (isDryRun || (report.Written == 0 && exitCode != ExitCodes.OutcomeUnknown))
+        var mayHaveWritten = report.Written > 0 || hasHadUnknownOutcome || exitCode == ExitCodes.OutcomeUnknown;
+        if (isDryRun || !mayHaveWritten)
         {
             return new ToolException(message!, exitCode);
         }

@@ -7,6 +7,7 @@ using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
@@ -112,6 +113,27 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         Assert.Equal("""["hot"]""", saved.Json.GetProperty("oversizedKeys").GetRawText());
         Assert.Contains("The key has 1,025 siblings", loaded.Messages, StringComparison.Ordinal);
         Assert.Contains(load == "restore" ? "Cannot store 'hot'." : "Line 1:", loaded.Messages, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, ExitCodes.Unavailable)]
+    [InlineData(true, ExitCodes.OutcomeUnknown)]
+    public async Task Rejected_restore_claims_no_change_only_if_no_attempt_timed_out(bool timesOutFirst, int exitCode)
+    {
+        await node.Client.CreateAsync($"{_prefix}a", 1);
+        (await _tool.RunAsync("backup", FilePath, "--prefix", _prefix)).ShouldSucceed();
+        var requestCount = 0;
+        await using var fake = await StartFakeNodeAsync(() =>
+        {
+            var isFirst = Interlocked.Increment(ref requestCount) == 1;
+            return isFirst && timesOutFirst
+                ? Results.Json(new { results = new[] { new { status = 504, type = ProblemTypes.QuorumNotReached, detail = "Too slow." } } })
+                : Results.Problem("Too busy.", statusCode: 503, type: ProblemTypes.Overloaded);
+        });
+
+        var result = await _tool.RunAsync("restore", FilePath, "--timeout", "1s", "--address", fake.Urls.First());
+
+        Assert.Contains("Too busy.", result.ShouldEndWith(exitCode).Messages, StringComparison.Ordinal);
     }
 
     [Fact]
