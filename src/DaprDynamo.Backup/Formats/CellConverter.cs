@@ -104,6 +104,10 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
 
         switch (evidence.Query(column))
         {
+            // The note is for a file with decimal commas in which one cell has a point by mistake. That cell would turn 1,789 into 1789.
+            case (HasPoint: true, HasComma: false) when delimiter == ';' || text.Contains(',', StringComparison.Ordinal):
+                AddNote(line, column, "was read with a decimal point, like other cells of the column", DecimalMark.Comma);
+                return (withPoint, null);
             case (HasPoint: true, HasComma: false):
                 return (withPoint, null);
             case (HasPoint: false, HasComma: true):

@@ -16,7 +16,8 @@ public sealed class DecimalMarkTests
     [InlineData('\t', "1.234 12,5", "1234 12.5", "Line 2: *decimal comma, like other cells*set --decimal to 'point'.")]
     [InlineData(';', "1.000.000 1,234", "1000000 1.234", "Line 3: *decimal comma, like other cells*set --decimal to 'point'.")]
     [InlineData('\t', "1.234 0.5", "1.234 0.5", "")]
-    [InlineData(';', "1.234 1,234 1,234.5", "1.234 1234 1234.5", "")]
+    [InlineData(';', "1.234 1,234 1,234.5", "1.234 1234 1234.5", "Line 2: *decimal point, like other cells*'comma'*1 more line.")]
+    [InlineData('\t', "1,789 1.75", "1789 1.75", "Line 2: *decimal point, like other cells*set --decimal to 'comma'.")]
     public async Task Ambiguous_number_follows_its_column_and_a_guess_is_noted(char delimiter, string cells, string numbers, string note)
     {
         var run = await ImportRun.OfAsync(Samples.PipeOf(Encoding.UTF8.GetBytes(TableOf(delimiter, cells))), Options);
