@@ -47,7 +47,7 @@ internal static class BackupCommand
                 {
                     var options = transfer.ToSourceOptions(run, progress) with { Prefix = start, Scope = scope };
                     return WriteAsync(run, cluster.Keys, output, options, progress);
-                });
+                }, run.Stopping);
                 await RejectEmptyReplacementAsync(path, written, run.Stopping);
                 return written;
             });

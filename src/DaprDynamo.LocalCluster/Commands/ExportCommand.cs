@@ -42,7 +42,9 @@ internal static class ExportCommand
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";
             var export = await DataFiles.WriteOutputAsync(
-                run.Terminal, path, output => KeyProgress.ShowAsync(run.Terminal, "Exporting", progress => WriteAsync(output, progress)));
+                run.Terminal,
+                path,
+                output => KeyProgress.ShowAsync(run.Terminal, "Exporting", progress => WriteAsync(output, progress), run.Stopping));
             await PrintAsync(run, path, start, chosenFormat, export);
             return ExitCodes.Success;
 

@@ -51,7 +51,7 @@ internal static class ImportCommand
                 progress.Begin(activity, check.ValidCount);
                 var options = transfer.ToWriteOptions(run, progress) with { Overwrites = run.ValueOf(overwrite), IsDryRun = isDryRun };
                 return WriteAsync(new EntryWriter(cluster.Keys, options), data, isDryRun, run.Stopping);
-            });
+            }, run.Stopping);
             await PrintResultAsync(run, check, report, isDryRun);
             return report.Rejected == 0 ? ExitCodes.Success : ExitCodes.Failed;
         });
@@ -62,7 +62,10 @@ internal static class ImportCommand
         try
         {
             return await KeyProgress.ShowAsync(
-                run.Terminal, "Checking the file", progress => ImportFile.CheckAsync(input, options, progress.Report, run.Stopping));
+                run.Terminal,
+                "Checking the file",
+                progress => ImportFile.CheckAsync(input, options, progress.Report, run.Stopping),
+                run.Stopping);
         }
         catch (ImportException unreadable)
         {

@@ -43,7 +43,7 @@ internal static class RestoreCommand
                     OnVerified = keyCount => progress.Begin(activity, keyCount),
                 };
                 return RunAsync(job, input, isDryRun, run.Stopping);
-            });
+            }, run.Stopping);
             await PrintAsync(run, result, run.ValueOf(prefix), isDryRun);
             return result is { Damage: null, Report.Rejected: 0 } ? ExitCodes.Success : ExitCodes.Failed;
         });

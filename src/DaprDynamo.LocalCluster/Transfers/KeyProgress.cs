@@ -13,6 +13,9 @@ internal sealed class KeyProgress
     private const int BarWidth = 20;
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(200);
 
+    // How long an interrupted transfer may take to stop. A read or write of a stalled pipe cannot be cancelled, and may never return.
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
     private volatile Phase _phase;
     private volatile string? _waitReason;
     private long _keyCount;
@@ -23,12 +26,16 @@ internal sealed class KeyProgress
     /// <param name="terminal">The terminal.</param>
     /// <param name="activity">What the transfer does first, such as "Verifying".</param>
     /// <param name="transfer">The transfer.</param>
-    internal static Task<T> ShowAsync<T>(Terminal terminal, string activity, Func<KeyProgress, Task<T>> transfer) =>
+    /// <param name="stopping">Cancelled by Ctrl-C. A transfer that does not stop shortly afterwards is abandoned.</param>
+    internal static Task<T> ShowAsync<T>(
+        Terminal terminal, string activity, Func<KeyProgress, Task<T>> transfer, CancellationToken stopping) =>
         terminal.ShowProgressAsync(activity, async display =>
         {
             var progress = new KeyProgress(activity);
-            var running = Task.Run(() => transfer(progress));
-            while (await Task.WhenAny(running, Task.Delay(RefreshInterval)) != running)
+            using var abandon = new CancellationTokenSource();
+            await using var registration = stopping.Register(() => abandon.CancelAfter(StopTimeout));
+            var running = Task.Run(() => transfer(progress), stopping).WaitAsync(abandon.Token);
+            while (await Task.WhenAny(running, Task.Delay(RefreshInterval, CancellationToken.None)) != running)
             {
                 display(progress.Describe());
             }

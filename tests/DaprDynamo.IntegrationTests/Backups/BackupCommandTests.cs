@@ -175,6 +175,24 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         Assert.Empty(node.Requests);
     }
 
+    /// <summary>The transfer ignores the token and never ends, like a read or write of a stalled pipe.</summary>
+    [Fact]
+    public async Task Interrupted_transfer_is_abandoned_if_it_does_not_stop()
+    {
+        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null };
+        using var stop = new CancellationTokenSource();
+
+        var running = KeyProgress.ShowAsync(terminal, "Restoring", _ => StallAsync(), stop.Token);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(TestTimeout.Current));
+
+        async Task<int> StallAsync()
+        {
+            await stop.CancelAsync();
+            return await new TaskCompletionSource<int>().Task;
+        }
+    }
+
     [Theory]
     [InlineData(0, null, "Restoring")]
     [InlineData(250, null, "Restoring: 250 keys, 125 per second")]
