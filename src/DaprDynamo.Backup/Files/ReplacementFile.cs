@@ -99,7 +99,7 @@ public sealed partial class ReplacementFile : IAsyncDisposable
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Open(string path, int flags);
 
-    private static bool IsDevice(FileInfo file) => file.DirectoryName is "/dev" or "/dev/fd";
+    private static bool IsDevice(FileInfo file) => file.DirectoryName is "/dev" or "/dev/fd" or "/proc/self/fd";
 
     // .NET does not report the type of a file, but a named pipe has the length 0.
     private static bool HasContent(FileInfo file) => file is { Exists: true, Length: > 0 } && !IsDevice(file);

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.IO.Pipes;
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Backup.Entries;
@@ -151,6 +152,25 @@ public sealed class BackupFileTests
         }
 
         Assert.Equal(expected, await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(folder.Path))));
+    }
+
+    /// <summary>For <c>&gt;(command)</c>, bash passes a name in the first folder, and zsh one in the second.</summary>
+    [Theory]
+    [InlineData("/dev/fd")]
+    [InlineData("/proc/self/fd")]
+    public async Task Pipe_of_a_process_substitution_is_written_directly(string folder)
+    {
+        Needs.Linux("/proc");
+        await using var pipe = new AnonymousPipeServerStream(PipeDirection.In);
+        using var writingEnd = pipe.ClientSafePipeHandle;
+        var received = new byte[3];
+
+        await using var file = ReplacementFile.Create($"{folder}/{writingEnd.DangerousGetHandle()}");
+        await file.Stream.WriteAsync("new"u8.ToArray());
+        await file.CommitAsync();
+
+        await pipe.ReadExactlyAsync(received);
+        Assert.Equal("new"u8.ToArray(), received);
     }
 
     private static async Task<string> DecompressAsync(byte[] file)
