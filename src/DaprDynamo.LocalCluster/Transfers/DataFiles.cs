@@ -68,11 +68,15 @@ internal static class DataFiles
             await file.CommitAsync();
             return result;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException || IsFileTooLarge(failure))
         {
             throw CannotWrite(path, failure);
         }
     }
+
+    /// <summary>Recognizes the Unix error EFBIG, as on FAT32 at 4 GiB. .NET reports it as an invalid argument, without its code.</summary>
+    private static bool IsFileTooLarge(Exception failure) =>
+        failure is ArgumentOutOfRangeException && failure.Message.Contains("too large for the file system", StringComparison.Ordinal);
 
     private static ToolException CannotWrite(string path, Exception failure) =>
         new($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {Explain(failure)}");
@@ -82,6 +86,7 @@ internal static class DataFiles
         FileNotFoundException => "There is no such file.",
         DirectoryNotFoundException => "Its folder does not exist.",
         UnauthorizedAccessException => "Permission is denied.",
+        _ when IsFileTooLarge(failure) => "The file is larger than the file system or 'ulimit -f' allows.",
         _ => $"{failure.Message.TrimEnd('.')}.",
     };
 }

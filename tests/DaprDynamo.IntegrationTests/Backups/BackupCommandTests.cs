@@ -6,6 +6,7 @@ using DaprDynamo.IntegrationTests.Tool.Options;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -153,6 +154,22 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
             _ => null,
         });
         Assert.Equal(["sync a.backup.partial", "rename to a.backup", $"sync {Path.GetFileName(_tool.Folder)}"], steps.OfType<string>());
+    }
+
+    [Fact]
+    public async Task Backup_beyond_the_file_size_limit_names_the_cause_and_leaves_no_file()
+    {
+        Needs.Unix("ulimit");
+
+        // With SIGXFSZ ignored, a write fails as it does at the limit of a file system. The runtime's W^X mapping also counts as a file.
+        const string Script = "trap '' XFSZ; ulimit -f 0; DOTNET_EnableWriteXorExecute=0 exec dotnet \"$@\"";
+        string[] backup = [typeof(DataFiles).Assembly.Location, "backup", FilePath, "--address", node.Address.ToString()];
+
+        await using var tool = ChildProcess.StartProgram("backup", "sh", ["-c", Script, "sh", .. backup], _tool.Folder);
+
+        Assert.True(await tool.WaitForExitAsync() == ExitCodes.Failed, tool.Output.ToString());
+        Assert.Contains("larger than the file system or 'ulimit -f' allows", tool.Output.ToString(), StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(_tool.Folder, "a.backup*"));
     }
 
     [Theory]
