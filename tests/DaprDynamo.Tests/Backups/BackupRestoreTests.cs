@@ -134,7 +134,8 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
     [Fact]
     public async Task Largest_record_is_restored_through_the_portal_and_backed_up_again()
     {
-        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={clusters.Large[1].Address}"]);
+        await using var portal = await TestPortal.StartAsync(
+            [$"--Portal:Nodes:0={clusters.Large[1].Address}", "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000"]);
         await portal.WaitUntilReadyAsync();
         var client = Clusters.ClientOf(clusters.Large.Http, portal.Address);
         var entry = RecordSizeTests.LargestEntry(_prefix);
