@@ -81,6 +81,33 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     }
 
     [Fact]
+    public async Task Unusual_keys_and_values_are_the_same_in_a_batch_as_alone()
+    {
+        var deepest = new string('[', KeyApi.MaxValueDepth) + new string(']', KeyApi.MaxValueDepth);
+        (string Key, string Json)[] entries =
+        [
+            (_key + "||a/../b c?d#e%2F+", "null"), (_key + "\0\n\"\\", deepest), (_key + "é\uFFFD\U0001F600", "1.50E+400"),
+            (_key.PadRight(1024, '\u0001'), "\"\\u0041\\/\\u00e9é<\u2028\""), (_key + "/", """{"a":1,"a":-0,"value":null}"""),
+        ];
+        var blocker = BlockWritesAsync();
+        var writes = Task.WhenAll(
+            entries.Select(entry => _client.OverwriteAsync(entry.Key, new RawJson(Encoding.UTF8.GetBytes(entry.Json)))));
+        await UnblockAsync(blocker);
+        await writes;
+
+        var readBlocker = _client.GetAsync<int>(BlockerKey);
+        var batched = ReadAllAsync(_client);
+        await UnblockAsync(readBlocker);
+
+        Assert.Equal(entries.Select(entry => entry.Json), await batched);
+        Assert.Equal(entries.Select(entry => entry.Json), await ReadAllAsync(_other));
+        Assert.Equal([entries.Length, entries.Length], _batchSizes);
+
+        Task<string[]> ReadAllAsync(DaprDynamoClient client) => Task.WhenAll(entries.Select(async entry =>
+            Encoding.UTF8.GetString((await client.GetAsync<RawJson>(entry.Key, ReadConsistency.Strong)).Siblings.Single().Utf8.Span)));
+    }
+
+    [Fact]
     public async Task Slow_request_holds_up_neither_a_full_group_nor_one_that_has_waited()
     {
         var blocker = BlockWritesAsync();
@@ -223,7 +250,8 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
             var path = request.RequestUri!.AbsolutePath;
             if (path == KeyApi.Path)
             {
-                var batch = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellationToken))!;
+                var body = await request.Content!.ReadAsStringAsync(cancellationToken);
+                var batch = JsonNode.Parse(body, documentOptions: ApiJson.DocumentOptions)!;
                 test._batchSizes.Enqueue(batch["operations"]!.AsArray().Count);
                 return await test._alterResponse(await base.SendAsync(request, cancellationToken), cancellationToken);
             }
