@@ -126,6 +126,51 @@ public sealed class TransferFaultTests
         Assert.InRange(_clock.Skipped.TotalSeconds, retrySeconds, retrySeconds * 1.05);
     }
 
+    /// <summary>The last key already has the file's value, so only a batch with an unknown outcome may count it as written.</summary>
+    [Theory]
+    [InlineData(OperationOutcome.Unknown, 2, 1)]
+    [InlineData(OperationOutcome.NotApplied, 1, 2)]
+    public async Task Failed_batch_is_retried_and_its_keys_are_counted_once(OperationOutcome outcome, int written, int existing)
+    {
+        var entries = Numbered("k", 3);
+        _store.Values["k00001"] = Value("\"other\"").Json;
+        _store.Values["k00002"] = entries[2].Values[0].Json;
+        _store.FailureOfBatch = number => number == 1 ? new QuorumNotReachedException("Too slow.", 2, 1, 3) { Outcome = outcome } : null;
+        var writer = Writer();
+
+        var report = await writer.WriteAsync(entries.ToAsyncEnumerable());
+
+        Assert.Equal(new WriteReport { Written = written, Existing = existing }, report);
+        Assert.Equal((2, outcome == OperationOutcome.Unknown), (_store.BatchCount, writer.HasHadUnknownOutcome));
+        Assert.Equal(entries[0].Values[0].Json, _store.Values["k00000"]);
+    }
+
+    [Theory]
+    [InlineData("unauthorized", 1, 0)]
+    [InlineData("too large", 1, 0)]
+    [InlineData("refused", 0, 0)]
+    [InlineData("refused", 1, TransferOptions.DefaultRetryTimeoutSeconds)]
+    [InlineData("overloaded", 0, TransferOptions.DefaultRetryTimeoutSeconds)]
+    public async Task Lasting_batch_failure_is_retried_only_if_waiting_can_help(string cause, int acceptedBatches, int retrySeconds)
+    {
+        DaprDynamoException failure = cause switch
+        {
+            "unauthorized" => new DaprDynamoUnauthorizedException("Wrong token."),
+            "too large" => new DaprDynamoRequestException("Too large for the proxy.", HttpStatusCode.RequestEntityTooLarge),
+            "refused" => new DaprDynamoUnavailableException("Connection refused.") { WasNeverSent = true },
+            _ => new DaprDynamoOverloadedException("Too busy.", HttpStatusCode.ServiceUnavailable, retryAfter: null),
+        };
+        _store.FailureOfBatch = number => number > acceptedBatches ? failure : null;
+        var acceptedKeyCount = acceptedBatches * EntryWriter.MaxKeysPerBatch;
+        var writer = Writer();
+
+        var thrown = await Record.ExceptionAsync(() => writer.WriteAsync(Numbered("k", acceptedKeyCount + 1).ToAsyncEnumerable()));
+
+        Assert.Same(failure, thrown);
+        Assert.Equal(new WriteReport { Written = acceptedKeyCount }, writer.Report);
+        Assert.InRange(_clock.Skipped.TotalSeconds, retrySeconds, retrySeconds * 1.05);
+    }
+
     [Fact]
     public async Task Rate_limit_paces_reading_and_writing()
     {
@@ -154,6 +199,8 @@ public sealed class TransferFaultTests
 
     private sealed class FakeStore : IDaprDynamoClient
     {
+        private DaprDynamoException? _batchFailure;
+
         internal Queue<Func<KeyEntryPage<RawJson>>> Pages { get; } = new();
 
         /// <summary>The page that is returned whenever <see cref="Pages"/> is empty.</summary>
@@ -165,6 +212,23 @@ public sealed class TransferFaultTests
 
         internal Func<string, DaprDynamoException?> FailureAfterWrite { get; set; } = _ => null;
 
+        /// <summary>Returns the failure of the batch with a number, counting from 1. An unknown outcome applies the writes first.</summary>
+        internal Func<int, DaprDynamoException?> FailureOfBatch { get; set; } = _ => null;
+
+        internal int BatchCount { get; private set; }
+
+        /// <summary>Like the real client, it gives the failure of a request to each of its operations, and also throws it.</summary>
+        public async Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken)
+        {
+            BatchCount++;
+            _batchFailure = FailureOfBatch(BatchCount);
+            await batch.ExecuteIndividuallyAsync(this, cancellationToken);
+            if (_batchFailure is not null)
+            {
+                throw _batchFailure;
+            }
+        }
+
         public Task<KeyEntryPage<T>> ListPageAsync<T>(
             string prefix, string after, int limit, bool readsAllReplicas, CancellationToken cancellationToken)
         {
@@ -175,8 +239,13 @@ public sealed class TransferFaultTests
         public Task<CreateResult<T>> TryCreateAsync<T>(
             string key, T value, ValueExpiry expiry, int? quorum, CancellationToken cancellationToken)
         {
+            if (_batchFailure is { Outcome: OperationOutcome.NotApplied })
+            {
+                throw _batchFailure;
+            }
+
             var isCreated = Values.TryAdd(key, (RawJson)(object)value!);
-            return FailureAfterWrite(key) is { } failure
+            return (_batchFailure ?? FailureAfterWrite(key)) is { } failure
                 ? throw failure
                 : Task.FromResult(new CreateResult<T>(isCreated, new([(T)(object)Values[key]], "clock", null)));
         }
