@@ -48,7 +48,8 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     {
         var readsAllReplicas = options.Scope != ReadScope.Quorum;
         var retries = new RetryWindow(options);
-        for (var attempt = 1; ; attempt++)
+        var unreadKeyAttempts = 0;
+        while (true)
         {
             KeyEntryPage<RawJson> page;
             try
@@ -71,7 +72,8 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             }
 
             List<string> reasons = [.. gaps.Select(static gap => gap.Description)];
-            if (IsWorthWaitingFor(gaps, attempt) && !retries.IsClosed)
+            unreadKeyAttempts += page.Coverage?.UnreadKey is null ? 0 : 1;
+            if (IsWorthWaitingFor(gaps, unreadKeyAttempts) && !retries.IsClosed)
             {
                 await retries.WaitAsync(string.Join(' ', reasons), cancellationToken);
                 continue;
@@ -116,7 +118,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     /// Returns whether to wait for the gaps to close. A caller that accepts a degraded cluster does not wait for nodes, and waits for hints
     /// only if every node responds, because a hint cannot be delivered to a node that is down.
     /// </summary>
-    private bool IsWorthWaitingFor(List<CoverageGap> gaps, int attempt)
+    private bool IsWorthWaitingFor(List<CoverageGap> gaps, int unreadKeyAttempts)
     {
         if (options.Scope == ReadScope.AllReplicas)
         {
@@ -124,7 +126,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
         }
 
         return gaps.Exists(static gap => gap.Kind == CoverageGapKind.UnreadKey)
-            ? attempt < MaxAttemptsPerUnreadKey
+            ? unreadKeyAttempts < MaxAttemptsPerUnreadKey
             : gaps.TrueForAll(static gap => gap.Kind == CoverageGapKind.PendingHints);
     }
 }

@@ -84,6 +84,22 @@ public sealed class TransferFaultTests
     }
 
     [Fact]
+    public async Task Degraded_reading_retries_an_unread_key_even_after_many_failed_requests()
+    {
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            _store.Pages.Enqueue(() => throw new DaprDynamoOverloadedException("Starting.", HttpStatusCode.ServiceUnavailable, null));
+        }
+
+        _store.Pages.Enqueue(() => new([], "a", Complete with { UnreadNodes = ["node-2"], UnreadKey = "a" }));
+        _store.Pages.Enqueue(() => Page("a", null, Complete));
+        var source = Source(ReadScope.ReachableReplicas);
+
+        Assert.Equal(["a"], await ReadKeysAsync(source));
+        Assert.Empty(source.Warnings);
+    }
+
+    [Fact]
     public async Task Source_fails_if_another_cluster_takes_over_the_address()
     {
         _store.Pages.Enqueue(() => Page("a", "a", Complete));
