@@ -22,6 +22,9 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     /// <inheritdoc cref="EntryWriter.HasHadUnknownOutcome"/>
     internal bool HasHadUnknownOutcome => _hasHadUnknownOutcome;
 
+    /// <summary>Whether a node has accepted a request, which shows that the address and the token are right.</summary>
+    internal bool HasReachedCluster => _hasReachedCluster;
+
     /// <summary>Writes the entries.</summary>
     /// <param name="entries">The entries.</param>
     /// <param name="record">Receives the outcomes of each attempt, so that they are counted even if a later attempt fails.</param>
@@ -41,7 +44,17 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         var retries = new RetryWindow(options);
         while (true)
         {
-            await AttemptAsync(pending, cancellationToken);
+            try
+            {
+                await AttemptAsync(pending, cancellationToken);
+            }
+            catch (OperationCanceledException)
+            {
+                // The failure of another batch cancels this one, whose request may already have arrived.
+                _hasHadUnknownOutcome = true;
+                throw;
+            }
+
             var outcomes = pending.Select(static each => each.Outcome).OfType<WriteReport>();
             record(outcomes.Aggregate(new WriteReport(), static (sum, one) => sum.Add(one)));
             var completedCount = pending.RemoveAll(static each => each.Outcome is not null);

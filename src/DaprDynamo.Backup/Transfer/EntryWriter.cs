@@ -52,7 +52,9 @@ public sealed class EntryWriter(IDaprDynamoClient client, WriteOptions options)
                 if (batch.Count == _rate.KeysPerRequest(MaxKeysPerBatch) || batchSizeBytes >= FullBatchSizeBytes)
                 {
                     await StartBatchAsync();
-                    await WaitUntilInFlightIsBelowAsync(MaxConcurrentBatches);
+
+                    // Send the first batch alone. After a wrong address or token, it is then certain that nothing was written.
+                    await WaitUntilInFlightIsBelowAsync(_batches.HasReachedCluster ? MaxConcurrentBatches : 1);
                 }
             }
         }

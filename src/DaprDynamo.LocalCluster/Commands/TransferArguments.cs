@@ -44,10 +44,13 @@ internal sealed class TransferArguments
             return new ToolException(message!, exitCode);
         }
 
+        var progress = report.Written > 0
+            ? $"Stopped after writing at least {CountText.OfKeys(report.Written)}"
+            : "Stopped, but some keys may have been written";
+
         // The exit code for an unavailable cluster promises that nothing was changed.
         return new ToolException(
-            $"Stopped after writing at least {CountText.OfKeys(report.Written)}; repeat the command to continue. "
-            + $"The last request failed: {message}",
+            $"{progress}; repeat the command to continue. The last request failed: {message}",
             exitCode == ExitCodes.Unavailable ? ExitCodes.OutcomeUnknown : exitCode);
     }
 

@@ -187,6 +187,21 @@ public sealed class TransferFaultTests
         Assert.InRange(_clock.Skipped.TotalSeconds, retrySeconds, retrySeconds * 1.05);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(3, true)]
+    public async Task Outcome_is_unknown_only_if_a_rejection_cancels_another_batch(int rejectedBatch, bool isUnknown)
+    {
+        _store.StalledBatch = 2;
+        _store.FailureOfBatch = number => number == rejectedBatch ? new DaprDynamoUnauthorizedException("Wrong token.") : null;
+        var writer = Writer();
+
+        await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(
+            () => writer.WriteAsync(Numbered("k", 3 * EntryWriter.MaxKeysPerBatch).ToAsyncEnumerable()));
+
+        Assert.Equal((rejectedBatch, isUnknown), (_store.BatchCount, writer.HasHadUnknownOutcome));
+    }
+
     [Fact]
     public async Task Rate_limit_paces_reading_and_writing()
     {
@@ -231,12 +246,20 @@ public sealed class TransferFaultTests
         /// <summary>Returns the failure of the batch with a number, counting from 1. An unknown outcome applies the writes first.</summary>
         internal Func<int, DaprDynamoException?> FailureOfBatch { get; set; } = _ => null;
 
+        /// <summary>The number of a batch that gets no response; null for none.</summary>
+        internal int? StalledBatch { get; set; }
+
         internal int BatchCount { get; private set; }
 
         /// <summary>Like the real client, it gives the failure of a request to each of its operations, and also throws it.</summary>
         public async Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken)
         {
             BatchCount++;
+            if (BatchCount == StalledBatch)
+            {
+                await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
+            }
+
             _batchFailure = FailureOfBatch(BatchCount);
             await batch.ExecuteIndividuallyAsync(this, cancellationToken);
             if (_batchFailure is not null)
