@@ -50,7 +50,7 @@ internal static class BackupCommand
                 }, run.Stopping);
                 await RejectEmptyReplacementAsync(path, written, run.Stopping);
                 return written;
-            });
+            }, run.Stopping);
             await PrintAsync(run, path, backup);
             return ExitCodes.Success;
         });
@@ -77,7 +77,7 @@ internal static class BackupCommand
             return;
         }
 
-        await using var existing = DataFiles.OpenInput(run.Terminal, path);
+        await using var existing = await DataFiles.OpenInputAsync(run.Terminal, path, run.Stopping);
         if (!await BackupFileReader.HasHeaderAsync(existing, run.Stopping))
         {
             throw new ToolException($"'{path}' exists and is not a backup. Delete it, or use another name.", ExitCodes.BadArguments);

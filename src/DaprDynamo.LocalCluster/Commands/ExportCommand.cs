@@ -44,7 +44,8 @@ internal static class ExportCommand
             var export = await DataFiles.WriteOutputAsync(
                 run.Terminal,
                 path,
-                output => KeyProgress.ShowAsync(run.Terminal, "Exporting", progress => WriteAsync(output, progress), run.Stopping));
+                output => KeyProgress.ShowAsync(run.Terminal, "Exporting", progress => WriteAsync(output, progress), run.Stopping),
+                run.Stopping);
             await PrintAsync(run, path, start, chosenFormat, export);
             return ExitCodes.Success;
 

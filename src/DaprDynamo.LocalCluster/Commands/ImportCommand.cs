@@ -33,7 +33,7 @@ internal static class ImportCommand
 
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
-            await using var input = DataFiles.OpenInput(run.Terminal, run.ValueOf(file));
+            await using var input = await DataFiles.OpenInputAsync(run.Terminal, run.ValueOf(file), run.Stopping);
             using var cluster = await run.ConnectAsync();
             await using var data = await CheckAsync(run, input, reading.ToOptions(run, run.ValueOf(file)));
             var check = data.Check;

@@ -29,7 +29,7 @@ internal static class RestoreCommand
         };
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
-            await using var input = DataFiles.OpenInput(run.Terminal, run.ValueOf(file));
+            await using var input = await DataFiles.OpenInputAsync(run.Terminal, run.ValueOf(file), run.Stopping);
             using var cluster = await run.ConnectAsync();
             var isDryRun = run.ValueOf(dryRun);
             var activity = isDryRun ? "Comparing" : "Restoring";

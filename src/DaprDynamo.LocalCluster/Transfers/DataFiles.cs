@@ -32,7 +32,7 @@ internal static class DataFiles
 
     /// <summary>Opens a file or standard input for reading.</summary>
     /// <exception cref="ToolException">The file cannot be opened, or standard input is a terminal.</exception>
-    internal static Stream OpenInput(Terminal terminal, string path)
+    internal static async Task<Stream> OpenInputAsync(Terminal terminal, string path, CancellationToken cancellationToken)
     {
         if (path == StandardStream)
         {
@@ -43,7 +43,9 @@ internal static class DataFiles
 
         try
         {
-            return Directory.Exists(path) ? throw new IOException("It is a folder.") : File.OpenRead(path);
+            return Directory.Exists(path)
+                ? throw new IOException("It is a folder.")
+                : await OpenAsync(() => File.OpenRead(path), cancellationToken);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -53,7 +55,8 @@ internal static class DataFiles
 
     /// <summary>Writes a file or standard output. A file gets its name only once it is complete.</summary>
     /// <exception cref="ToolException">The output could not be written. A closed pipe counts, because the reader has lost data.</exception>
-    internal static async Task<T> WriteOutputAsync<T>(Terminal terminal, string path, Func<Stream, Task<T>> write)
+    internal static async Task<T> WriteOutputAsync<T>(
+        Terminal terminal, string path, Func<Stream, Task<T>> write, CancellationToken cancellationToken)
     {
         try
         {
@@ -63,7 +66,7 @@ internal static class DataFiles
                 return await write(output);
             }
 
-            await using var file = ReplacementFile.Create(path);
+            await using var file = await OpenAsync(() => ReplacementFile.Create(path), cancellationToken);
             var result = await write(file.Stream);
             await file.CommitAsync();
             return result;
@@ -73,6 +76,10 @@ internal static class DataFiles
             throw CannotWrite(path, failure);
         }
     }
+
+    /// <summary>Opens a file on another thread, because opening a named pipe blocks until a process opens its other end.</summary>
+    private static Task<T> OpenAsync<T>(Func<T> open, CancellationToken cancellationToken) =>
+        Task.Run(open, CancellationToken.None).WaitAsync(cancellationToken);
 
     /// <summary>Recognizes the Unix error EFBIG, as on FAT32 at 4 GiB. .NET reports it as an invalid argument, without its code.</summary>
     private static bool IsFileTooLarge(Exception failure) =>

@@ -192,6 +192,31 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         Assert.Empty(node.Requests);
     }
 
+    [Theory]
+    [InlineData(FileAccess.Read)]
+    [InlineData(FileAccess.Write)]
+    public async Task Waiting_for_the_other_end_of_a_named_pipe_can_be_interrupted(FileAccess access)
+    {
+        Needs.Unix("a named pipe");
+        using var folder = new TempFolder();
+        var pipe = Path.Combine(folder.Path, "pipe");
+        await using var mkfifo = ChildProcess.StartProgram("mkfifo", Needs.Program("mkfifo"), [pipe], folder.Path);
+        Assert.Equal(0, await mkfifo.WaitForExitAsync());
+        var terminal = new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null };
+        using var stop = new CancellationTokenSource();
+
+        Task opening = access == FileAccess.Read
+            ? DataFiles.OpenInputAsync(terminal, pipe, stop.Token)
+            : DataFiles.WriteOutputAsync(terminal, pipe, _ => Task.FromResult(0), stop.Token);
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => opening.WaitAsync(TestTimeout.Current));
+
+        // Open the other end, to release the thread that still waits for it.
+        var otherAccess = access == FileAccess.Read ? FileAccess.Write : FileAccess.Read;
+        await using var otherEnd = new FileStream(pipe, FileMode.Open, otherAccess, FileShare.ReadWrite);
+    }
+
     /// <summary>The transfer ignores the token and never ends, like a read or write of a stalled pipe.</summary>
     [Fact]
     public async Task Interrupted_transfer_is_abandoned_if_it_does_not_stop()
