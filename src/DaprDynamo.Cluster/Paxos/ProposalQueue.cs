@@ -30,13 +30,15 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
     private readonly Queue<QueuedOperation> _waiting = new();
     private bool _isWorkerRunning;
     private bool _isEvicted;
-    private bool _wasUsedSinceEvictionCheck;
 
     internal Key Key => key;
 
     internal Random Random => random;
 
     internal ProposerState State { get; } = new();
+
+    /// <summary>Whether the queue was looked up again since its creation or last eviction check. A lost update is harmless.</summary>
+    internal bool WasRecentlyReused { get; set; }
 
     internal EnqueueResult Enqueue(QueuedOperation operation)
     {
@@ -55,7 +57,6 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
             var result = _isWorkerRunning ? EnqueueResult.WorkerRunning : EnqueueResult.WorkerNeeded;
             _waiting.Enqueue(operation);
             _isWorkerRunning = true;
-            _wasUsedSinceEvictionCheck = true;
             return result;
         }
     }
@@ -81,14 +82,13 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
         }
     }
 
-    /// <summary>Marks the queue as evicted, unless it has been used since the previous call (second-chance eviction).</summary>
+    /// <summary>Marks the queue as evicted, unless its worker is running.</summary>
     /// <returns>Whether the queue was evicted.</returns>
     internal bool TryEvict()
     {
         lock (_lock)
         {
-            _isEvicted = !_isWorkerRunning && !_wasUsedSinceEvictionCheck;
-            _wasUsedSinceEvictionCheck = false;
+            _isEvicted = !_isWorkerRunning;
             return _isEvicted;
         }
     }

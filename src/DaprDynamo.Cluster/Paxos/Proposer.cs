@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -50,10 +49,7 @@ internal sealed class Proposer(
     BackgroundWork background,
     Random random)
 {
-    // The operation queue of each key. Idle queues are kept, up to a limit, so that the next operation on the key can reuse the prepared
-    // ballot.
-    private readonly ConcurrentDictionary<Key, ProposalQueue> _queues = new();
-    private readonly ConcurrentQueue<ProposalQueue> _evictionOrder = new();
+    private readonly ProposalQueueTable _queues = new(node.Options.Paxos, random);
 
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
     internal async Task<OperationResult> ExecuteAsync(RunningOperation operation)
@@ -96,7 +92,7 @@ internal sealed class Proposer(
     {
         while (true)
         {
-            var queue = GetOrCreateQueue(queued.Operation.Key);
+            var queue = _queues.GetOrCreate(queued.Operation.Key);
             switch (queue.Enqueue(queued))
             {
                 case EnqueueResult.Evicted:
@@ -165,60 +161,4 @@ internal sealed class Proposer(
         StoreCorruptException { Key: not null } => OperationStatus.QuorumNotReached,
         _ => OperationStatus.Failed,
     };
-
-    /// <summary>
-    /// Returns the key's queue, and creates it if necessary. A key must never have two queues, because the worker of each would mistake the
-    /// other's ballots for its own.
-    /// </summary>
-    private ProposalQueue GetOrCreateQueue(Key key)
-    {
-        if (_queues.GetValueOrDefault(key) is { } existing)
-        {
-            return existing;
-        }
-
-        var created = new ProposalQueue(key, node.Options.Paxos, NewRandom());
-        var queue = _queues.GetOrAdd(key, created);
-        if (queue == created)
-        {
-            EvictIdleQueues();
-            _evictionOrder.Enqueue(created);
-        }
-
-        return queue;
-    }
-
-    private Random NewRandom()
-    {
-        lock (random)
-        {
-            return new(random.Next());
-        }
-    }
-
-    /// <summary>
-    /// Evicts the operation queues of idle keys while the number of queues is at its limit. Each new queue triggers a check of up to two
-    /// old ones, so evictions can outpace additions.
-    /// </summary>
-    private void EvictIdleQueues()
-    {
-        for (var i = 0; i < 2 && _evictionOrder.Count >= node.Options.Paxos.MaxIdleQueues; i++)
-        {
-            _evictionOrder.TryDequeue(out var oldest);
-            if (oldest is null)
-            {
-                return;
-            }
-
-            var isEvicted = oldest.TryEvict();
-            if (isEvicted)
-            {
-                _queues.TryRemove(KeyValuePair.Create(oldest.Key, oldest));
-            }
-            else
-            {
-                _evictionOrder.Enqueue(oldest);
-            }
-        }
-    }
 }
