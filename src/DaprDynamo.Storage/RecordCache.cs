@@ -24,6 +24,9 @@ internal sealed class RecordCache(long maxSizeBytes)
     // The estimated overhead of the objects that hold a key and its values.
     private const int RecordOverheadSizeBytes = 600;
 
+    // The estimated overhead of a Paxos register: the objects that hold it, and its decoded form with one receipt.
+    private const int RegisterOverheadSizeBytes = 300;
+
     private readonly Shard[] _shards = [.. Enumerable.Range(0, ShardCount).Select(_ => new Shard(maxSizeBytes / ShardCount / 2))];
 
     /// <summary>Looks up a key's committed record and Paxos register in the cache.</summary>
@@ -191,6 +194,7 @@ internal sealed class RecordCache(long maxSizeBytes)
             return state;
         }
 
-        private static long SizeBytesOf(Key key, CachedKeyState state) => RecordOverheadSizeBytes + key.Utf8.Length + state.SizeBytes;
+        private static long SizeBytesOf(Key key, CachedKeyState state) =>
+            RecordOverheadSizeBytes + (state.Register is null ? 0 : RegisterOverheadSizeBytes) + key.Utf8.Length + state.SizeBytes;
     }
 }

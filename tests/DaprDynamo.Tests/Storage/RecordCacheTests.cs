@@ -170,6 +170,19 @@ public sealed class RecordCacheTests
     }
 
     [Fact]
+    public void Paxos_register_counts_with_its_decoded_form_towards_the_size_limit()
+    {
+        // Each of the 16 shards has two generations, so an entry may take 800 bytes.
+        var small = new RecordCache(16 * 2 * 800);
+        small.Add(Key("k"), CachedKeyState.Of(Record("v")));
+        Assert.True(small.Find(Key("k"), out _).IsRecordCached);
+
+        small.Add(Key("k"), CachedKeyState.Of(Register("r")));
+
+        Assert.False(small.Find(Key("k"), out _).IsRecordCached);
+    }
+
+    [Fact]
     public void Record_larger_than_the_cache_is_not_cached_and_evicts_its_old_version()
     {
         _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
