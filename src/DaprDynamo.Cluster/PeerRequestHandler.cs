@@ -44,11 +44,14 @@ internal sealed class PeerRequestHandler(
             return Task.FromResult<PeerResponse>(rejection);
         }
 
-        // Reads and merges are the most frequent requests, so they bypass the state machine of DispatchAsync.
+        // The most frequent requests bypass the state machine of DispatchAsync. Their handlers report store failures themselves.
         return request switch
         {
             ReadReplica read => local.HandleReadAsync(read, cancellationToken),
             MergeReplica merge => local.HandleMergeAsync(merge),
+            PrepareRequest prepare => acceptor.PrepareAsync(prepare),
+            AcceptRequest accept => acceptor.AcceptAsync(accept),
+            CommitRequest commit => acceptor.CommitAsync(commit),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
     }
@@ -67,11 +70,6 @@ internal sealed class PeerRequestHandler(
                 ListKeys list => local.RejectIfStillCopyingPartitions(list) ?? await lister.ListAsync(list, deadline, cancellationToken),
                 CountHints => await hintCounter.CountLocallyAsync(),
                 ReadChanges read => await changes.ReadAsync(read, deadline, cancellationToken),
-
-                // Paxos requests, which this node handles as an acceptor.
-                PrepareRequest prepare => await acceptor.PrepareAsync(prepare),
-                AcceptRequest accept => await acceptor.AcceptAsync(accept),
-                CommitRequest commit => await acceptor.CommitAsync(commit),
 
                 // Anti-entropy and tombstone reaping.
                 CompareRoots roots => maintenance.ExchangeResponder.CompareTreeRoots(roots),

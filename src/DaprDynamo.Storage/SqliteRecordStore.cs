@@ -115,12 +115,11 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public async ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken)
+    public ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(change);
-        return await _components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken)
-            .ConfigureAwait(false);
+        return new(_components.RecordWriter.WriteAsync(session => session.UpdateRegisterAndRecord(key, change), cancellationToken));
     }
 
     /// <inheritdoc/>

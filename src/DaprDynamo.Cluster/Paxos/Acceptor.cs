@@ -43,20 +43,20 @@ internal sealed class Acceptor(
     /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
     /// write or delete, and then returns the local record, so that the proposer can catch up.
     /// </summary>
-    internal Task<PeerResponse> AcceptAsync(AcceptRequest request) => HandleIfReplicaAsync(request.Key, async () =>
-        await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, register, record)));
+    internal Task<PeerResponse> AcceptAsync(AcceptRequest request) => HandleIfReplicaAsync(request.Key, () =>
+        registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, register, record)));
 
     /// <summary>
     /// Merges a chosen Paxos proposal into the key's stored record, and stores the outcomes of its idempotent writes (receipts).
     /// </summary>
-    internal Task<PeerResponse> CommitAsync(CommitRequest request) => HandleIfReplicaAsync(request.Key, async () =>
+    internal Task<PeerResponse> CommitAsync(CommitRequest request) => HandleIfReplicaAsync(request.Key, () =>
     {
         var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return await registers.ChangeRegisterAndRecordAsync(
+        return registers.ChangeRegisterAndRecordAsync(
             request.Key, (register, record) => DecideCommit(request, register, record, changedAtMs));
     });
 
-    private async Task<AcceptorResponse> ReadAsync(PrepareRequest request)
+    private async ValueTask<AcceptorResponse> ReadAsync(PrepareRequest request)
     {
         var register = await registers.ReadAsync(request.Key, CancellationToken.None);
         var record = await records.ReadAsync(request.Key, CancellationToken.None);
@@ -65,8 +65,8 @@ internal sealed class Acceptor(
         return CreateResponse(isGranted: true, register, isNeeded ? record : null);
     }
 
-    private async Task<AcceptorResponse> PromiseAsync(PrepareRequest request, Func<ulong>? allocateEpoch) =>
-        await registers.ChangeAsync(request.Key, (register, record) => DecidePromise(request.Ballot, register, record, allocateEpoch));
+    private ValueTask<AcceptorResponse> PromiseAsync(PrepareRequest request, Func<ulong>? allocateEpoch) =>
+        registers.ChangeAsync(request.Key, (register, record) => DecidePromise(request.Ballot, register, record, allocateEpoch));
 
     private static RegisterUpdate<AcceptorResponse> DecidePromise(
         Ballot ballot, Register register, StoredRecord? record, Func<ulong>? allocateEpoch)
@@ -129,7 +129,7 @@ internal sealed class Acceptor(
     private DottedVersionVectorSet? FilterReapedValues(Key key, DottedVersionVectorSet change, ClockEcho echo) =>
         node.Clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, change, echo) : null;
 
-    private async Task<PeerResponse> HandleIfReplicaAsync(Key key, Func<Task<PeerResponse>> handle)
+    private async Task<PeerResponse> HandleIfReplicaAsync(Key key, Func<ValueTask<PeerResponse>> handle)
     {
         var view = node.Members.Current;
         if (!view.IsReplica(node.SelfId, key))

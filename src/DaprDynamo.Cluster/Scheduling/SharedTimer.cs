@@ -42,7 +42,12 @@ internal sealed class SharedTimer
             for (var i = 0; i < _waits.Count; i++)
             {
                 var (deadline, wait) = _waits[i];
-                if (wait.Task.IsCompleted || deadline.HasPassed(_time))
+                if (wait.Task.IsCompleted)
+                {
+                    continue;
+                }
+
+                if (deadline.HasPassed(_time))
                 {
                     overdue.Add(wait);
                 }
