@@ -7,5 +7,8 @@ return await HostCommand.RunAsync<NodeOptions>(
     args,
     "Runs a DaprDynamo storage node.",
     NodeOptions.Section,
-    () => HostRunner.RunAsync(() => NodeHost.Build(args), NodeStartupFailure.Recognize),
+    () => HostRunner.RunAsync(() => NodeHost.Build(args, configureServices: AddProcessServices), NodeStartupFailure.Recognize),
     HostArgument.Http);
+
+// These services affect the whole process, so a node that shares its process with others does not get them.
+static void AddProcessServices(IServiceCollection services) => services.AddHostedService<NativeHeapTrimmer>();
