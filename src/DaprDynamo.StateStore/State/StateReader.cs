@@ -70,11 +70,19 @@ internal static class StateReader
         try
         {
             await client.BatchAsync(batch, cancellationToken);
-            return new() { Items = { reads.Zip(operations, static (read, operation) => ToItem(read.Key, ToResponse(operation.Result))) } };
         }
         catch (DaprDynamoException failure)
         {
             throw StateErrors.From(failure);
+        }
+
+        return new() { Items = { await Task.WhenAll(reads.Zip(operations, CompleteAsync)) } };
+
+        // The client does not retry a read that failed within a batch. Sent alone, the read is retried on other nodes.
+        async Task<BulkGetItem> CompleteAsync(GetRequest read, BatchOperation<Versioned<RawJson>> operation)
+        {
+            var response = operation.Succeeded ? ToResponse(operation.Result) : await GetAsync(client, read, cancellationToken);
+            return ToItem(read.Key, response);
         }
     }
 

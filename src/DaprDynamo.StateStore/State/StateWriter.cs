@@ -20,8 +20,8 @@ internal static class StateWriter
             conflicts.AddRange(results.Where(static result => result.IsConflict).Select(static result => result.Write));
 
             // Stop at a failure, because a write with an unknown outcome could take effect after the next write to its key.
-            var failures = results.FindAll(static result => result is { IsConflict: false, Failure: not null });
-            if (failures.Count > 0)
+            var failures = Array.FindAll(results, static result => result is { IsConflict: false, Failure: not null });
+            if (failures.Length > 0)
             {
                 var worst = failures.MaxBy(static result => result.Failure!.Outcome == OperationOutcome.Unknown);
                 var context = writes.Count == 1 ? "" : $"The bulk request failed at '{worst.Write.Key}', and may be partly applied. ";
@@ -57,25 +57,46 @@ internal static class StateWriter
     }
 
     /// <summary>Sends writes to different keys. The client splits a batch that exceeds the store's size limit.</summary>
-    private static async Task<List<WriteResult>> SendAsync(
-        DaprDynamoClient client, StateWrite[] writes, CancellationToken cancellationToken)
+    private static async Task<WriteResult[]> SendAsync(DaprDynamoClient client, StateWrite[] writes, CancellationToken cancellationToken)
     {
+        if (writes is [var single])
+        {
+            return [await SendAloneAsync(client, single, cancellationToken)];
+        }
+
         var batch = new KeyBatch();
-        var operations = Array.ConvertAll(writes, write => write.AddTo(batch));
+        var results = Array.ConvertAll(writes, write => new WriteResult(write, write.AddTo(batch)));
         try
         {
-            // A single write is sent as its own request, which the client routes directly to a replica of the key.
-            await (batch.Count == 1
-                ? batch.ExecuteIndividuallyAsync(client, cancellationToken)
-                : client.BatchAsync(batch, cancellationToken));
+            await client.BatchAsync(batch, cancellationToken);
         }
         catch (DaprDynamoException)
         {
             // The client has recorded the failure in each operation of the failed request, and the caller reports it from there.
+            return results;
         }
 
-        return [.. writes.Zip(operations, static (write, sent) => new WriteResult(write, write.IsConflict(sent), sent.Failure))];
+        // The client fails over only if a batch fails as a whole, but a node that cannot serve rejects each operation separately.
+        return await Task.WhenAll(results.Select(async result =>
+            result.CanBeResent ? await SendAloneAsync(client, result.Write, cancellationToken) : result));
     }
 
-    private readonly record struct WriteResult(StateWrite Write, bool IsConflict, DaprDynamoException? Failure);
+    /// <summary>Sends a write as its own request, which the client routes to a replica of the key, and retries on other nodes.</summary>
+    private static async Task<WriteResult> SendAloneAsync(DaprDynamoClient client, StateWrite write, CancellationToken cancellationToken)
+    {
+        var batch = new KeyBatch();
+        var operation = write.AddTo(batch);
+        await batch.ExecuteIndividuallyAsync(client, cancellationToken);
+        return new(write, operation);
+    }
+
+    private readonly record struct WriteResult(StateWrite Write, BatchOperation Operation)
+    {
+        internal bool IsConflict => Write.IsConflict(Operation);
+
+        internal DaprDynamoException? Failure => Operation.Failure;
+
+        // A resent write gets a new idempotency key, so one with an unknown outcome could take effect twice.
+        internal bool CanBeResent => Failure is DaprDynamoOverloadedException { Outcome: OperationOutcome.NotApplied };
+    }
 }

@@ -18,6 +18,8 @@ namespace DaprDynamo.Tests.StateStore;
 [Collection(StateStoreFixture.Collection)]
 public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetime, IDisposable
 {
+    private const string NoMajorityResult = $$"""{"status":503,"type":"{{ProblemTypes.NoMajority}}","detail":"the cause"}""";
+
     private readonly TempFolder _folder = new();
     private readonly string _key = NewKey();
     private TestStateStore _store = null!;
@@ -110,17 +112,53 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     [Fact]
     public async Task Bulk_request_fails_if_one_key_fails_even_beside_an_ETag_mismatch()
     {
-        var unavailable = $$"""{"status":503,"type":"{{ProblemTypes.NoMajority}}","detail":"the cause"}""";
         var other = $$"""{"status":404,"type":"{{ProblemTypes.NotFound}}"}""";
-        _intercept = (_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK)
-        {
-            Content = new StringContent($$"""{"results":[{{other}},{{unavailable}}]}""", Encoding.UTF8, "application/json"),
-        });
+        _intercept = (request, _) => Task.FromResult(
+            IsBatch(request) ? BatchResults(other, NoMajorityResult) : Problem(HttpStatusCode.ServiceUnavailable, ProblemTypes.NoMajority));
 
         await AssertFailsAsync(_sidecar.BulkGetAsync(NewKey(), _key), 503, "the cause");
 
         other = $$"""{"status":412,"type":"{{ProblemTypes.ConditionFailed}}","value":[]}""";
         await AssertFailsAsync(_sidecar.BulkSetAsync(Set(NewKey(), "1", "etag"), Set(_key, "1")), 503, $"failed at '{_key}'");
+    }
+
+    [Theory]
+    [InlineData(ProblemTypes.NotServing)]
+    [InlineData(ProblemTypes.Overloaded)]
+    [InlineData(ProblemTypes.NoMajority)]
+    public async Task Bulk_items_that_a_node_rejects_are_retried_in_order(string type)
+    {
+        var other = NewKey();
+        var rejected = $$"""{"status":503,"type":"{{type}}"}""";
+        _intercept = async (request, send) => IsBatch(request) ? BatchResults(rejected, rejected) : await send();
+
+        await _sidecar.BulkSetAsync(Set(_key, "1"), Set(other, "2"), Set(_key, "3"));
+        Assert.Equal(["3", "2"], (await _sidecar.BulkGetAsync(_key, other)).Select(item => item.Value.ToStringUtf8()));
+
+        await AssertETagErrorAsync(_sidecar.BulkDeleteAsync(Delete(_key), Delete(other, "etag")));
+        Assert.Equal((null, "2"), (await _sidecar.ReadAsync(_key), await _sidecar.ReadAsync(other)));
+    }
+
+    [Fact]
+    public async Task Bulk_write_that_is_rejected_after_a_lost_response_is_not_resent_as_a_new_write()
+    {
+        var batches = 0;
+        _intercept = async (request, send) =>
+        {
+            if (!IsBatch(request))
+            {
+                return await send();
+            }
+
+            var isFirst = Interlocked.Increment(ref batches) == 1;
+            return isFirst
+                ? throw new HttpRequestException(HttpRequestError.ResponseEnded)
+                : BatchResults(NoMajorityResult, NoMajorityResult);
+        };
+
+        await AssertFailsAsync(_sidecar.BulkSetAsync(Set(_key, "1"), Set(NewKey(), "1")), 504, "may have taken effect");
+
+        Assert.Null(await _sidecar.ReadAsync(_key));
     }
 
     [Theory]
@@ -155,6 +193,13 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     }
 
     public void Dispose() => _folder.Dispose();
+
+    private static bool IsBatch(HttpRequestMessage request) => request.Method == HttpMethod.Post;
+
+    private static HttpResponseMessage BatchResults(params string[] results) => new(HttpStatusCode.OK)
+    {
+        Content = new StringContent($$"""{"results":[{{string.Join(',', results)}}]}""", Encoding.UTF8, "application/json"),
+    };
 
     private static HttpResponseMessage Problem(HttpStatusCode status, string type) => new(status)
     {
