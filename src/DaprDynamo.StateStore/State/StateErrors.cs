@@ -41,12 +41,16 @@ internal static class StateErrors
             Code.DeadlineExceeded,
             HttpStatusCode.GatewayTimeout,
             "OUTCOME_UNKNOWN",
-            $"{context}The write may have taken effect, or may still do so. {failure.Message}"),
+            $"{context}The write may have taken effect, or may still do so. Read the key before you retry. {CauseOf(failure)}"),
         { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } =>
             Misconfigured($"{context}DaprDynamo rejected the component's 'apiToken'. {failure.Message}"),
         DaprDynamoRequestException => InvalidRequest(context + failure.Message),
         _ => ForApplication(Code.Unavailable, HttpStatusCode.ServiceUnavailable, "UNAVAILABLE", context + failure.Message),
     };
+
+    // A node's message advises a retry with the same idempotency key. An application has none, so its retry would be a second write.
+    private static string CauseOf(DaprDynamoException unknownOutcome) =>
+        unknownOutcome is QuorumNotReachedException ? "Too few of the key's replicas confirmed the write." : unknownOutcome.Message;
 
     private static RpcException ForETag(Code code, string message)
     {

@@ -24,7 +24,9 @@ internal static class StateWriter
             if (failures.Length > 0)
             {
                 var worst = failures.MaxBy(static result => result.Failure!.Outcome == OperationOutcome.Unknown);
-                var context = writes.Count == 1 ? "" : $"The bulk request failed at '{worst.Write.Key}', and may be partly applied. ";
+                var context = writes.Count == 1
+                    ? ""
+                    : $"The bulk request failed at '{worst.Write.Key}', and may be partly applied. For that key only: ";
                 throw StateErrors.From(worst.Failure!, context);
             }
         }

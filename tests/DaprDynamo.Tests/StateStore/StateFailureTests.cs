@@ -91,7 +91,7 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
         };
 
         await AssertFailsAsync(_sidecar.SetAsync(_key, "1", "etag"), 504, "may have taken effect");
-        await AssertFailsAsync(_sidecar.DeleteAsync(_key), 504, "may have taken effect");
+        await AssertFailsAsync(_sidecar.DeleteAsync(_key), 504, "Read the key before you retry. Too few of the key's replicas");
         await AssertFailsAsync(_sidecar.BulkSetAsync(Set(_key, "1"), Set(NewKey(), "1"), Set(_key, "\"later\"")), 504, "partly applied");
 
         Assert.False(sentLaterWrite);
@@ -106,7 +106,7 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
         await AssertFailsAsync(_sidecar.BulkGetAsync(_key), 503, "the cause");
         await AssertFailsAsync(_sidecar.SetAsync(_key, "1"), 503, "the cause");
         await AssertFailsAsync(_sidecar.DeleteAsync(_key), 503, "the cause");
-        await AssertFailsAsync(_sidecar.BulkDeleteAsync(Delete(_key), Delete(NewKey())), 503, "the cause");
+        await AssertFailsAsync(_sidecar.BulkDeleteAsync(Delete(_key), Delete(NewKey())), 503, "For that key only: the cause");
     }
 
     [Fact]
