@@ -55,6 +55,13 @@ internal sealed class BatchEndpoint(
             return;
         }
 
+        if (running.Node.NotServingReason is { } reason)
+        {
+            // Reject the batch as a whole, because clients and proxies do not fail over after a 200, whatever its results say.
+            await Problem.NotServing(reason).WriteAsync(context);
+            return;
+        }
+
         List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
         operations.ForEach(log.RecordKeyUse);

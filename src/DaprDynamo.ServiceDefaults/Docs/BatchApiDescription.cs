@@ -35,7 +35,7 @@ internal static class BatchApiDescription
             new(413, "The body exceeds 4 MiB; nothing was changed"),
             new(415, "The body is not JSON"),
             new(431, "The headers are too large"),
-            new(503, "Overloaded; nothing was changed"),
+            new(503, "Overloaded, or still starting; nothing was changed"),
         ],
     };
 

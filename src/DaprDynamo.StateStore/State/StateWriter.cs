@@ -78,7 +78,7 @@ internal static class StateWriter
             return results;
         }
 
-        // The client fails over only if a batch fails as a whole, but a node that cannot serve rejects each operation separately.
+        // The client fails over only if a batch fails as a whole, but a node without a majority rejects each operation separately.
         return await Task.WhenAll(results.Select(async result =>
             result.CanBeResent ? await SendAloneAsync(client, result.Write, cancellationToken) : result));
     }

@@ -1,5 +1,7 @@
 using System.Net;
 using DaprDynamo.Client;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
 using Xunit;
 
 namespace DaprDynamo.Tests.Client;
@@ -22,6 +24,33 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
         Console.WriteLine($"Has a cart: {cart.Result.Exists}. Ordered just now: {order.Result.Created}.");
 
         Assert.Equal((false, true), (cart.Result.Exists, order.Result.Created));
+    }
+
+    [Fact]
+    public async Task Batch_fails_over_from_a_node_that_is_still_starting()
+    {
+        var absentSeed = $"a=http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}";
+        await using var starting = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:Seeds:0"] = absentSeed });
+        var ports = new List<int>();
+        using var http = new HttpClient(new InterceptingHandler((request, send) =>
+        {
+            // Disable discovery, which could steer the batch away from the starting node.
+            if (request.Method != HttpMethod.Post)
+            {
+                return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
+            }
+
+            ports.Add(request.RequestUri!.Port);
+            return send();
+        }));
+        var client = new DaprDynamoClient(http, new() { Nodes = [starting.Address.ToString(), store.Address.ToString()] });
+        var batch = new KeyBatch();
+        var create = batch.Create("failover/1", 1);
+
+        await client.BatchAsync(batch);
+
+        Assert.True(create.Result.Created);
+        Assert.Equal([starting.Address.Port, store.Address.Port], ports);
     }
 
     [Fact]
