@@ -35,13 +35,16 @@ public static class EntryRules
         _ => null,
     };
 
-    /// <summary>Checks a value's size and syntax. The exact limit of a base64 data URL is left to the store, which decodes it.</summary>
     private static string? FindValueError(ReadOnlySpan<byte> json)
     {
-        var isTooLarge = json.Length > KeyApi.MaxValueSizeBytes
-            && (json.Length > KeyApi.MaxBodySizeBytes || json.IndexOf(";base64,"u8) < 0);
-        return isTooLarge
-            ? $"The value has {json.Length:N0} bytes, but the limit is {KeyApi.MaxValueSizeBytes:N0}."
-            : JsonInput.FindError(json);
+        // Check the syntax first, because measuring a base64 data URL parses the value.
+        if (JsonInput.FindError(json) is { } syntaxError)
+        {
+            return syntaxError;
+        }
+
+        return ValueSize.IsWithinLimit(json)
+            ? null
+            : $"The value has {json.Length:N0} bytes, but the limit is {KeyApi.MaxValueSizeBytes:N0}.";
     }
 }

@@ -41,6 +41,20 @@ public sealed class ImportLimitTests
         Assert.Equal([3, 4], run.Check.Problems.Select(problem => problem.Line));
     }
 
+    [Theory]
+    [InlineData(MiB, 0, 0)]
+    [InlineData(MiB + 1, 0, 1)]
+    [InlineData(3, MiB, 1)]
+    public async Task Record_with_a_data_URL_is_measured_as_the_store_measures_it(int photoSizeBytes, int textLength, int invalidCount)
+    {
+        var photo = $"data:image/png;base64,{Convert.ToBase64String(new byte[photoSizeBytes])}";
+
+        var run = await ImportRun.OfAsync($"id,photo,text\n1,\"{photo}\",{new string('t', textLength)}", ImportRun.ById);
+
+        Assert.Equal(invalidCount, run.Check.InvalidCount);
+        Assert.All(run.Problems, problem => Assert.StartsWith("Line 2: The value has ", problem, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task All_invalid_records_are_counted_and_the_first_are_listed_in_order()
     {

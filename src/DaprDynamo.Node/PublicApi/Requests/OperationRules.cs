@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.PublicApi.Problems;

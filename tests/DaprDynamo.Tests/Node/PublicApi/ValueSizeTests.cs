@@ -1,5 +1,5 @@
 using System.Text;
-using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Contracts.PublicApi;
 using Xunit;
 
 namespace DaprDynamo.Tests.Node.PublicApi;

@@ -1,14 +1,13 @@
 using System.Buffers.Text;
 using System.Text.Json;
-using DaprDynamo.Contracts.PublicApi;
 
-namespace DaprDynamo.Node.PublicApi.Requests;
+namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
 /// Enforces the size limit of a value: 1 MiB of JSON, or 1 MiB of binary data. Base64 adds a third to binary data, so a value that consists
 /// almost entirely of one base64 data URL (RFC 2397) is measured by its decoded size.
 /// </summary>
-internal static class ValueSize
+public static class ValueSize
 {
     /// <summary>
     /// The maximum size of the parts of a binary value that are not base64 text: the data URL's header and any surrounding JSON.
@@ -22,8 +21,8 @@ internal static class ValueSize
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth };
 
     /// <summary>Returns whether a value is within the size limit.</summary>
-    /// <param name="json">The value, without insignificant white space.</param>
-    internal static bool IsWithinLimit(ReadOnlySpan<byte> json) =>
+    /// <param name="json">The value as valid JSON, without insignificant white space.</param>
+    public static bool IsWithinLimit(ReadOnlySpan<byte> json) =>
         json.Length <= KeyApi.MaxValueSizeBytes || (json.Length <= MaxEncodedSizeBytes && IsBinary(json));
 
     private static bool IsBinary(ReadOnlySpan<byte> json)
