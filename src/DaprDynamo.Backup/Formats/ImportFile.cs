@@ -16,6 +16,9 @@ public sealed class ImportFile : IAsyncDisposable
     private readonly ImportOptions _options;
     private readonly DecimalMarkEvidence _decimalMarks = new();
 
+    // All passes compare expiries with the same time, so that they find the same records valid.
+    private readonly DateTimeOffset _checkedAt = TimeProvider.System.GetUtcNow();
+
     // The copy of an input that cannot be read twice; otherwise null.
     private readonly Stream? _copy;
 
@@ -48,7 +51,7 @@ public sealed class ImportFile : IAsyncDisposable
         var file = new ImportFile(input, options);
         try
         {
-            var firstPass = new RecordReader(input, options, file._decimalMarks, file._copy);
+            var firstPass = new RecordReader(input, options, file._decimalMarks, file._checkedAt, file._copy);
             file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, cancellationToken);
             if (file._decimalMarks.HasLateEvidence)
             {
@@ -98,7 +101,7 @@ public sealed class ImportFile : IAsyncDisposable
     {
         var source = _copy ?? _input;
         source.Position = _start;
-        return new RecordReader(source, _options, _decimalMarks, copy: null);
+        return new RecordReader(source, _options, _decimalMarks, _checkedAt, copy: null);
     }
 
     private async Task<ImportCheck> ReadAndCheckAsync(RecordReader reader, Action<long>? onProgress, CancellationToken cancellationToken)

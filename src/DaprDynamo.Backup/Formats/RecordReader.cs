@@ -4,7 +4,7 @@ using DaprDynamo.Backup.Transfer;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Reads a file once from start to end, in any format and encoding, and applies the rules that all formats share.</summary>
-internal sealed class RecordReader(Stream input, ImportOptions options, DecimalMarkEvidence decimalMarks, Stream? copy)
+internal sealed class RecordReader(Stream input, ImportOptions options, DecimalMarkEvidence decimalMarks, DateTimeOffset now, Stream? copy)
 {
     /// <summary>What the reader has assumed or changed so far.</summary>
     internal ImportNotes Notes { get; } = new();
@@ -127,6 +127,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, DecimalM
         }
 
         entry = entry with { Key = options.Prefix + entry.Key, Line = record.Position.Line };
-        return EntryRules.FindError(entry) is { } error ? ParsedRecord.Invalid(record.Position, error) : record with { Entry = entry };
+        var error = EntryRules.FindError(entry) ?? EntryRules.FindExpiryError(entry, now);
+        return error is null ? record with { Entry = entry } : ParsedRecord.Invalid(record.Position, error);
     }
 }

@@ -21,6 +21,15 @@ public static class EntryRules
             ?? entry.Values.Select(static value => FindValueError(value.Json.Utf8.Span)).FirstOrDefault(static error => error is not null);
     }
 
+    /// <summary>Returns why the store does not accept an entry's expiries at a given time, as sentences; null if it does.</summary>
+    internal static string? FindExpiryError(Entry entry, DateTimeOffset now)
+    {
+        var latest = now.AddSeconds(KeyApi.MaxExpiryAheadSeconds);
+        return entry.Values.Any(value => value.ExpiresAt > latest)
+            ? "'expiresAt' is more than ten years ahead. Omit it for a value that never expires."
+            : null;
+    }
+
     /// <summary>Returns the approximate size of an entry's values in a request, in bytes.</summary>
     internal static long SizeInRequest(Entry entry) =>
         entry.Values.Sum(static value => (long)value.Json.Utf8.Length + SiblingOverheadSizeBytes);

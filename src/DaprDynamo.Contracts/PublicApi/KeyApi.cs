@@ -99,6 +99,12 @@ public static class KeyApi
     public const long MaxTimeToLiveSeconds = 10L * 365 * 24 * 60 * 60;
 
     /// <summary>
+    /// How far ahead an absolute expiry may be, in seconds. Sliding expiration rounds an expiry up by at most a sixtieth of its time to
+    /// live. The limit includes that, so that a client can write back any expiry that it read.
+    /// </summary>
+    public const long MaxExpiryAheadSeconds = MaxTimeToLiveSeconds + (MaxTimeToLiveSeconds / 60);
+
+    /// <summary>
     /// The response header with the number of seconds until the key's last value expires. The header is omitted if any value never expires.
     /// </summary>
     public const string ExpiresInHeader = "X-Dynamo-Expires-In";

@@ -56,6 +56,22 @@ public sealed class ImportLimitTests
     }
 
     [Fact]
+    public async Task Expiry_beyond_the_limit_of_the_store_makes_a_record_invalid()
+    {
+        var text = $$"""
+            {"key":"a","value":1,"expiresAt":"{{DateTimeOffset.UtcNow.AddYears(10).AddDays(30):O}}"}
+            {"key":"b","value":1,"expiresAt":"9999-12-31T00:00:00Z"}
+            {"key":"c","siblings":[{"value":1},{"value":2,"expiresAt":"{{DateTimeOffset.UtcNow.AddYears(11):O}}"}]}
+            """;
+
+        var run = await ImportRun.OfAsync(text, new ImportOptions());
+
+        Assert.Equal("a", Assert.Single(run.Entries).Key);
+        Assert.Equal([2, 3], run.Check.Problems.Select(problem => problem.Line));
+        Assert.All(run.Problems, problem => Assert.Contains("more than ten years ahead", problem, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task All_invalid_records_are_counted_and_the_first_are_listed_in_order()
     {
         const int Keys = 3000;

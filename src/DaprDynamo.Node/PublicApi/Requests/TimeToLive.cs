@@ -15,14 +15,11 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
     /// <summary>
     /// Sets the granularity of sliding expiration for values that store their own TTL. The new expiry is rounded up to a multiple of the
     /// TTL divided by this number, or of one second if that is longer. A frequently read value is therefore rewritten only once per such
-    /// interval instead of on every read.
+    /// interval instead of on every read. <see cref="KeyApi.MaxExpiryAheadSeconds"/> must allow for this rounding.
     /// </summary>
     private const int ExpiryRoundingStepsPerTtl = 60;
 
-    /// <summary>
-    /// How far ahead an absolute expiry may be: the longest TTL plus its rounding, so that a client can write back any expiry that it read.
-    /// </summary>
-    private const long MaxExpiryAheadMs = KeyApi.MaxTimeToLiveSeconds * 1000 * (ExpiryRoundingStepsPerTtl + 1) / ExpiryRoundingStepsPerTtl;
+    private const long MaxExpiryAheadMs = KeyApi.MaxExpiryAheadSeconds * 1000;
 
     /// <summary>Sets the expiry of a write, or the expiry to which a read extends the values.</summary>
     /// <param name="text">The value of <c>ttl</c>; null if it was not sent.</param>
