@@ -39,4 +39,26 @@ public sealed class TransferPageTests(PortalFixture portal)
         await AccessibilityTests.AssertAccessibleAsync(tab);
         tab.AssertNoErrors();
     }
+
+    [Fact]
+    public async Task Options_that_remain_from_the_previous_file_are_visible()
+    {
+        await using var tab = await portal.OpenAsync("/keys/import-export");
+        var preview = tab.Page.GetByRole(AriaRole.Table);
+        await ChooseCsvAsync(tab, "key,name,age\n1,Ann,37");
+        await tab.Page.GetByText("Column types and other options").ClickAsync();
+        await tab.Field("Columns to import").FillAsync("name");
+        await Expect(preview).ToContainTextAsync("""{"name":"Ann"}""");
+
+        await ChooseCsvAsync(tab, "key,name,city\n2,Bob,Rome");
+
+        await Expect(preview).ToContainTextAsync("""{"name":"Bob"}""");
+        await Expect(tab.Field("Columns to import")).ToBeVisibleAsync();
+        await tab.Field("Columns to import").ClearAsync();
+        await Expect(preview).ToContainTextAsync("Rome");
+        await Expect(tab.Field("Columns to import")).ToBeVisibleAsync();
+    }
+
+    private static Task ChooseCsvAsync(Tab tab, string text) => tab.Field("File to import")
+        .SetInputFilesAsync(new FilePayload { Name = "table.csv", MimeType = "text/csv", Buffer = Encoding.UTF8.GetBytes(text) });
 }
