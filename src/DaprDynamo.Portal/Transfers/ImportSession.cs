@@ -102,6 +102,9 @@ internal sealed class ImportSession(UploadStore uploads, AuditedImporter importe
         });
     }
 
+    /// <summary>Discards the outcome, because a dry run does not predict a write that treats existing keys differently.</summary>
+    internal void ClearOutcome() => Outcome = null;
+
     /// <summary>Cancels the step in progress. Keys that were already written remain.</summary>
     internal void Stop() => _stop.Cancel();
 

@@ -59,6 +59,22 @@ public sealed class TransferPageTests(PortalFixture portal)
         await Expect(tab.Field("Columns to import")).ToBeVisibleAsync();
     }
 
+    [Fact]
+    public async Task Result_of_a_dry_run_is_removed_when_the_user_chooses_to_replace_keys()
+    {
+        var key = $"{Guid.NewGuid():N}";
+        await portal.CreateAsync(key, 1);
+        await using var tab = await portal.OpenAsync("/keys/import-export");
+        await ChooseCsvAsync(tab, $"key,value\n{key},new");
+        await tab.Button("Dry run").ClickAsync();
+        var prediction = tab.Page.GetByText("0 keys would be written, 1 left unchanged");
+        await Expect(prediction).ToBeVisibleAsync();
+
+        await tab.Page.GetByLabel("Replace existing keys").CheckAsync();
+
+        await Expect(prediction).ToBeHiddenAsync();
+    }
+
     private static Task ChooseCsvAsync(Tab tab, string text) => tab.Field("File to import")
         .SetInputFilesAsync(new FilePayload { Name = "table.csv", MimeType = "text/csv", Buffer = Encoding.UTF8.GetBytes(text) });
 }
