@@ -52,6 +52,8 @@
 
 // Retry often and almost indefinitely, so that pages reconnect soon after the portal is back.
 Blazor.start({
+    // Turn off enhanced navigation. A circuit that is still starting misses it, and then renders the previous page under the new URL.
+    ssr: { disableDomPreservation: true },
     circuit: {
         reconnectionOptions: { maxRetries: 10000, retryIntervalMilliseconds: attempt => Math.min(250 * 2 ** attempt, 2000) },
     },
