@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
@@ -19,8 +20,7 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(3);
 
-    // When each key was first seen with an accepted proposal, and when its recovery was last attempted (0 for never).
-    private Dictionary<Key, (long SeenAt, long AttemptedAt)> _pending = [];
+    private Dictionary<Key, PendingProposal> _pending = [];
 
     internal async Task RunAsync(CancellationToken stopping)
     {
@@ -50,31 +50,42 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     {
         var now = node.Time.GetTimestamp();
         var view = node.Members.Current;
-        _pending = registers.KeysWithProposalInProgress
-            .Where(key => view.IsReplica(node.SelfId, key))
-            .ToDictionary(static key => key, key => _pending.GetValueOrDefault(key, (now, 0)));
+        _pending = registers.ProposalsInProgress
+            .Where(pair => view.IsReplica(node.SelfId, pair.Key))
+            .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
         var due = _pending.Where(
             pair => node.Time.GetElapsedTime(
                 pair.Value.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + CountPrecedingLiveReplicas(view, pair.Key)));
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
     }
 
-    private Task<bool> RecoverAsync(Key key)
+    private PendingProposal PendingProposalOf(Key key, ProposalId id, long now)
     {
+        // Restart the delay for each new proposal. A busy key has one in progress at most polls, although its proposer is healthy.
+        var previous = _pending.GetValueOrDefault(key);
+        return previous.Id == id ? previous : previous with { Id = id, SeenAt = now };
+    }
+
+    private async Task<bool> RecoverAsync(Key key)
+    {
+        // Use the dictionary only before the first await, because recoveries continue concurrently.
+        var pending = _pending[key];
+        _pending[key] = pending with { AttemptedAt = node.Time.GetTimestamp() };
+
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
-        if (!registers.HasProposalInProgress(key))
+        var isInProgress = await registers.IsStillInProgressAsync(key, pending.Id);
+        if (!isInProgress)
         {
-            return Task.FromResult(true);
+            return true;
         }
 
-        _pending[key] = _pending[key] with { AttemptedAt = node.Time.GetTimestamp() };
-        return proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
+        return await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));
     }
 
     /// <summary>
     /// Reads all Paxos registers once at startup, so that proposals that were accepted before the restart are added to
-    /// <see cref="RegisterStore.KeysWithProposalInProgress"/>.
+    /// <see cref="RegisterStore.ProposalsInProgress"/>.
     /// </summary>
     private async Task ScanRegistersAsync(CancellationToken stopping)
     {
@@ -107,4 +118,10 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     /// <summary>How many live replicas precede this node in the key's preference list.</summary>
     private int CountPrecedingLiveReplicas(ClusterView view, Key key) =>
         view.PreferenceListOf(key).ReplicaIds.TakeWhile(nodeId => nodeId != node.SelfId).Count(nodeId => !detector.IsSuspect(nodeId));
+
+    /// <summary>A key's in-progress proposal.</summary>
+    /// <param name="Id">The proposal's ID.</param>
+    /// <param name="SeenAt">The timestamp of the first poll that found this proposal.</param>
+    /// <param name="AttemptedAt">The timestamp of the last attempt to recover the key; 0 for none.</param>
+    private readonly record struct PendingProposal(ProposalId Id, long SeenAt, long AttemptedAt);
 }

@@ -49,10 +49,10 @@ internal sealed class RegisterStore
     internal ulong HighestDroppedBallotNumber => Volatile.Read(ref _highestDroppedBallotNumber);
 
     /// <summary>
-    /// The keys with an accepted but uncommitted Paxos proposal. Only keys whose Paxos state has been accessed since the node started are
-    /// included.
+    /// The ID of each key's accepted but uncommitted Paxos proposal. Only keys whose Paxos state has been accessed since the node started
+    /// are included. An entry may be outdated; see <see cref="IsStillInProgressAsync"/>.
     /// </summary>
-    internal ICollection<Key> KeysWithProposalInProgress => _inProgressProposalIds.IsEmpty ? [] : _inProgressProposalIds.Keys;
+    internal KeyValuePair<Key, ProposalId>[] ProposalsInProgress => _inProgressProposalIds.IsEmpty ? [] : _inProgressProposalIds.ToArray();
 
     internal static async Task<RegisterStore> OpenAsync(
         IRecordStore store, LocalRecords records, ReceiptRetention retention, CancellationToken cancellationToken)
@@ -61,7 +61,24 @@ internal sealed class RegisterStore
         return new(store, records, retention, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
     }
 
-    internal bool HasProposalInProgress(Key key) => _inProgressProposalIds.ContainsKey(key);
+    /// <summary>
+    /// Checks an entry of <see cref="ProposalsInProgress"/> against the stored register, and corrects it. An accept that completes after
+    /// its own commit leaves an outdated entry, which can happen whenever the two share an fsync.
+    /// </summary>
+    /// <returns>False if the proposal has been committed, or replaced by a newer one.</returns>
+    internal async ValueTask<bool> IsStillInProgressAsync(Key key, ProposalId id)
+    {
+        try
+        {
+            TrackInProgressProposal(key, await ReadAsync(key, CancellationToken.None));
+        }
+        catch (StoreException)
+        {
+            // Trust the entry, because the register is unreadable. The proposer reports the failure if it persists.
+        }
+
+        return _inProgressProposalIds.TryGetValue(key, out var tracked) && tracked == id;
+    }
 
     /// <summary>
     /// Reads a key's Paxos state (register). A caller that also needs the key's stored value must read that second. A concurrent commit
