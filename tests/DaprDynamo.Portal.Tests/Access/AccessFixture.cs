@@ -40,7 +40,7 @@ public sealed class AccessFixture : IAsyncLifetime
     {
         Node = await TestNode.StartAsync(new Dictionary<string, string?> { ["AllowedOrigins"] = AllowedOrigin });
         _hosts.Add(Node);
-        await Poll.UntilAsync(async () => (await Node.Http.GetAsync("/healthz/ready")).IsSuccessStatusCode, () => Node.Output(30));
+        await Node.WaitUntilReadyAsync();
 
         var port = LoopbackPorts.FindFreeRange(1);
         var portalWithoutTokens =

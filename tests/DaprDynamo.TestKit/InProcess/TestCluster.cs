@@ -32,12 +32,32 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>The node with this number.</summary>
     public TestNode this[int number] => _nodes[IdOf(number)];
 
-    /// <summary>Starts node-1 to node-<paramref name="nodes"/>, and waits until they have formed a cluster.</summary>
+    /// <summary>Starts node-1 to node-<paramref name="nodes"/>, and waits until they have formed a cluster and are ready.</summary>
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="settings">Settings for every node, which override the defaults of <see cref="TestNode"/>.</param>
     /// <param name="configure">Adds or replaces services of every node.</param>
     public static async Task<TestCluster> StartAsync(
         int nodes, IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null)
+    {
+        var cluster = await FormRingAsync(nodes, settings, configure);
+        try
+        {
+            await Task.WhenAll(cluster._nodes.Values.Select(node => node.WaitUntilReadyAsync()));
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Starts the nodes and waits only for a stable ring. Use it with a manual clock, because a node needs time to pass to become ready.
+    /// </summary>
+    /// <inheritdoc cref="StartAsync(int, IReadOnlyDictionary{string, string}, Action{IServiceCollection})" path="/param"/>
+    public static async Task<TestCluster> FormRingAsync(
+        int nodes, IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure)
     {
         for (var tries = 1; ; tries++)
         {
@@ -60,13 +80,14 @@ public sealed class TestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts one more node and waits until it has joined.</summary>
+    /// <summary>Starts one more node and waits until it has joined and is ready.</summary>
     /// <param name="number">The number in the node's ID.</param>
     /// <param name="settings">Settings that override those of the cluster.</param>
     public async Task<TestNode> JoinAsync(int number, IReadOnlyDictionary<string, string?>? settings = null)
     {
         var node = await AddAsync(number, settings);
         await WaitForStableRingAsync();
+        await node.WaitUntilReadyAsync();
         return node;
     }
 

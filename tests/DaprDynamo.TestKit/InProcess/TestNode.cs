@@ -83,6 +83,21 @@ public sealed class TestNode : IAsyncDisposable
         Http.BaseAddress = Address;
     }
 
+    /// <summary>Waits until the node is ready. That is later than joining: it must also catch up and learn the cluster time.</summary>
+    /// <exception cref="TimeoutException">The node did not become ready. The message includes its reason.</exception>
+    public Task WaitUntilReadyAsync()
+    {
+        var reason = "";
+        return Poll.UntilAsync(
+            async () =>
+            {
+                using var response = await Http.GetAsync("/healthz/ready");
+                reason = await response.Content.ReadAsStringAsync();
+                return response.IsSuccessStatusCode;
+            },
+            () => $"{reason}\n{Output(30)}");
+    }
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {

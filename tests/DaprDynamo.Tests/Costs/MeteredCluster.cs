@@ -34,7 +34,7 @@ internal sealed class MeteredCluster
     internal MeteredCluster(CostMeter meter)
     {
         _meter = meter;
-        var starting = TestCluster.StartAsync(NodeCount, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" }, AddMeters);
+        var starting = TestCluster.FormRingAsync(NodeCount, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" }, AddMeters);
         meter.Complete(starting);
         _cluster = starting.Result;
         meter.Advance(StartupTime);

@@ -110,7 +110,9 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
             SteadySeries(await ReadSamplesAsync()),
             [
                 .. latencies.Select(query => ($"({query} > bool 0.0005) * ({query} <= bool 0.001)", "{}")),
-                ("""absent(ALERTS{alertstate="firing"})""", """{alertstate="firing"}"""),
+
+                // Unlike absent(), this query returns the alerts that fire, so a failure names them.
+                ("""ALERTS{alertstate="firing"} or on () vector(1)""", "{}"),
             ]);
     }
 

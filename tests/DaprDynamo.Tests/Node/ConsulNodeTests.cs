@@ -1,4 +1,3 @@
-using System.Net;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Startup;
@@ -26,15 +25,7 @@ public class ConsulNodeTests
             ["Dynamo:ConsulAddress"] = shop.Urls.First(),
         });
 
-        var last = "";
-        await Poll.UntilAsync(
-            async () =>
-            {
-                using var ready = await node.Http.GetAsync("/healthz/ready");
-                last = await ready.Content.ReadAsStringAsync();
-                return ready.StatusCode == HttpStatusCode.OK;
-            },
-            () => last);
+        await node.WaitUntilReadyAsync();
     }
 
     [Theory]

@@ -131,9 +131,7 @@ public sealed class CrossOriginGuardTests
     private static async Task<TestNode> StartAsync(string settings)
     {
         var node = await TestNode.StartAsync(ParseSettings(settings));
-        await Poll.UntilAsync(
-            async () => (await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative))).StatusCode == HttpStatusCode.OK,
-            () => node.Output(30));
+        await node.WaitUntilReadyAsync();
         return node;
     }
 }

@@ -102,9 +102,7 @@ public sealed class SlowBodyTests
             services.Configure<KestrelServerOptions>(kestrel => kestrel.Limits.MinRequestBodyDataRate = null);
             configure?.Invoke(services);
         });
-        await Poll.UntilAsync(
-            async () => (await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative))).StatusCode == HttpStatusCode.OK,
-            () => node.Output(30));
+        await node.WaitUntilReadyAsync();
         return node;
     }
 }

@@ -185,8 +185,7 @@ public sealed class ResponseMemoryTests
                 return socket;
             });
         });
-        await Poll.UntilAsync(
-            async () => (await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative))).IsSuccessStatusCode, () => node.Output(30));
+        await node.WaitUntilReadyAsync();
         var created = await BatchAsync(node, new { create = "small", value = 1 }, new { create = "large", value = Large });
         Assert.Equal([201, 201], created.Select(StatusOf));
         return node;

@@ -159,13 +159,7 @@ public sealed class WatchEndpointTests
     private static async Task<TestNode> StartAsync()
     {
         var node = await TestNode.StartAsync();
-        await Poll.UntilAsync(
-            async () =>
-            {
-                using var ready = await node.Http.GetAsync("/healthz/ready");
-                return ready.IsSuccessStatusCode;
-            },
-            () => node.Output(20));
+        await node.WaitUntilReadyAsync();
         return node;
     }
 }
