@@ -17,7 +17,18 @@ internal static class UnhandledProblems
             BadHttpRequestException rejected => new Problem(rejected.StatusCode, ProblemTypes.BadRequest, rejected.Message),
             _ => new Problem(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
         });
-        app.UseStatusCodePages(static pages => ForStatus(pages.HttpContext.Response.StatusCode).WriteAsync(pages.HttpContext));
+        app.Use(DescribeEmptyErrorAsync);
+    }
+
+    // This replaces UseStatusCodePages, which adds a feature to every request and so invalidates the features that the request has cached.
+    private static async Task DescribeEmptyErrorAsync(HttpContext context, RequestDelegate next)
+    {
+        await next(context);
+        var response = context.Response;
+        if (response is { StatusCode: >= StatusCodes.Status400BadRequest, HasStarted: false, ContentLength: null, ContentType: null })
+        {
+            await ForStatus(response.StatusCode).WriteAsync(context);
+        }
     }
 
     private static Problem ForStatus(int status) => status switch

@@ -14,7 +14,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
 {
     /// <summary>Reads a single-key request, including its body, and converts it to an operation.</summary>
     /// <returns>Either the operation or the problem.</returns>
-    internal async Task<(ParsedOperation? Asked, Problem? Problem)> ReadAsync(HttpContext context)
+    internal async ValueTask<(ParsedOperation? Asked, Problem? Problem)> ReadAsync(HttpContext context)
     {
         var request = context.Request;
         if (!TryReadKey(context, out var key, out var problem))
@@ -74,7 +74,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         key = null;
         problem = null;
         var encoding = context.Request.QueryValues(KeyApi.EncodingParameter);
-        if (context.Features.Get<KeyPathFeature>() is not { } path)
+        if (KeyPathMiddleware.FindEncodedKey(context) is not { } encodedKey)
         {
             // Respond with 404, because the raw path does not start with exactly /v1/ and so names no key. Such a request can get here
             // because routing ignores case and decodes paths, as with /V1/cart.
@@ -84,7 +84,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         {
             problem = Problem.BadEncoding;
         }
-        else if (!KeyPath.TryDecode(path.EncodedKey, isBase64Url, out var utf8, out var detail))
+        else if (!KeyPath.TryDecode(encodedKey, isBase64Url, out var utf8, out var detail))
         {
             problem = Problem.BadKey(detail);
         }

@@ -38,12 +38,12 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemor
         };
     }
 
-    internal async Task WriteAsync(HttpContext context, ParsedOperation parsed, OperationResult result)
+    internal Task WriteAsync(HttpContext context, ParsedOperation parsed, OperationResult result)
     {
         var outcome = outcomes.Of(parsed, result);
         var response = context.Response;
         response.Headers[KeyApi.CoordinatorHeader] = result.Coordinator;
-        response.Headers[KeyApi.ReplicasHeader] = string.Join(',', result.Responders);
+        response.Headers[KeyApi.ReplicasHeader] = string.Join(',', result.Responders.AsSpan());
         var etag = outcome.ETag;
         if (etag is not null)
         {
@@ -59,25 +59,26 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemor
         {
             var tagged =
                 problem with { WriteExtraJsonProperties = writer => WriteJsonProperties(writer, problem.WriteExtraJsonProperties, etag) };
-            await (NeedsMemoryReservation(parsed, result)
+            return NeedsMemoryReservation(parsed, result)
                 ? SendLargeAsync(context, tagged.Status, HttpProblem.ContentType, tagged.BodyFor(context))
-                : tagged.WriteAsync(context));
-            return;
+                : tagged.WriteAsync(context);
         }
 
         response.StatusCode = outcome.Status;
-        if (outcome.WriteJsonProperties is { } writeMembers)
+        if (outcome.WriteJsonProperties is not { } writeMembers)
         {
-            await (NeedsMemoryReservation(parsed, result)
-                ? WriteLargeJsonAsync(context, outcome, WriteBody)
-                : WriteJsonAsync(context, WriteBody));
+            return Task.CompletedTask;
+        }
 
-            void WriteBody(Utf8JsonWriter writer)
-            {
-                writer.WriteStartObject();
-                WriteJsonProperties(writer, writeMembers, etag);
-                writer.WriteEndObject();
-            }
+        return NeedsMemoryReservation(parsed, result)
+            ? WriteLargeJsonAsync(context, outcome, WriteBody)
+            : WriteJsonAsync(context, WriteBody);
+
+        void WriteBody(Utf8JsonWriter writer)
+        {
+            writer.WriteStartObject();
+            WriteJsonProperties(writer, writeMembers, etag);
+            writer.WriteEndObject();
         }
     }
 
