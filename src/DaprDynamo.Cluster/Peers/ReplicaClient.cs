@@ -35,6 +35,7 @@ internal sealed class ReplicaClient(
     private readonly TimeSpan _maxPeerClockReadingAge = TimeSpan.FromMilliseconds(node.Options.MessageLifetimeMs / 2.0);
 
     private readonly AsyncPulse _staleViewDetected = new(node.Time);
+    private readonly ReadPreference _readPreference = new(node.SelfId);
     private long _lastOperationNumber;
 
     /// <summary>Waits until a peer rejects a request because this node has missed a ring change, or until the timeout elapses.</summary>
@@ -218,37 +219,26 @@ internal sealed class ReplicaClient(
     }
 
     /// <summary>
-    /// Orders replicas for a read: this node first, because it needs no network hop, then healthy peers in ring order, then suspects.
-    /// Healthy replicas that are much slower than the others move behind the fast ones.
+    /// Orders replicas for a read: the healthy ones as <see cref="ReadPreference"/> describes, then those that are much slower than the
+    /// others, then suspects.
     /// </summary>
     internal List<string> OrderForRead(ImmutableArray<string> replicas)
     {
-        var ordered = new List<string>(replicas.Length);
-        var healthy = 0;
-        var isAnySlow = false;
-        foreach (var nodeId in replicas)
+        var preferred = _readPreference.Order(replicas);
+        if (preferred.TrueForAll(IsHealthyAndFast))
         {
-            if (nodeId != node.SelfId && detector.IsSuspect(nodeId))
-            {
-                ordered.Add(nodeId);
-            }
-            else
-            {
-                ordered.Insert(nodeId == node.SelfId ? 0 : healthy, nodeId);
-                healthy++;
-                isAnySlow |= GetReadLatencyMs(nodeId) > ReplicaOrder.LatencyToleranceMs;
-            }
+            return preferred;
         }
 
-        if (!isAnySlow)
-        {
-            return ordered;
-        }
-
-        var bySpeed =
-            ReplicaOrder.MoveSlowToEnd([.. ordered.Take(healthy).Select(nodeId => new ReplicaLatency(nodeId, GetReadLatencyMs(nodeId)))]);
-        return [.. bySpeed, .. ordered.Skip(healthy)];
+        // Ask the detector only once per replica, because a verdict that changed in between would drop the replica or list it twice.
+        var suspects = preferred.FindAll(IsSuspect);
+        var latencies = preferred.Except(suspects).Select(nodeId => new ReplicaLatency(nodeId, GetReadLatencyMs(nodeId)));
+        return [.. ReplicaOrder.MoveSlowToEnd([.. latencies]), .. suspects];
     }
+
+    private bool IsHealthyAndFast(string nodeId) => !IsSuspect(nodeId) && GetReadLatencyMs(nodeId) <= ReplicaOrder.LatencyToleranceMs;
+
+    private bool IsSuspect(string nodeId) => nodeId != node.SelfId && detector.IsSuspect(nodeId);
 
     private double GetReadLatencyMs(string nodeId) =>
         nodeId == node.SelfId ? node.ClientLatency.AverageReadMs : detector.GetReadLatencyMs(nodeId);
