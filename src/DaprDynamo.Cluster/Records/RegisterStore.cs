@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -23,10 +22,7 @@ internal sealed class RegisterStore
     private readonly IRecordStore _store;
     private readonly LocalRecords _records;
     private readonly AsyncSerializer _droppedBallotSaveLock = new();
-
-    // For each key with an accepted but uncommitted proposal, the ID of the newest one. IDs are compared because a key's updates can
-    // complete out of order, and an older update must not overwrite or remove a newer entry.
-    private readonly ConcurrentDictionary<Key, ProposalId> _inProgressProposalIds = new();
+    private readonly InProgressProposalTable _inProgress = new();
     private ulong _highestDroppedBallotNumber;
     private ulong _persistedHighestDroppedBallotNumber;
 
@@ -52,7 +48,7 @@ internal sealed class RegisterStore
     /// The ID of each key's accepted but uncommitted Paxos proposal. Only keys whose Paxos state has been accessed since the node started
     /// are included. An entry may be outdated; see <see cref="IsStillInProgressAsync"/>.
     /// </summary>
-    internal KeyValuePair<Key, ProposalId>[] ProposalsInProgress => _inProgressProposalIds.IsEmpty ? [] : _inProgressProposalIds.ToArray();
+    internal KeyValuePair<Key, ProposalId>[] ProposalsInProgress => _inProgress.ToArray();
 
     internal static async Task<RegisterStore> OpenAsync(
         IRecordStore store, LocalRecords records, ReceiptRetention retention, CancellationToken cancellationToken)
@@ -70,14 +66,14 @@ internal sealed class RegisterStore
     {
         try
         {
-            TrackInProgressProposal(key, await ReadAsync(key, CancellationToken.None));
+            _inProgress.Update(key, await ReadAsync(key, CancellationToken.None));
         }
         catch (StoreException)
         {
             // Trust the entry, because the register is unreadable. The proposer reports the failure if it persists.
         }
 
-        return _inProgressProposalIds.TryGetValue(key, out var tracked) && tracked == id;
+        return _inProgress.Contains(key, id);
     }
 
     /// <summary>
@@ -110,7 +106,7 @@ internal sealed class RegisterStore
         List<KeyValuePair<Key, Register?>> page = [.. stored.Select(pair => KeyValuePair.Create(pair.Key, TryDecode(pair.Value)))];
         foreach (var (key, register) in page.Where(static pair => pair.Value is { Accepted: not null }))
         {
-            TrackInProgressProposal(key, register!);
+            _inProgress.Update(key, register!);
         }
 
         return page;
@@ -134,7 +130,7 @@ internal sealed class RegisterStore
             throw;
         }
 
-        TrackInProgressProposal(key, transaction.Update.Register);
+        _inProgress.Update(key, transaction.Update.Register);
         if (transaction.HasChanged)
         {
             _records.IncrementChangeCount();
@@ -151,7 +147,7 @@ internal sealed class RegisterStore
     {
         var transaction = new RegisterAndRecordTransaction<TResult>(this, key, decide);
         await _records.UpdateRecordAndRegisterAsync(key, transaction.Apply);
-        TrackInProgressProposal(key, transaction.Update.Register);
+        _inProgress.Update(key, transaction.Update.Register);
         return transaction.Update.Result;
     }
 
@@ -208,9 +204,8 @@ internal sealed class RegisterStore
     internal static StoreCorruptException CreateCorruptException(Key key) =>
         new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.")
         {
-            Key =
-            key,
-            IsPaxosStateCorrupt = true
+            Key = key,
+            IsPaxosStateCorrupt = true,
         };
 
     internal static StoredRegister Encode(Register register) => new(RegisterCodec.Encode(register)) { Decoded = register };
@@ -256,18 +251,6 @@ internal sealed class RegisterStore
     private StoredKey WithRegister(Key key, StoredKey current, Register before, Register after) => ReferenceEquals(before, after)
         ? current
         : current with { Register = Encode(after), NewReceipts = Retention.SelectNewReceipts(key, before, after) };
-
-    private void TrackInProgressProposal(Key key, Register register)
-    {
-        if (register.Accepted is { Id: var id })
-        {
-            _inProgressProposalIds.AddOrUpdate(key, static (_, id) => id, static (_, tracked, id) => tracked > id ? tracked : id, id);
-        }
-        else if (_inProgressProposalIds.TryGetValue(key, out var tracked) && tracked <= register.LastCommittedProposalId)
-        {
-            _inProgressProposalIds.TryRemove(KeyValuePair.Create(key, tracked));
-        }
-    }
 
     /// <summary>
     /// Wraps a function that computes a key's new Paxos register as a store callback, and captures the function's result, which the store's
