@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.PublicApi.Requests;
 using Xunit;
 
@@ -18,5 +19,16 @@ public class TimeToLiveTests
         Assert.InRange(expiryMs, nowMs + (seconds * 1000), nowMs + (seconds * 1000) + stepMs);
         Assert.Equal(expiryMs, TimeToLive.RoundedExpiry(expiryMs - (seconds * 1000), seconds));
         Assert.Equal(expiryMs + stepMs, TimeToLive.RoundedExpiry(expiryMs - (seconds * 1000) + 1, seconds));
+    }
+
+    [Fact]
+    public void Latest_renewed_expiry_is_within_the_limit_for_absolute_expiries()
+    {
+        const long Seconds = KeyApi.MaxTimeToLiveSeconds;
+        var justAfterStepMs = TimeToLive.RoundedExpiry(1_800_000_000_000, Seconds) - (Seconds * 1000) + 1;
+
+        var aheadMs = TimeToLive.RoundedExpiry(justAfterStepMs, Seconds) - justAfterStepMs;
+
+        Assert.InRange(aheadMs, Seconds * 1000, KeyApi.MaxExpiryAheadSeconds * 1000);
     }
 }
