@@ -74,6 +74,13 @@ public sealed partial class MemoryRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return RunLocked(() => _partitions[_space.PartitionOf(key)]?.Find(key) is not null, cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);

@@ -107,6 +107,17 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _components.Readers.ReadAsync(
+            session => _components.Log.Find(key) is { IsRecordCached: true } logged
+                ? logged.Record is not null
+                : session.Records.SiblingCountOf(key) is not null,
+            cancellationToken);
+    }
+
+    /// <inheritdoc/>
     public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);

@@ -73,7 +73,7 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
                 {
                     records.CorruptKeys.Add(key);
                 }
-                else if (register.Accepted is null && !await HasRecordAsync(key, stopping))
+                else if (register.Accepted is null && !await records.HasRecordAsync(key, stopping))
                 {
                     var wasUsed = TrackAndCheckRecentlyUsed(key, register);
                     if (!wasUsed)
@@ -115,17 +115,5 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
 
         _registerHashesOfCurrentScan.Add(hash);
         return !_registerHashesOfPreviousScan.Contains(hash);
-    }
-
-    private async Task<bool> HasRecordAsync(Key key, CancellationToken stopping)
-    {
-        try
-        {
-            return await records.ReadAsync(key, stopping) is not null;
-        }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
-        {
-            return true;
-        }
     }
 }

@@ -56,6 +56,11 @@ public interface IRecordStore : IAsyncDisposable
     ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken);
 
     /// <summary>
+    /// Returns whether a key has a durable record, which may be a tombstone or corrupt. The record's values are neither read nor cached.
+    /// </summary>
+    ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken);
+
+    /// <summary>
     /// Updates one record atomically, and completes when the result is durable. Updates of one key take effect in the order of the calls.
     /// </summary>
     /// <returns>The new record; null if it was removed or never existed.</returns>

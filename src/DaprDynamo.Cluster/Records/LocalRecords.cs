@@ -71,6 +71,9 @@ internal sealed class LocalRecords(
         }
     }
 
+    /// <inheritdoc cref="IRecordStore.HasRecordAsync"/>
+    internal ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) => store.HasRecordAsync(key, cancellationToken);
+
     /// <summary>Reads one page of a partition. Corrupt records are left out and queued for repair.</summary>
     internal ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>

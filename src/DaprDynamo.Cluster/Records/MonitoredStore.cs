@@ -49,6 +49,9 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadAsync(key, cancellationToken), disk.ReadActivity);
 
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
+        TrackDiskHealth(store.HasRecordAsync(key, cancellationToken), disk.ReadActivity);
+
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadRegisterAsync(key, cancellationToken), disk.ReadActivity);
 

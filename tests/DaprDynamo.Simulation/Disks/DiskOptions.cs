@@ -23,6 +23,9 @@ internal sealed class DiskCounts
 {
     internal long Reads { get; set; }
 
+    /// <summary>The reads that loaded the whole record of one key.</summary>
+    internal long RecordReads { get; set; }
+
     internal long Changes { get; set; }
 
     internal long Syncs { get; set; }

@@ -33,10 +33,14 @@ internal sealed partial class SimulatedStore(
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) => Read(
         () =>
         {
+            disk.Counts.RecordReads++;
             disk.ThrowIfCorrupt(null, key);
             return disk.DurableStore.ReadAsync(key, CancellationToken.None);
         },
         cancellationToken);
+
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
+        Read(() => disk.DurableStore.HasRecordAsync(key, CancellationToken.None), cancellationToken);
 
     public ValueTask<StoredRecord?> ChangeAsync(Key key, RecordChange change, CancellationToken cancellationToken) => Change(
         () =>

@@ -64,6 +64,20 @@ public class RegisterReapingTests
     }
 
     [Fact]
+    public void Scan_for_unused_Paxos_state_loads_no_values()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        WriteLinearizable(scenario, scenario.PreferenceList[0], Scenario.SomeKey, "1", Condition.NoValue);
+        scenario.Run(Grace);
+        var before = scenario.Cluster.DiskCounts.RecordReads;
+
+        scenario.Run(3 * Grace);
+
+        Assert.Equal(3, CountRegisters(scenario));
+        Assert.Equal(before, scenario.Cluster.DiskCounts.RecordReads);
+    }
+
+    [Fact]
     public void Paxos_state_is_kept_while_its_key_has_a_value()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -58,6 +58,7 @@ public sealed class ReadCostTests : IDisposable
         AssertReadsAtMost(BudgetBytes, session => Assert.Equal(10, List(session, "m/").Keys.Count));
         AssertReadsAtMost(BudgetBytes, session => Assert.Null(session.Records.Find(Key("m/absent"))));
         AssertReadsAtMost(BudgetBytes, session => Assert.Null(session.Registers.Find(Key("m/absent"))));
+        AssertReadsAtMost(BudgetBytes, session => Assert.Equal(1, session.Records.SiblingCountOf(Key("m/00039"))));
         AssertReadsAtMost(LargeSizeBytes + (2 * BudgetBytes), session => Assert.Equal(large, Value(session.Records.Find(Key("m/00039")))));
         AssertReadsAtMost(LargeSizeBytes + (2 * BudgetBytes), session => Assert.Equal(large, Text(session.Registers.Find(Key("m/00039")))));
         if (!isMigrated)

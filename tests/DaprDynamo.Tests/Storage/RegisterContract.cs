@@ -56,6 +56,22 @@ public abstract class RegisterContract : RecordStoreContract
     }
 
     [Fact]
+    public async Task Values_and_tombstones_count_as_records_but_Paxos_state_does_not()
+    {
+        await PutRegisterAsync(Store, "k", "1");
+        Assert.False(await Store.HasRecordAsync(Key("k"), None));
+
+        await Store.ChangeAsync(Key("k"), Write("v"), None);
+        Assert.True(await Store.HasRecordAsync(Key("k"), None));
+
+        await Store.ChangeAsync(Key("k"), _ => Tombstone(), None);
+        Assert.True(await Store.HasRecordAsync(Key("k"), None));
+
+        await Store.ChangeAsync(Key("k"), _ => null, None);
+        Assert.False(await Store.HasRecordAsync(Key("k"), None));
+    }
+
+    [Fact]
     public async Task Removing_the_Paxos_state_of_a_key_keeps_its_stored_value()
     {
         await Store.ChangeAsync(Key("k"), Write("v"), None);

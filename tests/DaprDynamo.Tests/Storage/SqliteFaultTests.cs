@@ -140,6 +140,7 @@ public sealed class SqliteFaultTests : IDisposable
         Flip(_folder.DatabasePath, "value-k42");
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
         AssertNamesRemedy(await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadAsync(Key("k42"), None).AsTask()));
+        Assert.True(await store.HasRecordAsync(Key("k42"), None));
         await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadPageAsync(0, Key("k40"), 10, None).AsTask());
         await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadHintAsync("node-2", Key("k42"), None).AsTask());
         var sameCommit = store.ChangeAsync(Key("k43"), Write("w"), None).AsTask();
