@@ -14,18 +14,18 @@ internal sealed class RoutedKeyClient : IDisposable
     private readonly PartitionSpace _space;
     private readonly KeyClient[] _clientsByNode;
 
-    private RoutedKeyClient(NodesResponse ring)
+    private RoutedKeyClient(NodesResponse ring, Uri configuredNode)
     {
         _ring = ring;
         _space = new PartitionSpace(ring.Replicas.Count);
-        _clientsByNode = [.. ring.Nodes.Select(static node => new KeyClient([new Uri(node.Address)], number: 0))];
+        _clientsByNode = [.. ring.Nodes.Select(node => new KeyClient([DirectAddressOf(node) ?? configuredNode], number: 0))];
     }
 
     /// <summary>Reads the ring from a node. The client does not follow later changes of the ring.</summary>
     public static async Task<RoutedKeyClient> CreateAsync(Uri node)
     {
         using var http = new HttpClient();
-        return new((await http.GetFromJsonAsync<NodesResponse>(new Uri(node, KeyApi.NodesPath)))!);
+        return new((await http.GetFromJsonAsync<NodesResponse>(new Uri(node, KeyApi.NodesPath)))!, node);
     }
 
     /// <summary>Returns the connection to the first replica of a key.</summary>
@@ -33,4 +33,11 @@ internal sealed class RoutedKeyClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Array.ForEach(_clientsByNode, static client => client.Dispose());
+
+    /// <summary>Returns a node's URL; null if it advertises its Dapr app ID, which only a sidecar can resolve.</summary>
+    private static Uri? DirectAddressOf(NodeResponse node)
+    {
+        var address = new Uri(node.Address);
+        return address.Host == node.NodeId ? null : address;
+    }
 }
