@@ -83,6 +83,7 @@ internal sealed class CompareRun(CompareOptions options)
             [
                 .. from requests in options.Requests
                    from system in systems
+                   where system.Supports(requests)
                    select system.GetResult(requests, connections) into figures
                    where figures is not null
                    select figures,

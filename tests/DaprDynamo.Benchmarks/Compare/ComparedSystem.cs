@@ -56,7 +56,7 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
             + $"{used.ProcessorTime.TotalMicroseconds / tally.Requests:N0} µs CPU, p99 {tally.LatencyMs(0.99):0.0} ms");
     }
 
-    /// <summary>Returns the results of a workload, or null if it was not measured.</summary>
+    /// <summary>Returns the results of a supported workload, or null if it was not measured.</summary>
     public BenchmarkResult? GetResult(Workload requests, int connections) => _rounds[requests].Summarize(
         name,
         requests,
