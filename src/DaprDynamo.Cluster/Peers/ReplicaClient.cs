@@ -224,7 +224,7 @@ internal sealed class ReplicaClient(
     /// </summary>
     internal List<string> OrderForRead(ImmutableArray<string> replicas)
     {
-        var preferred = _readPreference.Order(replicas);
+        var preferred = _readPreference.Order(replicas, node.Members.Current.MemberIds.Length);
         if (preferred.TrueForAll(IsHealthyAndFast))
         {
             return preferred;

@@ -3,14 +3,13 @@ using System.Collections.Immutable;
 namespace DaprDynamo.Core.Quorum;
 
 /// <summary>
-/// The order in which one coordinator reads from healthy replicas.
+/// The order in which one coordinator reads from healthy replicas. It starts with itself, if it is a replica, which needs no network hop.
 /// <para>
-/// A coordinator that is a replica starts with itself, which needs no network hop, and continues in the order of the node IDs, wrapping
-/// around. It therefore prefers the same peer for many keys, and concurrent reads share a socket write. The load stays balanced, because
-/// each coordinator prefers a different peer.
+/// If every member is a replica, it continues in the order of the node IDs, wrapping around. It therefore prefers the same peer for all
+/// keys, and concurrent reads share a socket write. The load stays balanced, because each coordinator prefers a different peer.
 /// </para>
 /// <para>
-/// Any other coordinator uses ring order, so that all of them read a key from the same replicas, which have it cached.
+/// Otherwise it continues in ring order. A fixed order would overload the nodes of a small zone, which hold more keys than the others.
 /// </para>
 /// </summary>
 public sealed class ReadPreference
@@ -27,12 +26,18 @@ public sealed class ReadPreference
 
     /// <summary>Returns a new list of the replicas, with the preferred one first.</summary>
     /// <param name="replicaIds">The replicas' IDs, in ring order.</param>
-    public List<string> Order(ImmutableArray<string> replicaIds)
+    /// <param name="memberCount">The number of members in the cluster.</param>
+    public List<string> Order(ImmutableArray<string> replicaIds, int memberCount)
     {
         List<string> ordered = [.. replicaIds.AsSpan()];
-        if (ordered.Contains(_coordinatorId))
+        if (ordered.Count == memberCount)
         {
             ordered.Sort(_compareStartingAtCoordinator);
+        }
+        else if (ordered.IndexOf(_coordinatorId) is > 0 and var index)
+        {
+            ordered.RemoveAt(index);
+            ordered.Insert(0, _coordinatorId);
         }
 
         return ordered;

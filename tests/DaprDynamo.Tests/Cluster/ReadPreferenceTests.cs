@@ -14,21 +14,23 @@ namespace DaprDynamo.Tests.Cluster;
 public class ReadPreferenceTests
 {
     [Theory]
-    [InlineData("a", "a b d")]
-    [InlineData("b", "b d a")]
-    [InlineData("d", "d a b")]
-    [InlineData("c", "b a d")]
-    public void Replica_starts_with_itself_and_other_coordinators_use_ring_order(string coordinatorId, string expected) =>
-        Assert.Equal(expected, string.Join(' ', new ReadPreference(coordinatorId).Order(["b", "a", "d"])));
+    [InlineData("a", 3, "a b d")]
+    [InlineData("b", 3, "b d a")]
+    [InlineData("d", 3, "d a b")]
+    [InlineData("b", 4, "b a d")]
+    [InlineData("d", 4, "d b a")]
+    [InlineData("c", 4, "b a d")]
+    public void Peers_are_in_ring_order_unless_every_member_is_a_replica(string coordinatorId, int memberCount, string expected) =>
+        Assert.Equal(expected, string.Join(' ', new ReadPreference(coordinatorId).Order(["b", "a", "d"], memberCount)));
 
     [Theory]
     [InlineData(3, 1)]
-    [InlineData(4, 1)]
+    [InlineData(3, 2)]
+    [InlineData(4, 3)]
     [InlineData(5, 1)]
-    [InlineData(6, 3)]
-    [InlineData(10, 1)]
-    [InlineData(12, 3)]
-    [InlineData(16, 1)]
+    [InlineData(5, 3)]
+    [InlineData(8, 3)]
+    [InlineData(16, 3)]
     public void Reads_are_balanced_when_each_key_is_read_at_its_first_replica(int nodes, int zones)
     {
         var settings = new ClusterSettings("test", new PartitionSpace(256), new QuorumSettings(3, 2, 2));
@@ -37,7 +39,7 @@ public class ReadPreferenceTests
 
         var readsByNode = Enumerable.Range(0, settings.Space.Count)
             .Select(partition => placement.PreferenceListOf(partition).ReplicaIds)
-            .SelectMany(replicas => new ReadPreference(replicas[0]).Order(replicas).Take(2))
+            .SelectMany(replicas => new ReadPreference(replicas[0]).Order(replicas, nodes).Take(2))
             .CountBy(nodeId => nodeId);
 
         var mean = 2.0 * settings.Space.Count / nodes;

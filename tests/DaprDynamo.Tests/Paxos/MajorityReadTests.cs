@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
@@ -26,9 +27,11 @@ public sealed class MajorityReadTests : IDisposable
 
     private SimulatedNode First => _scenario.PreferenceList[0];
 
-    private SimulatedNode Second => _scenario.PreferenceList[1];
+    private SimulatedNode Second => _scenario.NodeOf(ReadOrder[1]);
 
-    private SimulatedNode Third => _scenario.PreferenceList[2];
+    private SimulatedNode Third => _scenario.NodeOf(ReadOrder[2]);
+
+    private List<string> ReadOrder => new ReadPreference(First.NodeId).Order(_scenario.Cluster.View.MemberIds, memberCount: 3);
 
     public void Dispose() => _scenario.Dispose();
 
