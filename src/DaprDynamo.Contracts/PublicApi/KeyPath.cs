@@ -77,15 +77,15 @@ public static class KeyPath
     private static string PathOf(string target)
     {
         ArgumentNullException.ThrowIfNull(target);
-        var path = target;
+        var end = target.AsSpan().IndexOfAny('?', '#');
+        var path = end < 0 ? target : target[..end];
         if (!path.StartsWith('/') && path.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme)
         {
             var slash = path.IndexOf('/', scheme + "://".Length);
             path = slash < 0 ? "/" : path[slash..];
         }
 
-        var end = path.AsSpan().IndexOfAny('?', '#');
-        return end < 0 ? path : path[..end];
+        return path;
     }
 
     /// <summary>Checks whether the store accepts a key, without sending a request.</summary>

@@ -33,6 +33,7 @@ public class KeyPathTests
     [InlineData("/admin/ring")]
     [InlineData("*")]
     [InlineData("http://host")]
+    [InlineData("http://host?ttl=/v1/a")]
     public void Path_outside_the_key_API_yields_no_key(string target) => Assert.False(KeyPath.TryFind(target, out _));
 
     [Theory]
