@@ -55,19 +55,21 @@ internal sealed class BatchEndpoint(
             return;
         }
 
-        if (running.Node.NotServingReason is { } reason)
-        {
-            // Reject the batch as a whole, because clients and proxies do not fail over after a 200, whatever its results say.
-            await Problem.NotServing(reason).WriteAsync(context);
-            return;
-        }
-
         List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
         operations.ForEach(log.RecordKeyUse);
         RequestOperations.Current?.InvalidCount = parts.Count - operations.Count;
-        var deadline = Deadline.After(_timeout, time);
+        if (running.Node.NotServingReason is { } reason)
+        {
+            // Reject the batch as a whole, because clients and proxies do not fail over after a 200, whatever its results say.
+            RequestTallyObserver.MarkAlreadyCounted(context);
+            log.RecordInvalidBatchOperations(parts.Count - operations.Count);
+            operations.ForEach(log.RecordNotServing);
+            await Problem.NotServing(reason).WriteAsync(context);
+            return;
+        }
 
+        var deadline = Deadline.After(_timeout, time);
         using var permit = TryAcquireConcurrencyPermits(operations.Count);
         if (permit is null)
         {

@@ -22,6 +22,10 @@ internal sealed class KeyRequestLog(
         context,
         static refused => KeyRequestParser.TryReadKey(refused, out var key, out _) ? key.ToString() : "");
 
+    /// <summary>Records an operation that never reached the engine, because the node is not serving.</summary>
+    internal void RecordNotServing(KeyOperation operation) =>
+        Record(operation, RequestOutcome.Of(OperationStatus.NotServing), TimeSpan.Zero);
+
     internal void RecordException(KeyOperation operation, Exception failure, TimeSpan duration) =>
         Record(operation, RequestOutcome.Of(failure), duration);
 

@@ -62,6 +62,22 @@ public sealed class NodeMetricsTests
         Assert.DoesNotContain("dynamo_disk_free_bytes", metrics.Keys);
     }
 
+    [Fact]
+    public async Task Node_that_is_not_serving_counts_each_operation_of_a_rejected_batch()
+    {
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:NodeId"] = "node-rejecting",
+            ["Dynamo:Seeds:0"] = $"node-1=http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}",
+        });
+        using var batch = new StringContent("""{"operations":[{"get":"a"},{"get":"b"}]}""", null, "application/json");
+
+        using var response = await node.Http.PostAsync("/v1", batch);
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        await WaitForAsync(node, "node-rejecting", "dynamo_request_duration_seconds_count", 2);
+    }
+
     // Polls the metrics until the given node reports the value. It filters by node ID, because every host in the process exports the meters
     // of all nodes.
     private static async Task<Dictionary<string, double>> WaitForAsync(TestNode node, string nodeId, string name, double value)
