@@ -1,3 +1,4 @@
+using System.Net;
 using DaprDynamo.Node;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
@@ -93,7 +94,7 @@ public sealed class TestNode : IAsyncDisposable
             {
                 using var response = await Http.GetAsync("/healthz/ready");
                 reason = await response.Content.ReadAsStringAsync();
-                return response.IsSuccessStatusCode;
+                return response.StatusCode == HttpStatusCode.OK;
             },
             () => $"{reason}\n{Output(30)}");
     }
