@@ -45,7 +45,7 @@ internal sealed class QuorumRead
         Progress = ReadProgress.Start(_preferenceList.ReplicaIds.Length, operation.ReadQuorum);
         foreach (var nodeId in _preferenceList.ReplicaIds)
         {
-            if (IsSuspect(nodeId))
+            if (_replicas.IsSuspect(nodeId))
             {
                 AddFallback();
             }
@@ -174,13 +174,11 @@ internal sealed class QuorumRead
     {
         if (Fallbacks.TakeNext() is { } fallback)
         {
-            var firstSuspect = _candidates.FindIndex(IsSuspect);
+            var firstSuspect = _candidates.FindIndex(_replicas.IsSuspect);
             _candidates.Insert(firstSuspect < 0 ? _candidates.Count : firstSuspect, fallback);
             Progress = Progress.WithFallbackCandidateAdded();
         }
     }
-
-    private bool IsSuspect(string nodeId) => nodeId != _node.SelfId && _detector.IsSuspect(nodeId);
 
     private void SendHedgedRead()
     {
@@ -242,7 +240,7 @@ internal sealed class QuorumRead
         }
 
         var unresponsive = _pending.FindIndex(pending =>
-            IsSuspect(pending.NodeId) && _node.Time.GetElapsedTime(pending.SentAt) >= _detector.MaxHedgeDelay);
+            _replicas.IsSuspect(pending.NodeId) && _node.Time.GetElapsedTime(pending.SentAt) >= _detector.MaxHedgeDelay);
         if (unresponsive < 0)
         {
             return null;
