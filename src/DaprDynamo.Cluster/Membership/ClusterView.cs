@@ -101,6 +101,18 @@ public sealed class ClusterView
     /// </summary>
     public bool AllMembersSupport(Feature feature) => _newestCommonFeature is not { } common || common >= feature;
 
+    /// <summary>
+    /// Returns whether a joining node runs an older release than every member of the ring, so that it might be unable to read their data.
+    /// Other nodes that wait to join do not count. Otherwise two old nodes that start together would admit each other.
+    /// </summary>
+    internal bool IsReleaseTooOldToJoin(MemberRecord joiner)
+    {
+        var newestFeatureOfRing = Members.Values
+            .Where(member => member is { IsInCluster: true, State: not MemberState.New } && member.NodeId != joiner.NodeId)
+            .Min(member => (Feature?)member.NewestSupportedFeature);
+        return joiner.NewestSupportedFeature < newestFeatureOfRing;
+    }
+
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)
         || (Ring.OldRing.Digest == other.Ring.OldRing.Digest

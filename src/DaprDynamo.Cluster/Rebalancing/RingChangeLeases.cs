@@ -68,18 +68,15 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             return Approval.Denied($"{table.SelfId} has a different version of the ring.");
         }
 
+        if (proposed.State == MemberState.Pending && view.IsReleaseTooOldToJoin(proposed))
+        {
+            return Approval.Denied(
+                $"{proposed.NodeId} runs an older release than every member of the cluster. Upgrade the node before it joins.");
+        }
+
         if (proposed.State == MemberState.Pending && FindNextJoiner(view) is { } first && first != proposed.NodeId)
         {
             return Approval.Denied($"Nodes join one at a time, and {first} must join first.");
-        }
-
-        if (proposed.State == MemberState.Pending && view.MemberIds.Remove(proposed.NodeId) is { IsEmpty: false } others
-            && others.All(nodeId => view.Members[nodeId].NewestSupportedFeature > proposed.NewestSupportedFeature))
-        {
-            // Reject a joining node that runs an older release than all members. The cluster may already use newer features, so the node
-            // might be unable to read the data that it would receive.
-            return Approval.Denied(
-                $"{proposed.NodeId} runs an older release than every member of the cluster. Upgrade the node before it joins.");
         }
 
         if (proposed.IsRemoved && !request.IsForced && proposed.NodeId != table.SelfId && !detector.IsSuspect(proposed.NodeId))
@@ -108,11 +105,12 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
         .Where(record => record.State == MemberState.New && IsAlive(record.NodeId) && !IsJoinBlocked(view, record))
         .Select(record => record.NodeId).FirstOrDefault();
 
-    /// <summary>
-    /// Returns whether a new member cannot join until an operator intervenes, because the member that it should replace is alive or was
-    /// never in the ring. Such a member must not hold up other joins.
-    /// </summary>
-    private bool IsJoinBlocked(ClusterView view, MemberRecord newcomer) => newcomer.Replaces is { } replacedId
+    /// <summary>Returns whether a new member cannot join until an operator intervenes. It must not hold up other joins.</summary>
+    private bool IsJoinBlocked(ClusterView view, MemberRecord newcomer) =>
+        view.IsReleaseTooOldToJoin(newcomer) || IsReplacementImpossible(view, newcomer);
+
+    /// <summary>Returns whether a new member should replace a member that is alive or was never in the ring.</summary>
+    private bool IsReplacementImpossible(ClusterView view, MemberRecord newcomer) => newcomer.Replaces is { } replacedId
         && (!view.Members.TryGetValue(replacedId, out var replaced)
             || replaced.State is MemberState.New or MemberState.Pending
             || (replaced.IsInCluster && IsAlive(replacedId)));

@@ -1,0 +1,48 @@
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Releases;
+
+/// <summary>Starts new nodes of an earlier release beside a cluster that is already upgraded, as an outdated deployment would.</summary>
+[Trait("Check", "Release")]
+public sealed class OldNodeJoinTests
+{
+    [Theory]
+    [MemberData(nameof(MixedClusterTests.Versions), MemberType = typeof(MixedClusterTests))]
+    public async Task Old_nodes_wait_without_blocking_other_joins_and_join_once_they_are_upgraded(string version)
+    {
+        var oldProgram = await ReleasedNode.GetAsync(Release.Of(version));
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 1 });
+        NodeProcess[] oldNodes = [cluster.Add("node-2"), cluster.Add("node-3")];
+        foreach (var node in oldNodes)
+        {
+            node.Program = oldProgram;
+            node.Start();
+        }
+
+        await Poll.UntilAsync(async () => (await StatesAsync(cluster)).Length == 3, () => cluster.Output(30));
+        var current = cluster.Add("node-4");
+        current.Start();
+
+        await Poll.UntilAsync(async () => await StatesAsync(cluster) is [_, _, _, MemberState.Ready], () => cluster.Output(30));
+        await current.WaitUntilReadyAsync();
+        Assert.Equal([MemberState.Ready, MemberState.New, MemberState.New, MemberState.Ready], await StatesAsync(cluster));
+
+        foreach (var node in oldNodes)
+        {
+            await node.StopAsync();
+            node.Program = NodeClusterOptions.CurrentNodeProgram;
+        }
+
+        await cluster.StartAllAsync();
+        Assert.Equal(Enumerable.Repeat(MemberState.Ready, 4), await StatesAsync(cluster));
+    }
+
+    private static async Task<MemberState[]> StatesAsync(NodeCluster cluster)
+    {
+        var response = await cluster.Nodes[0].MembersAsync();
+        return [.. response.Members.OrderBy(member => member.NodeId, StringComparer.Ordinal).Select(member => member.State)];
+    }
+}
