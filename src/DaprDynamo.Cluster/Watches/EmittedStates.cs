@@ -29,7 +29,14 @@ internal sealed class EmittedStates(int minKeys)
     internal static bool DoesReadIncludeChange(PendingChange change, KeyState state, bool isRetry)
     {
         var responded = change.Reporters.Count(state.Responders.Contains);
-        var includesChange = responded == change.Reporters.Length || (state.WasReadFromMajority && (responded > 0 || isRetry));
+        var includesChange = state.Coverage switch
+        {
+            // A retry would ask the same nodes, so it could not reach a reporter that is no replica, such as a former owner. A replica
+            // that receives the change later logs it again.
+            ReplicaCoverage.All => true,
+            ReplicaCoverage.Majority => responded > 0 || isRetry,
+            _ => responded == change.Reporters.Length,
+        };
 
         // Check whether a value that another member has logged as expired is still unexpired by this node's clock, which can be slightly
         // behind. If so, the read does not reflect that expiry yet, and is inconclusive.

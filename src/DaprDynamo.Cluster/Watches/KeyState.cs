@@ -4,6 +4,14 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Watches;
 
+/// <summary>How many of a key's replicas responded to a read. Fallbacks do not count.</summary>
+internal enum ReplicaCoverage
+{
+    Minority,
+    Majority,
+    All,
+}
+
 /// <summary>
 /// A key's state, as read from its replicas after a change log reported a change. All watch streams that waited for the read share this
 /// object.
@@ -11,10 +19,10 @@ namespace DaprDynamo.Cluster.Watches;
 /// <param name="record">The merged record, including expired values, but without the bytes of any value.</param>
 /// <param name="digest">The digest of the merged record.</param>
 /// <param name="responders">The members whose records were merged.</param>
-/// <param name="hasMajority">Whether the responders include a majority of the key's replicas.</param>
+/// <param name="coverage">How many of the key's replicas are among the responders.</param>
 /// <param name="time">When the read began. Expiry is evaluated at this time, because a value may have been renewed since.</param>
 internal sealed class KeyState(
-    DottedVersionVectorSet record, ulong digest, ImmutableArray<string> responders, bool hasMajority, TimeReading time)
+    DottedVersionVectorSet record, ulong digest, ImmutableArray<string> responders, ReplicaCoverage coverage, TimeReading time)
 {
     internal DottedVersionVectorSet Record { get; } = record;
 
@@ -22,7 +30,7 @@ internal sealed class KeyState(
 
     internal ImmutableArray<string> Responders => responders;
 
-    internal bool WasReadFromMajority => hasMajority;
+    internal ReplicaCoverage Coverage => coverage;
 
     internal TimeReading ExpiryEvaluatedAt { get; } = time;
 
@@ -32,5 +40,5 @@ internal sealed class KeyState(
     internal bool HasExpiredValues => !ReferenceEquals(Record.WithoutExpired(ExpiryEvaluatedAt.UnixTimeMs), Record);
 
     /// <summary>Returns the same state with expiry evaluated at a later time.</summary>
-    internal KeyState WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, hasMajority, later);
+    internal KeyState WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, coverage, later);
 }

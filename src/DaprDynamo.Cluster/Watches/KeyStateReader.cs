@@ -71,7 +71,13 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
             }
         }
 
-        return new(merged.WithoutValues(), RecordDigest.Of(key, merged), [.. records.Keys], responding.Count >= majority, time);
+        var coverage = responding.Count switch
+        {
+            var count when count == primaries.Length => ReplicaCoverage.All,
+            var count when count >= majority => ReplicaCoverage.Majority,
+            _ => ReplicaCoverage.Minority,
+        };
+        return new(merged.WithoutValues(), RecordDigest.Of(key, merged), [.. records.Keys], coverage, time);
 
         bool HasMajority(Dictionary<string, PeerResponse> soFar) =>
             primaries.Count(nodeId => soFar.GetValueOrDefault(nodeId) is ReplicaRead) >= majority;

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.Tests.Simulation;
 using Xunit;
 
 namespace DaprDynamo.Tests.Watches;
@@ -63,6 +64,25 @@ public class MirrorTests
 
         Assert.Equal(OperationStatus.StoreFull, result.Status);
         Assert.Empty(reader.Events);
+    }
+
+    [Fact]
+    public void Stream_catches_up_without_retry_delays_on_changes_that_former_replicas_logged()
+    {
+        using var scenario = Scenario.Start(Engine with { Watches = new() { PageSizeBytes = 50, MaxPendingKeysPerStream = 1 } }, nodes: 3);
+        var first = scenario.Cluster.Nodes[0];
+        var keys = ManyKeys.Of(40);
+        var position = scenario.PositionAt(first);
+        scenario.WriteAll(first, keys);
+        var joiners = Enumerable.Range(0, 6).Select(_ => scenario.Join()).ToList();
+        scenario.RunUntil(() => scenario.Cluster.View.Ring.OldRing.Members.Length == 3 + joiners.Count, "all have joined");
+        scenario.RunSeconds(10);
+
+        var reader = scenario.Watch(first, from: position);
+        // A single retry would take a second of simulated time.
+        scenario.RunSeconds(0.9);
+
+        Assert.All(keys, key => Assert.NotEmpty(reader.EventsFor(key)));
     }
 
     /// <summary>Isolates the given nodes instead of the previous ones, and runs until the failure detectors have noticed.</summary>
