@@ -291,6 +291,7 @@ internal sealed class ClusterBootstrapper(
         {
             Address = node.Members.Address,
             Incarnation = RingPlans.IncarnationForRejoin(view.Members.Values, earlier),
+            NewestSupportedFeature = MemberRecord.NewestFeatureOfThisRelease,
         },
         { State: MemberState.Pending } earlier =>
             node.Members.CreateNewMemberRecord(view) with { RingChangeStepCount = earlier.RingChangeStepCount + 1 },

@@ -60,6 +60,20 @@ public class LegacyReceiptTests
         Assert.Equal((OperationStatus.ConditionFailed, RetryKind.Replay), (retry.Status, retry.RetryKind));
     }
 
+    [Fact]
+    public void Receipts_are_enabled_once_the_last_old_member_is_upgraded_with_an_empty_disk()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        var membership = scenario.PreferenceList[0].Engine!.Membership;
+        var upgraded = scenario.PreferenceList[^1];
+        ReplaceLastNodeWithOldRelease(scenario);
+
+        upgraded.LoseDisk();
+        upgraded.Start();
+
+        scenario.RunUntil(() => membership.Current.AllMembersSupport(Feature.Receipts), "the member has announced its new release");
+    }
+
     /// <summary>
     /// Fakes a member of an older release. The simulator runs only the current release, so this crashes the node and publishes a member
     /// record for it without the receipts feature.
