@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -174,14 +175,16 @@ internal sealed class OwnershipTransfer(
     /// <summary>
     /// Returns whether this node stores hints for keys that it gains in the ring change, addressed to members that are not down. It must
     /// deliver them before it reports its copying as done. Otherwise its one disk would hold two of a write's W copies: the hint, and the
-    /// record that replaces the old owner's copy.
+    /// record that replaces the old owner's copy. Hints that need a replica that is down do not count, because a dead member cannot be
+    /// removed until the ring change has ended.
     /// </summary>
     private async ValueTask<bool> HasHintsForGainedPartitionsAsync(ClusterView view, CancellationToken stopping)
     {
         var gains = view.Ring.ReplicaMoves.PartitionsGainedBy(node.SelfId);
         return !gains.IsEmpty && await hints.HasMatchingHintAsync(
             ownerId => view.MemberIds.Contains(ownerId) && !barrier.IsDown(ownerId),
-            key => gains.Contains(view.Settings.Space.PartitionOf(key)),
+            (ownerId, key) => gains.Contains(view.Settings.Space.PartitionOf(key))
+                && !HintedHandoff.NeedsDownReplica(view, ownerId, key, barrier.IsDown),
             node.Options.Capacity.MaxRecordsPerPage,
             stopping);
     }

@@ -106,10 +106,10 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     }
 
     /// <summary>
-    /// Returns whether this node stores a hint whose target replica and key satisfy the two predicates. It scans the hints page by page.
+    /// Returns whether this node stores a hint that satisfies both predicates. It scans the hints of each matching owner page by page.
     /// </summary>
     internal async ValueTask<bool> HasMatchingHintAsync(
-        Func<string, bool> matchesOwner, Func<Key, bool> matchesKey, int hintsPerPage, CancellationToken cancellationToken)
+        Func<string, bool> matchesOwner, Func<string, Key, bool> matchesOwnerAndKey, int hintsPerPage, CancellationToken cancellationToken)
     {
         foreach (var ownerId in (await CountAsync()).Keys.Where(matchesOwner))
         {
@@ -122,7 +122,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
                     break;
                 }
 
-                if (page.Any(hint => matchesKey(hint.Key)))
+                if (page.Any(hint => matchesOwnerAndKey(ownerId, hint.Key)))
                 {
                     return true;
                 }

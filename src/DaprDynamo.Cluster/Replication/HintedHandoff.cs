@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Replication;
@@ -49,6 +50,14 @@ internal sealed class HintedHandoff(
         }
     }
 
+    /// <summary>
+    /// Returns whether a hint cannot be delivered until a replica returns or is removed, even if its owner responds. A replica set that no
+    /// longer contains the owner must store the hint on a write quorum (see <see cref="DeliverToOtherReplicasAsync"/>).
+    /// </summary>
+    internal static bool NeedsDownReplica(ClusterView view, string ownerId, Key key, Func<string, bool> isDown) => view.WriteGroupsOf(key)
+        .Where(group => !group.Contains(ownerId))
+        .Any(group => group.Count(nodeId => !isDown(nodeId)) < Math.Min(view.Settings.Quorum.WriteQuorum, group.Length));
+
     /// <summary>Delivers the hints for one owner, until none is due or a delivery fails.</summary>
     private async Task DeliverForOwnerAsync(string ownerId, BackgroundThrottle throttle, CancellationToken stopping)
     {
@@ -75,7 +84,11 @@ internal sealed class HintedHandoff(
             {
                 var delivered = await Task.WhenAll(chunk.Select(hint => DeliverAsync(ownerId, hint, started)));
                 await throttle.PauseAfterStepAsync(started, stopping);
-                if (!delivered.All(isDelivered => isDelivered))
+
+                // During a ring change, continue past hints that need a replica that is down, because the change may wait for later hints.
+                var failed = chunk.Where((_, index) => !delivered[index]);
+                var mayContinue = failed.All(hint => view.Ring.IsChanging && NeedsDownReplica(view, ownerId, hint.Key, barrier.IsDown));
+                if (!mayContinue)
                 {
                     _concurrency = Math.Max(1, _concurrency / 2);
 
