@@ -17,8 +17,8 @@ internal sealed class EmittedStates(int minKeys)
     private Dictionary<Key, KeyState> _olderStates = [];
 
     /// <summary>
-    /// Returns whether a read of a key is sure to include the change that the change logs reported. If not, the key must be read again
-    /// later.
+    /// Returns whether a read of a key includes the change that the change logs reported, as far as the key's replicas have it. If not,
+    /// the key must be read again later.
     /// </summary>
     /// <param name="change">The key's entries in the change logs.</param>
     /// <param name="state">The state that was read after those entries.</param>
@@ -31,8 +31,7 @@ internal sealed class EmittedStates(int minKeys)
         var responded = change.Reporters.Count(state.Responders.Contains);
         var includesChange = state.Coverage switch
         {
-            // A retry would ask the same nodes, so it could not reach a reporter that is no replica, such as a former owner. A replica
-            // that receives the change later logs it again.
+            // A retry would ask the same nodes, so it could not reach a reporter that is no replica, such as a former owner.
             ReplicaCoverage.All => true,
             ReplicaCoverage.Majority => responded > 0 || isRetry,
             _ => responded == change.Reporters.Length,
