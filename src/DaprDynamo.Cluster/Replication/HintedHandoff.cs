@@ -52,7 +52,8 @@ internal sealed class HintedHandoff(
 
     /// <summary>
     /// Returns whether a hint cannot be delivered until a replica returns or is removed, even if its owner responds. A replica set that no
-    /// longer contains the owner must store the hint on a write quorum (see <see cref="DeliverToOtherReplicasAsync"/>).
+    /// longer contains the owner must store the hint on a write quorum (see <see cref="DeliverToOtherReplicasAsync"/>). This does not
+    /// apply to the hints of a leaving node.
     /// </summary>
     internal static bool NeedsDownReplica(ClusterView view, string ownerId, Key key, Func<string, bool> isDown) => view.WriteGroupsOf(key)
         .Where(group => !group.Contains(ownerId))
@@ -80,15 +81,20 @@ internal sealed class HintedHandoff(
             }
 
             var due = isDeliverable ? page : [.. page.Where(hint => AgeMs(hint) > node.Options.MaxHintAgeMs)];
-            foreach (var chunk in due.Chunk(_concurrency))
+
+            // Skip the hints that need a replica that is down. They would hold up later hints, for which a ring change may be waiting.
+            var mayBeSkipped = isDeliverable && !IsLeaving(view);
+            var sendable = due.Where(hint => !(mayBeSkipped && NeedsDownReplica(view, ownerId, hint.Key, barrier.IsDown))).ToList();
+            if (mayBeSkipped && sendable.Count == 0)
+            {
+                await throttle.PauseAfterStepAsync(started, stopping);
+            }
+
+            foreach (var chunk in sendable.Chunk(_concurrency))
             {
                 var delivered = await Task.WhenAll(chunk.Select(hint => DeliverAsync(ownerId, hint, started)));
                 await throttle.PauseAfterStepAsync(started, stopping);
-
-                // During a ring change, continue past hints that need a replica that is down, because the change may wait for later hints.
-                var failed = chunk.Where((_, index) => !delivered[index]);
-                var mayContinue = failed.All(hint => view.Ring.IsChanging && NeedsDownReplica(view, ownerId, hint.Key, barrier.IsDown));
-                if (!mayContinue)
+                if (!delivered.All(isDelivered => isDelivered))
                 {
                     _concurrency = Math.Max(1, _concurrency / 2);
 
@@ -172,6 +178,12 @@ internal sealed class HintedHandoff(
     private async Task<bool> DeliverToOtherReplicasAsync(
         ClusterView view, ImmutableArray<string> group, string ownerId, Hint hint, long readStartedAt)
     {
+        if (IsLeaving(view) && group.All(barrier.IsDown))
+        {
+            // Waiting for a replica could deadlock, because dead members cannot be removed until this node has left.
+            return await MoveToFallbacksAsync(view, ownerId, hint, storedCopies: 0, readStartedAt);
+        }
+
         // Compute how many of the key's other replicas must store the hint's record before the hint may be deleted:
         // 1. Every replica that is not down.
         // 2. At least one replica, because the hint may be the only copy of a write.
@@ -199,7 +211,7 @@ internal sealed class HintedHandoff(
             return true;
         }
 
-        return await MoveToFallbacksAsync(view, ownerId, hint, view.Settings.Quorum.WriteQuorum - reachable.Count, readStartedAt);
+        return await MoveToFallbacksAsync(view, ownerId, hint, reachable.Count, readStartedAt);
     }
 
     /// <summary>
@@ -207,10 +219,17 @@ internal sealed class HintedHandoff(
     /// reachable. If too few fallbacks are reachable, it accepts fewer copies only if the others are declared down and a majority of the
     /// members is up. Otherwise it returns false, and this node keeps the hint and retries later.
     /// </summary>
-    private async Task<bool> MoveToFallbacksAsync(ClusterView view, string ownerId, Hint hint, int missing, long readStartedAt)
+    private async Task<bool> MoveToFallbacksAsync(ClusterView view, string ownerId, Hint hint, int storedCopies, long readStartedAt)
     {
+        var missing = view.Settings.Quorum.WriteQuorum - storedCopies;
         var others = view.PreferenceListOf(hint.Key).FallbackIds.Where(nodeId => nodeId != node.SelfId && nodeId != ownerId).ToList();
         var fallbacks = others.Where(nodeId => !detector.IsSuspect(nodeId)).Take(Math.Max(0, missing)).ToList();
+        if (storedCopies + fallbacks.Count == 0)
+        {
+            // The hint may be the only copy of the write.
+            return false;
+        }
+
         // If too few fallbacks are reachable, keep the hint and retry later in two cases: at least half of the members are down, or the
         // hint's target replica or a possible fallback is suspected but not yet declared down. Such a member may still return.
         if (fallbacks.Count < missing && (barrier.IsMajorityUnavailable(view) || others.Append(ownerId).Any(IsAwaited)))

@@ -1,8 +1,11 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.Tests.Watches;
 using Xunit;
@@ -27,8 +30,7 @@ public class UndeliverableHintTests
         foreach (var key in keys)
         {
             var replica = scenario.NodeOf(scenario.Cluster.View.PreferenceListOf(key).ReplicaIds[0]);
-            var record = StoredPages.RecordOf(replica.Disk.DurableStore, key);
-            scenario.Invoke(owner, _ => joiner.Disk.DurableStore.ChangeHintAsync(owner.NodeId, key, _ => record, default).AsTask());
+            StoreHint(scenario, joiner, owner.NodeId, key, StoredPages.RecordOf(replica.Disk.DurableStore, key));
         }
 
         scenario.Destroy(dead);
@@ -40,4 +42,32 @@ public class UndeliverableHintTests
         scenario.RunUntil(() => scenario.Remove(owner, dead.NodeId) is RingChangeStarted, "the removal begins");
         scenario.RunUntil(() => Scenario.CountHintsAt(joiner) == 0, "all hints are delivered");
     }
+
+    [Fact]
+    public void Node_leaves_with_a_hint_whose_replicas_are_all_down_and_the_write_survives()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5, quorum: new QuorumSettings(1, 1, 1));
+        var (replica, leaver) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        scenario.Write(replica, Scenario.SomeKey, "kept");
+        var record = StoredPages.RecordOf(replica.Disk.DurableStore, Scenario.SomeKey);
+
+        // A leave does not start if it would move data to a member that is down, so the replica fails after the data has moved.
+        scenario.Leave(leaver);
+        scenario.RunUntil(
+            () => leaver.Engine!.Membership.Current.Members[leaver.NodeId].RingChangePhase == ChangePhase.Switched, "the data has moved");
+        replica.LoseDisk();
+        leaver.Crash();
+        StoreHint(scenario, leaver, replica.NodeId, Scenario.SomeKey, record);
+        leaver.Start();
+
+        scenario.RunUntil(() => leaver.Engine is { Admin.HasLeftCluster: true }, "the member has left");
+        scenario.Destroy(leaver);
+        replica.Start();
+        scenario.RunUntil(() => Scenario.ValuesOf(Scenario.StoredAt(replica)) is ["kept"], "the replica has the write");
+    }
+
+    private static void StoreHint(Scenario scenario, SimulatedNode stopped, string ownerId, Key key, StoredRecord? record) =>
+        scenario.Invoke(
+            scenario.Cluster.Nodes.First(static node => node.IsUp),
+            _ => stopped.Disk.DurableStore.ChangeHintAsync(ownerId, key, _ => record, CancellationToken.None).AsTask());
 }
