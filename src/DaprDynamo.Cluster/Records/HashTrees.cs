@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 
@@ -32,7 +33,7 @@ internal sealed class HashTrees(PartitionSpace space)
         var tree = _partitions[partition];
         lock (tree)
         {
-            return tree.Tree;
+            return tree.Tree?.Snapshot;
         }
     }
 
@@ -69,7 +70,7 @@ internal sealed class HashTrees(PartitionSpace space)
         var tree = _partitions[partition];
         lock (tree)
         {
-            tree.Tree = tree.Tree?.WithRecordChange(key, before.Digest, after.Digest);
+            tree.Tree?.ApplyRecordChange(key, before.Digest, after.Digest);
             tree.Expiries.OnExpiryChanged(before.ExpiresAtMs, after.ExpiresAtMs);
             if (before != after)
             {
@@ -165,11 +166,11 @@ internal sealed class HashTrees(PartitionSpace space)
     internal void FinishTreeBuild(int partition, IReadOnlyDictionary<Key, RecordSummary>? scannedRecords)
     {
         var tree = _partitions[partition];
-        var built =
-            scannedRecords?.Aggregate(HashTree.Empty, static (tree, pair) => tree.WithRecordChange(pair.Key, before: 0, pair.Value.Digest));
+        var built = scannedRecords is null ? null : new MutableHashTree();
         var expiries = new ExpiryCounts();
-        foreach (var summary in scannedRecords?.Values ?? [])
+        foreach (var (key, summary) in scannedRecords ?? ReadOnlyDictionary<Key, RecordSummary>.Empty)
         {
+            built?.ApplyRecordChange(key, before: 0, summary.Digest);
             expiries.OnExpiryChanged(0, summary.ExpiresAtMs);
         }
 
@@ -189,7 +190,7 @@ internal sealed class HashTrees(PartitionSpace space)
 
     private sealed class PartitionTree
     {
-        public HashTree? Tree { get; set; }
+        public MutableHashTree? Tree { get; set; }
 
         public ExpiryCounts Expiries { get; set; } = new();
 

@@ -16,11 +16,7 @@ public sealed class HashTree
     /// <summary>The number of leaves. A set of leaves fits in a 64-bit mask.</summary>
     public const int LeafCount = 64;
 
-    /// <summary>The tree of an empty partition.</summary>
-    public static readonly HashTree Empty = new([.. Enumerable.Repeat(0UL, LeafCount)]);
-
-    // The cached root hash; null until it is first read. It is computed lazily, because most trees are replaced by the next write before
-    // their root is read.
+    // The cached root hash; null until it is first read.
     private StrongBox<ulong>? _root;
 
     private HashTree(ImmutableArray<ulong> leaves) => Leaves = leaves;
@@ -31,7 +27,7 @@ public sealed class HashTree
     /// <summary>The hash of all leaves; 0 for an empty tree.</summary>
     public ulong Root => (_root ??= new(RootOf(Leaves.AsSpan()))).Value;
 
-    /// <summary>Creates a tree from the leaves that a peer sent.</summary>
+    /// <summary>Creates a tree from its leaves.</summary>
     /// <exception cref="ArgumentException">The number of leaves is not <see cref="LeafCount"/>.</exception>
     public static HashTree FromLeaves(ImmutableArray<ulong> leaves) =>
         leaves.Length == LeafCount ? new(leaves) : throw new ArgumentException($"A hash tree has {LeafCount} leaves.", nameof(leaves));
@@ -43,16 +39,6 @@ public sealed class HashTree
     {
         ArgumentNullException.ThrowIfNull(key);
         return (int)(key.RingPosition % LeafCount);
-    }
-
-    /// <summary>Returns the tree that results from a change of one key's record.</summary>
-    /// <param name="key">The key.</param>
-    /// <param name="before">The digest of the old record; 0 if the key had none.</param>
-    /// <param name="after">The digest of the new record; 0 if the record was removed.</param>
-    public HashTree WithRecordChange(Key key, ulong before, ulong after)
-    {
-        var leaf = LeafIndexOf(key);
-        return before == after ? this : new(Leaves.SetItem(leaf, Leaves[leaf] ^ before ^ after));
     }
 
     /// <summary>Returns a mask in which bit i is set if the two trees differ in leaf i.</summary>

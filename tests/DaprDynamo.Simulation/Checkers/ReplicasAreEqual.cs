@@ -1,4 +1,5 @@
 using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Simulation.Checkers;
@@ -47,13 +48,23 @@ internal sealed class ReplicasAreEqual : IChecker
         }
     }
 
+    /// <summary>Computes the root hash of a partition that holds these records.</summary>
+    public static ulong RootOf(IEnumerable<KeyValuePair<Key, DottedVersionVectorSet>> records)
+    {
+        var tree = new MutableHashTree();
+        foreach (var (key, record) in records)
+        {
+            tree.ApplyRecordChange(key, before: 0, RecordDigest.Of(key, record));
+        }
+
+        return tree.Snapshot.Root;
+    }
+
     private static IEnumerable<string> CheckTrees(CheckedRun run, ClusterSnapshot snapshot, NodeSnapshot node)
     {
         foreach (var partition in node.Records.GroupBy(pair => run.PartitionOf(pair.Key)))
         {
-            var expected =
-                partition.Aggregate(HashTree.Empty, (tree, pair) =>
-                    tree.WithRecordChange(pair.Key, 0, RecordDigest.Of(pair.Key, pair.Value))).Root;
+            var expected = RootOf(partition);
             var actual = partition.Key < node.HashTreeRoots.Count ? node.HashTreeRoots[partition.Key] : null;
             if (actual != expected)
             {

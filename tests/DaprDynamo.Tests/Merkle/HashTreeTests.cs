@@ -13,8 +13,8 @@ public class HashTreeTests
     public void Tree_is_independent_of_the_order_of_changes() =>
         Prop.ForAll(Contents(), contents =>
         {
-            var forward = contents.Aggregate(HashTree.Empty, (tree, pair) => tree.WithRecordChange(pair.Key, 0, pair.Value));
-            var backward = contents.Reverse().Aggregate(HashTree.Empty, (tree, pair) => tree.WithRecordChange(pair.Key, 0, pair.Value));
+            var forward = TreeOf(contents).Snapshot;
+            var backward = TreeOf(contents.Reverse()).Snapshot;
             return forward.Root == backward.Root && HashTree.DifferingLeavesMask(forward, backward) == 0;
         }).QuickCheckThrowOnFailure();
 
@@ -22,30 +22,33 @@ public class HashTreeTests
     public void Reverting_a_record_change_restores_the_root_hash() =>
         Prop.ForAll(Contents(), contents =>
         {
-            var tree = contents.Aggregate(HashTree.Empty, (tree, pair) => tree.WithRecordChange(pair.Key, 0, pair.Value));
+            var tree = TreeOf(contents);
+            var before = tree.Snapshot;
             var key = Key.FromText("another");
-            return tree.WithRecordChange(key, 0, 5).WithRecordChange(key, 5, 7).WithRecordChange(key, 7, 0).Root == tree.Root;
+            tree.ApplyRecordChange(key, 0, 5);
+            tree.ApplyRecordChange(key, 5, 7);
+            tree.ApplyRecordChange(key, 7, 0);
+            return tree.Snapshot.Root == before.Root;
         }).QuickCheckThrowOnFailure();
 
     [Fact]
     public void Changing_one_key_changes_the_root_hash_and_exactly_one_leaf() =>
-        Prop.ForAll(Contents(), contents =>
+        Prop.ForAll(Contents(), contents => contents.All(pair =>
         {
-            var tree = contents.Aggregate(HashTree.Empty, (tree, pair) => tree.WithRecordChange(pair.Key, 0, pair.Value));
-            return contents.All(pair =>
-            {
-                var changed = tree.WithRecordChange(pair.Key, pair.Value, pair.Value ^ 1);
-                return changed.Root != tree.Root && HashTree.DifferingLeavesMask(tree, changed) == 1UL << HashTree.LeafIndexOf(pair.Key);
-            });
-        }).QuickCheckThrowOnFailure();
+            var tree = TreeOf(contents);
+            var before = tree.Snapshot;
+            tree.ApplyRecordChange(pair.Key, pair.Value, pair.Value ^ 1);
+            var after = tree.Snapshot;
+            return after.Root != before.Root && HashTree.DifferingLeavesMask(before, after) == 1UL << HashTree.LeafIndexOf(pair.Key);
+        })).QuickCheckThrowOnFailure();
 
     [Fact]
-    public void Root_of_an_empty_tree_is_zero() => Assert.Equal(0UL, HashTree.Empty.Root);
+    public void Root_of_an_empty_tree_is_zero() => Assert.Equal(0UL, new MutableHashTree().Snapshot.Root);
 
     [Fact]
     public void Tree_can_be_rebuilt_from_its_leaves()
     {
-        var tree = HashTree.Empty.WithRecordChange(Key.FromText("a"), 0, 1).WithRecordChange(Key.FromText("b"), 0, 2);
+        var tree = TreeOf([new(Key.FromText("a"), 1), new(Key.FromText("b"), 2)]).Snapshot;
 
         Assert.Equal(tree.Root, HashTree.FromLeaves(tree.Leaves).Root);
         Assert.Throws<ArgumentException>(() => HashTree.FromLeaves([1, 2, 3]));
@@ -72,6 +75,17 @@ public class HashTreeTests
         Assert.Equal(digests.Length, digests.Distinct().Count());
         Assert.Equal(RecordDigest.Of(key, replaced), RecordDigest.Of(key, one.Merge(replaced)));
         Assert.Equal(0UL, RecordDigest.Of(key, DottedVersionVectorSet.Empty));
+    }
+
+    private static MutableHashTree TreeOf(IEnumerable<KeyValuePair<Key, ulong>> digests)
+    {
+        var tree = new MutableHashTree();
+        foreach (var (key, digest) in digests)
+        {
+            tree.ApplyRecordChange(key, before: 0, digest);
+        }
+
+        return tree;
     }
 
     private static Arbitrary<KeyValuePair<Key, ulong>[]> Contents() => (

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -159,7 +158,7 @@ internal sealed class HandMadeRun
 
     private ulong? TreeOf(string nodeId) =>
         _records.TryGetValue(nodeId, out var record)
-            ? HashTree.Empty.WithRecordChange(SomeKey, 0, RecordDigest.Of(SomeKey, record)).Root
+            ? ReplicasAreEqual.RootOf([new(SomeKey, record)])
             : 0;
 
     private HistoryEntry Begin(string client, KeyOperation operation)
