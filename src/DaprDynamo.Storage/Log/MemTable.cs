@@ -126,6 +126,9 @@ internal sealed class MemTable(PartitionSpace space)
         return records;
     }
 
+    /// <summary>Returns all receipts in the database's order. Must not run concurrently with <see cref="Put"/>.</summary>
+    public IEnumerable<StoredReceipt> EnumerateReceiptsInOrder() => _receipts.All.OrderBy(static receipt => receipt.Key);
+
     private IEnumerable<KeyValuePair<Key, CachedKeyState>> EnumerateInDatabaseOrder() =>
         _partitions.SelectMany(partition => partition?.OrderBy(pair => pair.Key) ?? Enumerable.Empty<KeyValuePair<Key, CachedKeyState>>());
 }

@@ -48,7 +48,7 @@ internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSes
             await PauseIfEarlyAsync(dueAtFraction, stopThrottling).ConfigureAwait(false);
         }
 
-        foreach (var receipts in full.ReadReceiptPage(after: default, ulong.MaxValue, int.MaxValue).Chunk(MaxReceiptsPerFlushChunk))
+        foreach (var receipts in full.EnumerateReceiptsInOrder().Chunk(MaxReceiptsPerFlushChunk))
         {
             await WriteChunkAsync(session => session.PutReceipts(receipts)).ConfigureAwait(false);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 
@@ -14,6 +15,9 @@ internal sealed class ReceiptIndex
     // The number of receipts of each key. Every idempotent write asks whether its key has any, and a search of the ordered table is slow.
     private readonly Dictionary<ulong, int> _countsByKeyHash = [];
 
+    /// <summary>All receipts, in no particular order.</summary>
+    public IReadOnlyCollection<StoredReceipt> All => _table.Values;
+
     public bool Contains(ReceiptKey key) => _table.Find(key) is not null;
 
     public void Add(IReadOnlyList<StoredReceipt> receipts)
@@ -21,8 +25,11 @@ internal sealed class ReceiptIndex
         for (var i = 0; i < receipts.Count; i++)
         {
             var key = receipts[i].Key;
-            _countsByKeyHash[key.RingPosition] = _countsByKeyHash.GetValueOrDefault(key.RingPosition) + (Contains(key) ? 0 : 1);
-            _table.Put(key, receipts[i]);
+            var isNew = _table.Put(key, receipts[i]);
+            if (isNew)
+            {
+                CollectionsMarshal.GetValueRefOrAddDefault(_countsByKeyHash, key.RingPosition, out _)++;
+            }
         }
     }
 
