@@ -47,8 +47,8 @@ internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay,
         }
 
         var isSingleRead = response is ReplicaRead || (isPaxosRead && response is AcceptorResponse);
-        var observation =
-            new Observation(response, isSingleRead, startedAt, time.GetTimestamp(), time.GetElapsedTime(startedAt).TotalMilliseconds);
+        var now = time.GetTimestamp();
+        var observation = new Observation(response, isSingleRead, startedAt, now, time.GetElapsedTime(startedAt, now).TotalMilliseconds);
         _peers.AddOrUpdate(
             nodeId,
             static (_, observation) => PeerState.Unknown.WithObservation(observation),

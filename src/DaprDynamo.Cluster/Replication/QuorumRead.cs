@@ -61,18 +61,21 @@ internal sealed class QuorumRead
     internal long StartedAt { get; }
 
     /// <summary>Whether responses are outstanding, or a replica needs read repair.</summary>
-    internal bool HasBackgroundWork => _pending.Count > 0 || _abandonedRequests.Count > 0 || Progress.HasStaleReplicas;
+    private bool HasBackgroundWork => _pending.Count > 0 || _abandonedRequests.Count > 0 || Progress.HasStaleReplicas;
 
     /// <summary>
     /// Whether this read, as part of a bulk operation such as a batch, stopped before reaching its quorum. That happens if no memory could
     /// be reserved for the record, or if the result is no longer needed; see <see cref="RecordReservation"/>.
     /// </summary>
-    internal bool IsStoppedByMemoryReservation => _operation.Reservation?.SizeBytesToReserveOnRetry is not null;
+    private bool IsStoppedByMemoryReservation => _operation.Reservation?.SizeBytesToReserveOnRetry is not null;
 
     private FallbackReplicas Fallbacks => _fallbacks ??= new(_preferenceList, _detector, _node.SelfId, _node.Options.SloppyQuorum);
 
     /// <summary>Completes when the quorum is reached or out of reach, the deadline has passed, or the read is interrupted.</summary>
-    internal async Task RunAsync(CancellationToken cancellationToken)
+    /// <param name="startRepair">Called before completion if responses are outstanding, or a replica needs read repair.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The state at completion, which late responses do not change.</returns>
+    internal async Task<ReadProgress> RunAsync(Action<QuorumRead, RunningOperation> startRepair, CancellationToken cancellationToken)
     {
         // 1. Contact as many replicas as the quorum needs.
         for (var i = 0; i < Progress.RequiredResponses; i++)
@@ -84,8 +87,8 @@ internal sealed class QuorumRead
         while (Progress.Verdict == QuorumVerdict.Waiting)
         {
             // Wait in this method, because a nested asynchronous method would allocate a state machine for every read.
-            var hedgeAt = NextHedgeDeadline();
             var ended = TakeEndedRequest();
+            var hedgeAt = ended is null ? NextHedgeDeadline() : Deadline.Never;
             while (ended is null && !hedgeAt.HasPassed(_node.Time))
             {
                 await _responseSignal.WaitAsync(hedgeAt.Min(Deadline.After(FailureDetector.PollInterval, _node.Time)));
@@ -99,7 +102,7 @@ internal sealed class QuorumRead
                 _operation.Reservation?.GrowOrInterruptAttempt((response as ReplicaRead)?.Versions.ValuesSizeBytes ?? 0);
                 if (IsStoppedByMemoryReservation)
                 {
-                    return;
+                    break;
                 }
 
                 RecordResponse(nodeId, response);
@@ -114,7 +117,7 @@ internal sealed class QuorumRead
             }
             else if (_operation.Deadline.HasPassed(_node.Time))
             {
-                return;
+                break;
             }
             else
             {
@@ -122,6 +125,14 @@ internal sealed class QuorumRead
                 SendHedgedRead();
             }
         }
+
+        var result = Progress;
+        if (HasBackgroundWork && !IsStoppedByMemoryReservation)
+        {
+            startRepair(this, _operation);
+        }
+
+        return result;
     }
 
     /// <summary>Collects the outstanding responses, for read repair. Each arrives or fails by the deadline.</summary>
@@ -156,7 +167,7 @@ internal sealed class QuorumRead
         if (response is PeerFailure { Kind: PeerFailureKind.Overloaded } && Progress.Verdict == QuorumVerdict.Waiting
             && without.Verdict == QuorumVerdict.OutOfReach && _operation.Deadline.Remaining(_node.Time) > ReplicaClient.OverloadRetryDelay)
         {
-            Add(nodeId, RetryAfterDelayAsync(nodeId));
+            Add(nodeId, RetryAfterDelayAsync(nodeId), _node.Time.GetTimestamp());
             return;
         }
 
@@ -206,13 +217,13 @@ internal sealed class QuorumRead
         _candidates.RemoveAt(0);
         _lastContactedId = next;
         _lastSentAt = _node.Time.GetTimestamp();
-        Add(next, SendAsync(next, isHedge));
+        Add(next, SendAsync(next, isHedge), _lastSentAt);
         return true;
     }
 
-    private void Add(string nodeId, Task<PeerResponse> response)
+    private void Add(string nodeId, Task<PeerResponse> response, long sentAt)
     {
-        _pending.Add((nodeId, response, _node.Time.GetTimestamp()));
+        _pending.Add((nodeId, response, sentAt));
         _responseSignal.RaiseOnCompletion(response);
     }
 

@@ -16,23 +16,18 @@ internal sealed class ReadCoordinator(NodeContext node, ReplicaClient replicas, 
     /// <summary>The timeout of a read repair, which is independent of the client's deadline.</summary>
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
 
-    internal async Task<ReadProgress> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
-    {
-        var read = new QuorumRead(node, replicas, detector, operation);
-        await read.RunAsync(cancellationToken);
-        var progress = read.Progress;
-        if (read.IsStoppedByMemoryReservation || !read.HasBackgroundWork)
-        {
-            return progress;
-        }
+    private Action<QuorumRead, RunningOperation>? _startRepair;
 
+    internal Task<ReadProgress> ReadAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+        new QuorumRead(node, replicas, detector, operation).RunAsync(_startRepair ??= StartRepair, cancellationToken);
+
+    private void StartRepair(QuorumRead read, RunningOperation operation)
+    {
         var isStarted = background.TryStart(() => FinishAsync(read, operation));
         if (!isStarted)
         {
             node.Statistics.CountReadRepairSkipped();
         }
-
-        return progress;
     }
 
     /// <summary>Waits for the outstanding responses, and repairs the stale replicas.</summary>
