@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
@@ -13,9 +14,11 @@ namespace DaprDynamo.Cluster.Messages;
 /// </param>
 internal sealed record ProposalBasis(VersionVector Context, VersionVector? ValueDots)
 {
-    internal static ProposalBasis Of(DottedVersionVectorSet record) => new(
-        record.Context,
-        record.IsLive ? VersionVector.FromRanges(record.Siblings.Select(static sibling => new DotRange(sibling.Dot))) : null);
+    internal static ProposalBasis Of(DottedVersionVectorSet record)
+    {
+        var dots = ImmutableArray.CreateRange(record.Siblings, static sibling => new DotRange(sibling.Dot));
+        return new(record.Context, record.IsLive ? VersionVector.FromRanges(dots.AsSpan()) : null);
+    }
 
     /// <summary>Creates a <see cref="ProposalBasis"/> from the two fields that encode it in a peer message.</summary>
     /// <returns>Null if <paramref name="context"/> is null, which means that the message does not include one.</returns>

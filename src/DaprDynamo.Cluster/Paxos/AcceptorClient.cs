@@ -98,16 +98,25 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
             PaxosPhase.WriteBack => CallKind.Repair,
             _ => CallKind.Write,
         };
-        var calls = traces.Select(trace => trace.Begin(nodeId, kind, fallbackForId: null, isHedge, phase)!).ToList();
+        var calls = new OperationTrace.InFlightCall[traces.Length];
+        for (var i = 0; i < calls.Length; i++)
+        {
+            calls[i] = traces[i].Begin(nodeId, kind, fallbackForId: null, isHedge, phase)!;
+        }
+
+        PeerResponse? response = null;
         try
         {
-            var response = await send(nodeId);
-            calls.ForEach(call => call.Response = response);
+            response = await send(nodeId);
             return response;
         }
         finally
         {
-            calls.ForEach(static call => call.Dispose());
+            foreach (var call in calls)
+            {
+                call.Response = response;
+                call.Dispose();
+            }
         }
     }
 }

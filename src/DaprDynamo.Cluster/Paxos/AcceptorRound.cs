@@ -31,7 +31,7 @@ internal sealed class AcceptorRound
     private readonly ClusterView _view;
     private readonly ImmutableArray<string> _oldOwners;
     private readonly List<(string NodeId, Task<PeerResponse> Response)> _pending = [];
-    private readonly Dictionary<string, PeerResponse> _responses = new(StringComparer.Ordinal);
+    private readonly List<(string NodeId, PeerResponse Response)> _responses = [];
     private readonly ResponseSignal _responseSignal;
     private readonly long _sentAt;
     private readonly Deadline _voteDeadline;
@@ -65,15 +65,15 @@ internal sealed class AcceptorRound
     internal ImmutableArray<ImmutableArray<string>> ReplicaSets { get; }
 
     /// <summary>The responses so far, including rejections.</summary>
-    internal IEnumerable<AcceptorResponse> Responses => _responses.Values.OfType<AcceptorResponse>();
+    internal IEnumerable<AcceptorResponse> Responses => _responses.Select(static each => each.Response).OfType<AcceptorResponse>();
 
     /// <summary>
     /// The IDs of the acceptors that granted the request and count towards the majority; see <see cref="GrantingResponseOf"/>.
     /// </summary>
-    internal ImmutableArray<string> GrantingNodeIds => [.. _responses.Keys.Where(HasGranted)];
+    internal ImmutableArray<string> GrantingNodeIds { get; private set; } = [];
 
     /// <summary>The responses of the acceptors in <see cref="GrantingNodeIds"/>.</summary>
-    internal IEnumerable<AcceptorResponse> GrantingResponses => _responses.Keys.Select(GrantingResponseOf).OfType<AcceptorResponse>();
+    internal ImmutableArray<AcceptorResponse> GrantingResponses { get; private set; } = [];
 
     /// <summary>The highest ballot that a rejecting acceptor has promised; <see cref="Ballot.None"/> if none has rejected.</summary>
     internal Ballot HighestRejectingBallot =>
@@ -104,7 +104,7 @@ internal sealed class AcceptorRound
     }
 
     /// <summary>Returns an acceptor's response; null if the request to it has failed or is still pending.</summary>
-    internal AcceptorResponse? ResponseOf(string nodeId) => _responses.GetValueOrDefault(nodeId) as AcceptorResponse;
+    internal AcceptorResponse? ResponseOf(string nodeId) => CollectedResponseOf(nodeId) as AcceptorResponse;
 
     /// <summary>
     /// Returns an acceptor's response if it granted the request and counts towards the majority; otherwise null. An acceptor that has not
@@ -134,7 +134,8 @@ internal sealed class AcceptorRound
     /// Returns whether the acceptors that have granted the request are a majority of each replica set, and also reach the given quorum
     /// size.
     /// </summary>
-    internal bool HasQuorum(int needed) => Majority.IsReachedBy(ReplicaSets, HasGranted, needed);
+    internal bool HasQuorum(int needed) =>
+        Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.GrantingNodeIds.Contains(nodeId), needed);
 
     /// <summary>Waits until a majority of the acceptors has granted the request.</summary>
     /// <returns>False if a majority has become impossible, or the deadline has passed.</returns>
@@ -183,7 +184,7 @@ internal sealed class AcceptorRound
             return await inFlight;
         }
 
-        return _responses.GetValueOrDefault(nodeId);
+        return CollectedResponseOf(nodeId);
     }
 
     private void Send(string nodeId, bool isHedge)
@@ -219,11 +220,9 @@ internal sealed class AcceptorRound
     }
 
     private bool IsQuorumPossible(int needed) =>
-        Majority.IsReachedBy(ReplicaSets, nodeId => HasGranted(nodeId) || IsPending(nodeId), needed);
+        Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.MayGrant(nodeId), needed);
 
-    private bool HasGranted(string nodeId) => GrantingResponseOf(nodeId) is not null;
-
-    private bool IsPending(string nodeId) => PendingResponseOf(nodeId) is not null;
+    private bool MayGrant(string nodeId) => GrantingNodeIds.Contains(nodeId) || PendingResponseOf(nodeId) is not null;
 
     private Task<PeerResponse>? PendingResponseOf(string nodeId)
     {
@@ -238,6 +237,29 @@ internal sealed class AcceptorRound
         return null;
     }
 
+    private PeerResponse? CollectedResponseOf(string nodeId)
+    {
+        foreach (var collected in _responses)
+        {
+            if (collected.NodeId == nodeId)
+            {
+                return collected.Response;
+            }
+        }
+
+        return null;
+    }
+
+    private void AddResponse(string nodeId, PeerResponse response)
+    {
+        _responses.Add((nodeId, response));
+        if (GrantingResponseOf(nodeId) is { } grant)
+        {
+            GrantingNodeIds = GrantingNodeIds.Add(nodeId);
+            GrantingResponses = GrantingResponses.Add(grant);
+        }
+    }
+
     private async Task CollectResponsesAsync()
     {
         var isLate = _node.Time.GetElapsedTime(_sentAt) >= _detector.MaxHedgeDelay;
@@ -246,7 +268,7 @@ internal sealed class AcceptorRound
             var (nodeId, response) = _pending[i];
             if (response.IsCompleted)
             {
-                _responses[nodeId] = await response;
+                AddResponse(nodeId, await response);
                 _pending.RemoveAt(i);
             }
             else if (isLate && nodeId != _node.SelfId && _detector.IsSuspect(nodeId))

@@ -53,8 +53,7 @@ internal sealed class BatchExecution(
                 break;
             }
 
-            var requestIds = batch.SelectMany(static queued => queued.Write?.IdempotencyIdentity.ReceiptLookupIds ?? []).Distinct();
-            await session.BeginAttemptAsync([.. requestIds], deadline, RecordingTraces());
+            await session.BeginAttemptAsync(CollectRequestIds(), deadline, RecordingTraces());
             var isDone = await AttemptAsync();
             if (isDone)
             {
@@ -71,6 +70,11 @@ internal sealed class BatchExecution(
 
         batch.ForEach(queued => queued.Fail(OperationStatus.QuorumNotReached, node.SelfId));
     }
+
+    private static ImmutableArray<ulong> RequestIdsOf(QueuedOperation queued) => queued.Write?.IdempotencyIdentity.ReceiptLookupIds ?? [];
+
+    private ImmutableArray<ulong> CollectRequestIds() =>
+        batch is [var only] ? RequestIdsOf(only) : [.. batch.SelectMany(static queued => RequestIdsOf(queued)).Distinct()];
 
     private ImmutableArray<TracedCalls> RecordingTraces()
     {

@@ -21,10 +21,11 @@ internal sealed class KnownReceipts
 
     internal void Add(ImmutableArray<Receipt> receipts)
     {
-        foreach (var receipt in receipts.Where(receipt => RequestIdsToLookUp.Contains(receipt.RequestId)))
+        foreach (var receipt in receipts)
         {
             // Keep the first receipt found for a request, unless it was corrupt: an intact copy from another replica then replaces it.
-            if (Find(receipt.RequestId) is null or { IsOutcomeUnknown: true, RequestFingerprint: 0 })
+            var isMissing = Find(receipt.RequestId) is null or { IsOutcomeUnknown: true, RequestFingerprint: 0 };
+            if (isMissing && RequestIdsToLookUp.Contains(receipt.RequestId))
             {
                 _receipts[receipt.RequestId] = receipt;
             }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
@@ -87,18 +88,37 @@ internal sealed class ProposalPlan
     /// </summary>
     private bool NeedsClusterTimeForExpiry => !HasWrites && !_context.Now.CanDetermineExpiry(BaseRecord);
 
-    internal static ProposalPlan Of(IReadOnlyList<QueuedOperation> batch, PlanContext context)
+    internal static ProposalPlan Of(List<QueuedOperation> batch, PlanContext context)
     {
         var plan = new ProposalPlan(context);
-        foreach (var queued in batch.Where(static queued => queued.Write is not null))
+        List<QueuedOperation> reads = [];
+        foreach (var queued in batch)
         {
-            plan.EvaluateWrite(queued, queued.Write!);
+            if (queued.Write is { } write)
+            {
+                plan.EvaluateWrite(queued, write);
+            }
+            else
+            {
+                reads.Add(queued);
+            }
         }
 
-        List<QueuedOperation> reads = [.. batch.Where(static queued => queued.Write is null)];
-        reads.ForEach(plan.ApplyTtlExtension);
-        reads.ForEach(queued => plan.AddResultWithFinalRecord(queued, plan.StatusOfRead(queued), RetryKind.FirstAttempt));
-        plan._failures.ForEach(failed => plan.AddResultWithFinalRecord(failed.Queued, failed.Status, failed.Retry));
+        foreach (var queued in reads)
+        {
+            plan.ApplyTtlExtension(queued);
+        }
+
+        foreach (var queued in reads)
+        {
+            plan.AddResultWithFinalRecord(queued, plan.StatusOfRead(queued), RetryKind.FirstAttempt);
+        }
+
+        foreach (var (queued, status, retry) in plan._failures)
+        {
+            plan.AddResultWithFinalRecord(queued, status, retry);
+        }
+
         return plan;
     }
 
@@ -171,7 +191,7 @@ internal sealed class ProposalPlan
         {
             // Store the rejection as the request's outcome (a receipt). Otherwise a delayed duplicate of the request could succeed after
             // the client was told that the write failed.
-            _receipts.AddRange(request.ReceiptsFor(write: null, expiresAtMs: 0));
+            _receipts.AddRange(request.ReceiptsFor(write: null, expiresAtMs: 0).AsSpan());
             _failures.Add((queued, StatusOfRejection(write), RetryKind.FirstAttempt));
             return;
         }
@@ -179,11 +199,16 @@ internal sealed class ProposalPlan
         var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
         LastDotCounter = dot.Counter + (ulong)write.FurtherSiblings.Length;
         var proposed = new ProposedWrite(dot, write.KeepsExpiry ? NewRecord.ExpiresAtMs : write.ExpiresAtMs);
-        var causalContext = _context.MayFillDotCounterGaps ? NewRecord.Context.Merge(VersionVector.Of(dot)) : NewRecord.Context.With(dot);
+        var causalContext = NewRecord.Context.With(dot);
+        if (_context.MayFillDotCounterGaps)
+        {
+            causalContext = causalContext.Merge(VersionVector.FromRanges([new DotRange(dot.Actor, First: 1, dot.Counter)]));
+        }
+
         _hasWriteThatKeepsExpiry |= write.KeepsExpiry && proposed.ExpiresAtMs != 0;
         NewRecord = CreateRecordAfterWrite(causalContext, write, proposed);
         _recordChangingOperations.Add((queued, proposed));
-        _receipts.AddRange(request.ReceiptsFor(dot, proposed.ExpiresAtMs));
+        _receipts.AddRange(request.ReceiptsFor(dot, proposed.ExpiresAtMs).AsSpan());
         AddSuccessResult(queued, write, proposed, RetryKind.FirstAttempt);
     }
 
@@ -217,10 +242,14 @@ internal sealed class ProposalPlan
             _ => OperationStatus.Written,
         };
 
-        // Collect the dots of the other siblings, to leave them out of the causal context that the client receives. The client has not read
-        // those values, so its next write must not overwrite them.
-        var unread = NewRecord.Siblings.Select(static sibling => sibling.Dot).Where(dot => dot != written.Dot);
-        var seen = NewRecord.Context.With(written.Dot).Without(unread);
+        // Leave the dots of the other siblings out of the causal context that the client receives. The client has not read those values,
+        // so its next write must not overwrite them.
+        var seen = NewRecord.Context.With(written.Dot);
+        foreach (var sibling in NewRecord.Siblings)
+        {
+            seen = sibling.Dot == written.Dot ? seen : seen.Without(sibling.Dot);
+        }
+
         _results.Add(new(queued, status, CreateRecordAfterWrite(seen, write, written), retry));
     }
 
@@ -272,7 +301,7 @@ internal sealed class ProposalPlan
             context = context.With(dot);
         }
 
-        return DottedVersionVectorSet.FromParts(context, siblings);
+        return DottedVersionVectorSet.FromParts(context, ImmutableCollectionsMarshal.AsImmutableArray(siblings));
     }
 
     private static OperationStatus StatusOfRejection(WriteKey write) =>

@@ -65,18 +65,22 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         lock (_lock)
         {
             var loggedUpToMs = GetExpiriesLoggedUpToMs(partition);
-            foreach (var sibling in before.Siblings.Where(
-                sibling => sibling.ExpiresAtMs > loggedUpToMs && !ContainsValueWithSameExpiry(after, sibling)))
+            foreach (var sibling in before.Siblings)
             {
-                _items.Remove(new(key, sibling), cancelIfAbsent: sibling.ExpiresAtMs < _earliestUnloadedExpiryMsByPartition[partition]);
-                EvictOverflow();
+                if (sibling.ExpiresAtMs > loggedUpToMs && !ContainsValueWithSameExpiry(after, sibling))
+                {
+                    _items.Remove(new(key, sibling), cancelIfAbsent: sibling.ExpiresAtMs < _earliestUnloadedExpiryMsByPartition[partition]);
+                    EvictOverflow();
+                }
             }
 
-            foreach (var sibling in after.Siblings.Where(
-                sibling => sibling.ExpiresAtMs > loggedUpToMs && !ContainsValueWithSameExpiry(before, sibling)))
+            foreach (var sibling in after.Siblings)
             {
-                _items.Add(new(key, sibling));
-                EvictOverflow();
+                if (sibling.ExpiresAtMs > loggedUpToMs && !ContainsValueWithSameExpiry(before, sibling))
+                {
+                    _items.Add(new(key, sibling));
+                    EvictOverflow();
+                }
             }
 
             return loggedUpToMs;
@@ -224,8 +228,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         }
     }
 
-    private static bool ContainsValueWithSameExpiry(DottedVersionVectorSet record, Sibling value) =>
-        record.Siblings.Any(sibling => sibling.Dot == value.Dot && sibling.ExpiresAtMs == value.ExpiresAtMs);
+    private static bool ContainsValueWithSameExpiry(DottedVersionVectorSet record, Sibling value) => record.Siblings.Contains(value);
 
     private long GetExpiriesLoggedUpToMs(int partition)
     {

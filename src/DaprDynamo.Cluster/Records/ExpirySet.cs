@@ -42,13 +42,10 @@ internal sealed class ExpirySet
     /// </summary>
     internal void Add(ExpiryItem item)
     {
-        if (_items.TryGetValue(item, out var queued) && queued.IsCancellation)
+        var isNew = Insert(item);
+        if (!isNew && _items.TryGetValue(item, out var queued) && queued.IsCancellation)
         {
             Delete(item);
-        }
-        else
-        {
-            Insert(item);
         }
     }
 
@@ -74,13 +71,16 @@ internal sealed class ExpirySet
     /// <summary>Removes and returns the item that expires last. The set must not be empty.</summary>
     internal ExpiryItem TakeLatest() => Delete(_items.Max);
 
-    private void Insert(ExpiryItem item)
+    /// <returns>False if the set already holds the item, or a marker for its removal.</returns>
+    private bool Insert(ExpiryItem item)
     {
         var isNew = _items.Add(item);
         if (isNew)
         {
             SizeBytes += SizeOf(item);
         }
+
+        return isNew;
     }
 
     private ExpiryItem Delete(ExpiryItem item)

@@ -17,6 +17,9 @@ namespace DaprDynamo.Cluster.Records;
 internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, TimeProvider time, ILogger logger)
 {
     private const int SweepsPerRetentionPeriod = 2;
+
+    // A register usually has one receipt, which is not worth a hash set. A busy key's has one for each write of the last batch.
+    private const int MaxReceiptsToSearch = 8;
     private const long MaxClockErrorMs = 24 * 60 * 60 * 1000;
     private static readonly TimeSpan MaxSweepInterval = TimeSpan.FromHours(1);
 
@@ -39,17 +42,29 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
             return null;
         }
 
-        var receipts = after.Receipts.Except(before.Receipts);
+        var selected = new List<StoredReceipt>(after.Receipts.Length);
+        var known = before.Receipts.Length > MaxReceiptsToSearch ? before.Receipts.ToHashSet() : null;
+        foreach (var receipt in after.Receipts)
+        {
+            var isKnown = known?.Contains(receipt) ?? before.Receipts.Contains(receipt);
+            if (!isKnown)
+            {
+                selected.Add(AddTimestamp(key.RingPosition, receipt));
+            }
+        }
 
         // If the update replaces receipts in the format of release 0.2.0, add those to the receipt store too. They would otherwise be lost,
         // because that release kept receipts only in the key's Paxos state (register).
         var isLegacyListReplaced = !after.Receipts.All(static receipt => receipt.HasLegacyFormat);
-        if (isLegacyListReplaced)
+        foreach (var receipt in before.Receipts)
         {
-            receipts = receipts.Concat(before.Receipts.Where(static receipt => receipt.HasLegacyFormat));
+            if (isLegacyListReplaced && receipt.HasLegacyFormat)
+            {
+                selected.Add(AddTimestamp(key.RingPosition, receipt));
+            }
         }
 
-        return [.. receipts.Select(receipt => AddTimestamp(key.RingPosition, receipt))];
+        return selected;
     }
 
     internal async Task RunAsync(CancellationToken stopping)

@@ -12,15 +12,17 @@ public static class Majority
     /// <param name="replicaSets">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
     /// <param name="includes">Selects the members to count, by node ID.</param>
     public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> replicaSets, Func<string, bool> includes) =>
-        IsReachedBy(replicaSets, includes, quorumSize: 1);
+        IsReachedBy(replicaSets, includes, static (includes, nodeId) => includes(nodeId), quorumSize: 1);
 
     /// <summary>
     /// Returns whether the selected members form both a majority and a write quorum of every one of a key's replica sets.
     /// </summary>
     /// <param name="replicaSets">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
+    /// <param name="state">The first argument of <paramref name="includes"/>, which then needs no closure.</param>
     /// <param name="includes">Selects the members to count, by node ID.</param>
     /// <param name="quorumSize">The write quorum. A replica set with fewer members than this needs all of them.</param>
-    public static bool IsReachedBy(ImmutableArray<ImmutableArray<string>> replicaSets, Func<string, bool> includes, int quorumSize)
+    public static bool IsReachedBy<TState>(
+        ImmutableArray<ImmutableArray<string>> replicaSets, TState state, Func<TState, string, bool> includes, int quorumSize)
     {
         ArgumentNullException.ThrowIfNull(includes);
         foreach (var group in replicaSets)
@@ -28,7 +30,7 @@ public static class Majority
             var count = 0;
             foreach (var nodeId in group)
             {
-                count += includes(nodeId) ? 1 : 0;
+                count += includes(state, nodeId) ? 1 : 0;
             }
 
             if (count * 2 <= group.Length || count < Math.Min(quorumSize, group.Length))

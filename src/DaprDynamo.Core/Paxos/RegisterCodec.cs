@@ -56,22 +56,14 @@ public static class RegisterCodec
         try
         {
             var offset = 1;
-            var register = new Register
+            return new Register
             {
                 PromisedBallot = ReadBallot(bytes.Span, ref offset),
                 LastCommittedProposalId = ReadProposalId(bytes.Span, ref offset),
                 LocalActorEpoch = Varint.Read(bytes.Span, ref offset),
                 Receipts = ReadReceipts(bytes.Span, ref offset),
+                Accepted = offset == bytes.Length ? null : ReadProposal(bytes, offset),
             };
-            if (offset == bytes.Length)
-            {
-                return register;
-            }
-
-            var id = ReadProposalId(bytes.Span, ref offset);
-            var receipts = ReadReceipts(bytes.Span, ref offset);
-            var change = offset == bytes.Length ? DottedVersionVectorSet.Empty : RecordCodec.Decode(bytes[offset..], skipChecksum: true);
-            return register with { Accepted = new(id, change, receipts) };
         }
         catch (Exception error) when (error is ArgumentException or IndexOutOfRangeException or OverflowException)
         {
@@ -103,6 +95,14 @@ public static class RegisterCodec
         {
             ReceiptCodec.WriteList(to, receipts);
         }
+    }
+
+    private static Proposal ReadProposal(ReadOnlyMemory<byte> register, int offset)
+    {
+        var id = ReadProposalId(register.Span, ref offset);
+        var receipts = ReadReceipts(register.Span, ref offset);
+        var record = offset == register.Length ? DottedVersionVectorSet.Empty : RecordCodec.Decode(register[offset..], skipChecksum: true);
+        return new(id, record, receipts);
     }
 
     private static Ballot ReadBallot(ReadOnlySpan<byte> from, ref int offset) =>

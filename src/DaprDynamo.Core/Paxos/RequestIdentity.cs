@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
@@ -47,8 +48,24 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     /// The request IDs whose stored outcomes (receipts) must be loaded before <see cref="ClassifyRetry"/> can tell whether this request is
     /// a retry.
     /// </summary>
-    public IEnumerable<ulong> ReceiptLookupIds =>
-        new[] { Id, AlternateRequestId, IdenticalOperationsGroupId, LegacyId }.Where(static id => id != 0);
+    public ImmutableArray<ulong> ReceiptLookupIds
+    {
+        get
+        {
+            Span<ulong> ids = [Id, AlternateRequestId, IdenticalOperationsGroupId, LegacyId];
+            var count = 0;
+            foreach (var id in ids)
+            {
+                if (id != 0 && !ids[..count].Contains(id))
+                {
+                    ids[count] = id;
+                    count++;
+                }
+            }
+
+            return [.. ids[..count]];
+        }
+    }
 
     /// <summary>
     /// Returns the request's identity as release 0.2.0 computes it. While any member runs that release, the request's outcome is stored
@@ -95,17 +112,11 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     /// </summary>
     /// <param name="write">The dot of the write; null if its condition failed.</param>
     /// <param name="expiresAtMs">The expiry that the write set, in Unix milliseconds; 0 for none.</param>
-    public IEnumerable<Receipt> ReceiptsFor(Dot? write, long expiresAtMs)
+    public ImmutableArray<Receipt> ReceiptsFor(Dot? write, long expiresAtMs)
     {
-        if (IsIdempotent)
-        {
-            yield return new(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = Fingerprint == 0 ? 0 : expiresAtMs };
-        }
-
-        if (IdenticalOperationsGroupId != 0)
-        {
-            yield return DuplicateGroupReceipt;
-        }
+        var own = new Receipt(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = Fingerprint == 0 ? 0 : expiresAtMs };
+        ImmutableArray<Receipt> receipts = IsIdempotent ? [own] : [];
+        return IdenticalOperationsGroupId == 0 ? receipts : receipts.Add(DuplicateGroupReceipt);
     }
 
     private Receipt DuplicateGroupReceipt =>

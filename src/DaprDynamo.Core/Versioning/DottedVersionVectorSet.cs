@@ -100,11 +100,11 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
 
     /// <summary>Creates a record from a deserialized context and siblings.</summary>
     /// <exception cref="ArgumentException">A sibling's dot is not in the context, or occurs twice.</exception>
-    public static DottedVersionVectorSet FromParts(VersionVector context, IEnumerable<Sibling> siblings)
+    public static DottedVersionVectorSet FromParts(VersionVector context, ImmutableArray<Sibling> siblings)
     {
         ArgumentNullException.ThrowIfNull(context);
         // Sort the siblings by dot. This allocates no second array if they are already in order.
-        var sorted = siblings.ToImmutableArray().Sort(static (one, other) => one.Dot.CompareTo(other.Dot));
+        var sorted = siblings.Sort(static (one, other) => one.Dot.CompareTo(other.Dot));
         for (var i = 0; i < sorted.Length; i++)
         {
             if (!context.Contains(sorted[i].Dot) || (i > 0 && sorted[i].Dot == sorted[i - 1].Dot))
@@ -179,9 +179,19 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     public bool HasOverwrittenOrDeletedAnyOf(VersionVector writes)
     {
         ArgumentNullException.ThrowIfNull(writes);
-        var removed = Context.Without(Siblings.Select(static sibling => sibling.Dot));
-        return writes.Ranges.Any(
-            one => removed.Ranges.Any(other => one.Actor == other.Actor && one.First <= other.Last && other.First <= one.Last));
+        foreach (var asked in writes.Ranges)
+        {
+            foreach (var known in Context.Ranges)
+            {
+                var common = asked with { First = Math.Max(asked.First, known.First), Last = Math.Min(asked.Last, known.Last) };
+                if (asked.Actor == known.Actor && common.First <= common.Last && !HasValueForEveryDotIn(common))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
     }
 
     /// <summary>
@@ -327,6 +337,17 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
 
         var read = Siblings.RemoveAll(sibling => !seen.Contains(sibling.Dot));
         return Siblings.RemoveAll(sibling => seen.Contains(sibling.Dot) || read.Any(sibling.IsRetryOf));
+    }
+
+    private bool HasValueForEveryDotIn(DotRange range)
+    {
+        var count = 0UL;
+        foreach (var sibling in Siblings)
+        {
+            count += range.Contains(sibling.Dot) ? 1UL : 0;
+        }
+
+        return count > range.Last - range.First;
     }
 
     private IEnumerable<Sibling> SiblingsWithoutRetries() =>

@@ -28,9 +28,12 @@ public sealed class VersionVector : IEquatable<VersionVector>
 
     /// <summary>Creates a vector from ranges, which may overlap and be in any order.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A range begins at 0, or ends before it begins.</exception>
-    public static VersionVector FromRanges(IEnumerable<DotRange> ranges)
+    public static VersionVector FromRanges(IEnumerable<DotRange> ranges) => FromRanges(ranges.ToArray().AsSpan());
+
+    /// <inheritdoc cref="FromRanges(IEnumerable{DotRange})"/>
+    public static VersionVector FromRanges(ReadOnlySpan<DotRange> ranges)
     {
-        DotRange[] sorted = [.. ranges];
+        var sorted = ranges.ToArray();
         if (TryWrap(sorted) is { } unchanged)
         {
             return unchanged;
@@ -118,7 +121,7 @@ public sealed class VersionVector : IEquatable<VersionVector>
             return this;
         }
 
-        return other.Descends(this) ? other : FromRanges(Ranges.Concat(other.Ranges));
+        return other.Descends(this) ? other : FromRanges([.. Ranges.AsSpan(), .. other.Ranges.AsSpan()]);
     }
 
     /// <summary>Adds one dot, without adding the earlier dots of its actor.</summary>
@@ -139,7 +142,7 @@ public sealed class VersionVector : IEquatable<VersionVector>
             }
         }
 
-        return FromRanges([.. Ranges, new DotRange(dot)]);
+        return FromRanges([.. Ranges.AsSpan(), new DotRange(dot)]);
     }
 
     /// <summary>Returns the vector without the given dots.</summary>

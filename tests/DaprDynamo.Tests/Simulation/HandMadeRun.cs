@@ -39,7 +39,7 @@ internal sealed class HandMadeRun
     internal static DottedVersionVectorSet Record(
         VersionVector seen, params IEnumerable<(Dot Dot, int Value)> siblings) => DottedVersionVectorSet.FromParts(
         siblings.Aggregate(seen, (context, sibling) => context.With(sibling.Dot)),
-        siblings.Select(sibling => new Sibling(sibling.Dot, HistoryEntry.ValueOf(sibling.Value))));
+        [.. siblings.Select(sibling => new Sibling(sibling.Dot, HistoryEntry.ValueOf(sibling.Value)))]);
 
     /// <summary>
     /// Adds a put to the history. If <paramref name="dot"/> is set, the put is acknowledged with that dot; otherwise it gets no response.

@@ -31,7 +31,7 @@ internal static class StoreSamples
     {
         Sibling[] siblings =
             [.. expiriesMs.Select((atMs, i) => new Sibling(new Dot(Writer, (ulong)i + 1), "7"u8.ToArray()) { ExpiresAtMs = atMs })];
-        return new(DottedVersionVectorSet.FromParts(VersionVector.Of(siblings[^1].Dot), siblings), Writer.Epoch, ChangedAtMs: 1_000);
+        return new(DottedVersionVectorSet.FromParts(VersionVector.Of(siblings[^1].Dot), [.. siblings]), Writer.Epoch, ChangedAtMs: 1_000);
     }
 
     /// <summary>Creates a change that replaces all current siblings with one value.</summary>

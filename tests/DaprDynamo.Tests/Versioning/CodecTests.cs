@@ -182,10 +182,12 @@ public class CodecTests
         from contentType in Gen.Elements(null, null, "application/octet-stream")
         select DottedVersionVectorSet.FromParts(
             context,
-            context.Ranges.Where((_, i) => kept[i] == 1).Select((range, i) =>
-                new Sibling(new Dot(range.Actor, range.Last), values[i], (uint)i)
-                {
-                    ExpiresAtMs = expiriesMs[i],
-                    ContentType = contentType,
-                }))).ToArbitrary();
+            [
+                .. context.Ranges.Where((_, i) => kept[i] == 1).Select((range, i) =>
+                    new Sibling(new Dot(range.Actor, range.Last), values[i], (uint)i)
+                    {
+                        ExpiresAtMs = expiriesMs[i],
+                        ContentType = contentType,
+                    }),
+            ])).ToArbitrary();
 }

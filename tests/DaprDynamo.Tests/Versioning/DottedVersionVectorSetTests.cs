@@ -12,6 +12,26 @@ public class DottedVersionVectorSetTests
     private static readonly Actor B = new("b", 1, 1);
 
     [Fact]
+    public void Write_counts_as_overwritten_or_deleted_exactly_if_it_is_known_and_has_no_value() =>
+        Prop.ForAll(VersionVectorTests.Vectors(), VersionVectorTests.Vectors(), VersionVectorTests.Vectors(), (context, values, others) =>
+        {
+            var live = DotsOf(context).Where(values.Contains).ToList();
+            var record = DottedVersionVectorSet.FromParts(context, [.. live.Select(dot => new Sibling(dot, default))]);
+
+            // Also check each range alone, and the live dots alone, because most random vectors contain some removed write.
+            VersionVector[] candidates =
+            [
+                others, VersionVector.FromRanges(live.Select(dot => new DotRange(dot))),
+                .. others.Ranges.Select(range => VersionVector.FromRanges([range])),
+            ];
+            return candidates.All(writes =>
+                record.HasOverwrittenOrDeletedAnyOf(writes) == DotsOf(writes).Any(dot => context.Contains(dot) && !live.Contains(dot)));
+
+            static IEnumerable<Dot> DotsOf(VersionVector vector) => vector.Ranges.SelectMany(range =>
+                Enumerable.Range((int)range.First, (int)(range.Last - range.First + 1)).Select(i => new Dot(range.Actor, (ulong)i)));
+        }).QuickCheckThrowOnFailure();
+
+    [Fact]
     public void Merge_is_commutative_associative_and_idempotent() =>
         Prop.ForAll(Histories(), history =>
         {

@@ -42,7 +42,7 @@ internal static class CoreTypeCodecs
     internal static VersionVector Context(ref FieldCodec f, VersionVector? m)
     {
         var ranges = f.List(3, m?.Ranges, DotRangeFields);
-        return m ?? VersionVector.FromRanges(ranges);
+        return m ?? VersionVector.FromRanges(ranges.AsSpan());
     }
 
     internal static RecordTag Tag(ref FieldCodec f, RecordTag m) => new(f.Fixed64(1, m.High), f.Fixed64(2, m.Low));
