@@ -9,8 +9,9 @@ namespace DaprDynamo.Storage.Database;
 /// </summary>
 internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
 {
-    // The disk space that writes of values leave free. It is twice what SQLite's write-ahead log normally needs.
-    private const long ReserveSizeBytes = 16L * 1024 * 1024;
+    /// <summary>The disk space that writes of values leave free. It is twice what SQLite's write-ahead log normally needs.</summary>
+    public const long ReserveSizeBytes = 16L * 1024 * 1024;
+
     private const int MinVolumeSizePerReserve = 8;
 
     // With more free space than this, no single transaction can reach the reserve.

@@ -180,9 +180,12 @@ internal static class SqliteSchema
         }
         catch (SqliteException error) when (exceptions.FromSqlite(error) is StoreFullException)
         {
+            // Ask for the whole reserve, although the new tables are tiny. Earlier releases kept none, so SQLite's write-ahead log may hold
+            // several MiB that do not fit into the file. Until they do, that log cannot be reused, and even deletes fail.
             throw new StoreFullException(
-                $"Cannot upgrade the database '{exceptions.DatabasePath}', because the disk is full. Free 1 MiB of disk space, then start "
-                + "the node again. The database is unchanged, so the earlier release can still open it.",
+                $"Cannot upgrade the database '{exceptions.DatabasePath}', because the disk is full. "
+                + $"Free {GrowthLimit.ReserveSizeBytes >> 20} MiB of disk space, then start the node again. "
+                + "The database is unchanged, so the earlier release can still open it.",
                 error);
         }
     }

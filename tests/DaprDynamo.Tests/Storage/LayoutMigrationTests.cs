@@ -131,7 +131,7 @@ public sealed class LayoutMigrationTests : IDisposable
         var error = Assert.Throws<StoreFullException>(
             () => SqliteStoreFactory.Open(options, Space, TimeProvider.System, NullLogger.Instance));
 
-        Assert.Contains("Free 1 MiB of disk space", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Free 16 MiB of disk space", error.Message, StringComparison.Ordinal);
         await using var migrated = await OpenAndMigrateAsync(_folder);
         await AssertContentsAsync(migrated, Numbered("k/", 10).ToDictionary(key => key, _ => Large));
     }
