@@ -180,8 +180,10 @@ internal sealed class HintedHandoff(
     {
         if (IsLeaving(view) && group.All(barrier.IsDown))
         {
-            // Waiting for a replica could deadlock, because dead members cannot be removed until this node has left.
-            return await MoveToFallbacksAsync(view, ownerId, hint, storedCopies: 0, readStartedAt);
+            // Waiting for a replica could deadlock, because dead members cannot be removed until this node has left. If the key has one
+            // replica, address the hint to it. An owner that is no longer a replica can then store the hint, and may be the only fallback.
+            var nextOwnerId = group is [var onlyReplicaId] ? onlyReplicaId : ownerId;
+            return await MoveToFallbacksAsync(view, nextOwnerId, hint, storedCopies: 0, readStartedAt);
         }
 
         // Compute how many of the key's other replicas must store the hint's record before the hint may be deleted:

@@ -66,6 +66,29 @@ public class UndeliverableHintTests
         scenario.RunUntil(() => Scenario.ValuesOf(Scenario.StoredAt(replica)) is ["kept"], "the replica has the write");
     }
 
+    [Fact]
+    public void Node_leaves_with_a_hint_whose_owner_is_the_only_remaining_fallback()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3, quorum: new QuorumSettings(1, 1, 1));
+        var (replica, leaver, owner) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
+        scenario.Write(replica, Scenario.SomeKey, "kept");
+        var record = StoredPages.RecordOf(replica.Disk.DurableStore, Scenario.SomeKey);
+
+        scenario.Leave(leaver);
+        scenario.RunUntil(
+            () => leaver.Engine!.Membership.Current.Members[leaver.NodeId].RingChangePhase == ChangePhase.Switched, "the data has moved");
+        replica.LoseDisk();
+        leaver.Crash();
+        StoreHint(scenario, leaver, owner.NodeId, Scenario.SomeKey, record);
+        leaver.Start();
+
+        // One of the two remaining members is no majority, so it cannot confirm the leave.
+        scenario.RunUntil(() => owner.Engine!.Membership.Current.Members[leaver.NodeId].State == MemberState.Left, "the member has left");
+        scenario.Destroy(leaver);
+        replica.Start();
+        scenario.RunUntil(() => Scenario.ValuesOf(Scenario.StoredAt(replica)) is ["kept"], "the replica has the write");
+    }
+
     private static void StoreHint(Scenario scenario, SimulatedNode stopped, string ownerId, Key key, StoredRecord? record) =>
         scenario.Invoke(
             scenario.Cluster.Nodes.First(static node => node.IsUp),
