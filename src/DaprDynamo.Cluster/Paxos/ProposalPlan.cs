@@ -244,12 +244,9 @@ internal sealed class ProposalPlan
 
         // Leave the dots of the other siblings out of the causal context that the client receives. The client has not read those values,
         // so its next write must not overwrite them.
-        var seen = NewRecord.Context.With(written.Dot);
-        foreach (var sibling in NewRecord.Siblings)
-        {
-            seen = sibling.Dot == written.Dot ? seen : seen.Without(sibling.Dot);
-        }
-
+        var unread = ImmutableArray.CreateRange(NewRecord.Siblings, static sibling => sibling.Dot).Remove(written.Dot);
+        var known = NewRecord.Context.With(written.Dot);
+        var seen = unread.IsEmpty ? known : known.Without(unread);
         _results.Add(new(queued, status, CreateRecordAfterWrite(seen, write, written), retry));
     }
 

@@ -228,6 +228,7 @@ internal sealed class ExpiryQueue(PartitionSpace space, ChangeLog log, long maxS
         }
     }
 
+    // Siblings are equal if they have the same dot and expiry.
     private static bool ContainsValueWithSameExpiry(DottedVersionVectorSet record, Sibling value) => record.Siblings.Contains(value);
 
     private long GetExpiriesLoggedUpToMs(int partition)
