@@ -40,7 +40,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
                 // listening for the first mouse event.
                 await tab.Page.Mouse.MoveAsync(x, y);
                 await tab.Page.Mouse.MoveAsync(x + 1, y);
-                return await readout.GetByText("Partition").CountAsync() == 1;
+                return await readout.GetByRole(AriaRole.Heading, new() { Name = "Partition" }).IsVisibleAsync();
             },
             () => "The partition under the pointer is not shown.");
         await Assertions.Expect(readout.GetByRole(AriaRole.Listitem).First).ToHaveTextAsync("node-1");
