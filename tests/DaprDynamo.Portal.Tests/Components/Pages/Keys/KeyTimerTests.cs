@@ -31,7 +31,7 @@ public sealed class KeyTimerTests : PortalTestContext
         Nodes.Respond = request => Task.FromResult(request.RequestUri!.AbsolutePath switch
         {
             KeyApi.Path => _watches.Respond(request),
-            "/admin/keys" when _areLookupsFailing => throw new HttpRequestException("The node is unreachable."),
+            "/admin/keys" when _areLookupsFailing && IsLookupOfBurst(request) => throw new HttpRequestException("The node is unreachable."),
             "/admin/keys" => _keys.Respond(request),
             "/admin/replica" => throw new HttpRequestException("The node is unreachable."),
             _ => FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c", expiresAt = _keys.All[0].ExpiresAt }),
@@ -57,8 +57,9 @@ public sealed class KeyTimerTests : PortalTestContext
         await AdvanceUntilAsync(() => list.FindAll(".live-state [data-tone=Good]").Count == 1);
 
         // Keep the changes waiting until the list shows its lag. The fake clock could otherwise pass that state before it is rendered.
+        // The events must be creates, because a delete needs no lookup and therefore never waits.
         _areLookupsFailing = true;
-        await _watches.SendAsync(WatchEventNames.Deleted, Enumerable.Range(0, 2000).Select(number => $"k{number}"));
+        await _watches.SendAsync(WatchEventNames.Created, Enumerable.Range(0, 2000).Select(number => $"burst{number}"));
         await AdvanceUntilAsync(() => list.Markup.Contains("Catching up", StringComparison.Ordinal), stepMs: 100);
 
         _areLookupsFailing = false;
@@ -82,6 +83,10 @@ public sealed class KeyTimerTests : PortalTestContext
 
         Assert.True(_time.GetUtcNow() >= offeredAt.AddSeconds(15));
     }
+
+    // Does not match the list's own reload, which may still be due after the opening of the watch.
+    private static bool IsLookupOfBurst(HttpRequestMessage request) =>
+        request.RequestUri!.Query.Contains("prefix=burst", StringComparison.Ordinal);
 
     private IRenderedComponent<KeyList> RenderList() => Render<KeyList>(parameters => parameters.Add(it => it.Query, KeyQuery.All));
 
