@@ -53,6 +53,8 @@ public sealed class KeyTimerTests : PortalTestContext
     [Fact]
     public async Task List_is_live_again_after_a_burst_without_a_further_event()
     {
+        // List a key without an expiry, because checks for renewals would wake the lookups as a further event does.
+        _keys.All[0] = _keys.All[0] with { ExpiresAt = null };
         var list = RenderList();
         await AdvanceUntilAsync(() => list.FindAll(".live-state [data-tone=Good]").Count == 1);
 
