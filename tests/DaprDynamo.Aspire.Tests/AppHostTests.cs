@@ -34,7 +34,7 @@ public sealed class AppHostTests : IDisposable
         // This executable substitutes for a project: it starts once the store is ready, and gets the same environment variables.
         builder.AddExecutable("shop", "dotnet", ".", "--version").WithReference(store).WaitFor(store);
         await using var app = await builder.BuildAsync();
-        using var timeout = new CancellationTokenSource(TestTimeout.Max);
+        using var timeout = new CancellationTokenSource(TestTimeout.LongWork);
 
         await app.StartAsync(timeout.Token);
         var shop = await app.ResourceNotifications.WaitForResourceAsync(

@@ -37,7 +37,7 @@ public sealed class InterruptTests : IDisposable
             _folder.Path,
             new Dictionary<string, string>(StringComparer.Ordinal) { ["DOTNET_CLI_UI_LANGUAGE"] = "en" });
 
-        Assert.True(await run.WaitForExitAsync() == 0, run.Output.ToString());
+        Assert.True(await run.WaitForExitAsync(TestTimeout.LongWork) == 0, run.Output.ToString());
         Assert.Matches(@"Passed: +1,", run.Output.ToString());
     }
 

@@ -11,11 +11,15 @@ public sealed class RingConvergence(IReadOnlyCollection<string> expectedIds)
     /// <summary>A description of the membership that each node last reported, for the message of a failed test.</summary>
     public string LatestViewsDescription { get; private set; } = "No node has responded.";
 
+    /// <summary>The progress of the ring change, as each node last reported it.</summary>
+    public string Progress { get; private set; } = "";
+
     /// <summary>Returns whether the nodes' views have converged, and updates <see cref="LatestViewsDescription"/>.</summary>
     public bool HasConverged(IReadOnlyList<MembersResponse?> views)
     {
         ArgumentNullException.ThrowIfNull(views);
         LatestViewsDescription = string.Join("; ", views.Select(Describe));
+        Progress = string.Join("; ", views.Select(ProgressOf));
         var present = (views.Count > 0 ? views[0]?.Members : null)?.Where(member => member.State != MemberState.Left).ToList() ?? [];
         return views.Select(view => view?.ViewDigest).Distinct().Count() == 1
             && present.TrueForAll(member => member is { State: MemberState.Ready, Phase: ChangePhase.None })
@@ -25,10 +29,13 @@ public sealed class RingConvergence(IReadOnlyCollection<string> expectedIds)
             && present.Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal).SetEquals(expectedIds);
     }
 
-    private static string Describe(MembersResponse? view)
-    {
-        var members = view?.Members.Select(
-            member => $"{member.NodeId} {member.State}/{member.Phase}{(member.Transfer is null ? "" : " copying")}");
-        return $"epoch {view?.Epoch}, waits for '{view?.ChangeWaitsFor}': {string.Join(", ", members ?? [])}";
-    }
+    /// <summary>
+    /// Describes each member's state and transfer. It omits the epoch, which also advances while a change is aborted and restarted forever.
+    /// </summary>
+    internal static string ProgressOf(MembersResponse? view) => string.Join(", ", view?.Members.Select(DescribeMember) ?? []);
+
+    private static string DescribeMember(MemberResponse member) => $"{member.NodeId} {member.State}/{member.Phase}"
+        + (member.Transfer is { } transfer ? $" copied {transfer.PartitionsDone} of {transfer.PartitionsTotal}" : "");
+
+    private static string Describe(MembersResponse? view) => $"epoch {view?.Epoch}, waits for '{view?.ChangeWaitsFor}': {ProgressOf(view)}";
 }

@@ -16,7 +16,7 @@ public sealed class BulkLoadTests(ITestOutputHelper output)
             "bulk driver", "DaprDynamo.Benchmarks.dll", ["load", "--nodes", "3", "--keys", "300", "--clients", "32"], folder.Path);
         try
         {
-            Assert.Equal(0, await driver.WaitForExitAsync());
+            Assert.Equal(0, await driver.WaitForExitAsync(TestTimeout.LongWork));
         }
         finally
         {

@@ -84,7 +84,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
                 Assert.False(writing.IsCompleted, "The clients stopped.");
                 return writers.Acknowledged >= enough;
             },
-            () => $"Too few writes were acknowledged: {writers.Summary}");
+            () => $"Too few writes were acknowledged: {writers.Summary}",
+            progress: () => writers.Acknowledged);
     }
 
     /// <summary>

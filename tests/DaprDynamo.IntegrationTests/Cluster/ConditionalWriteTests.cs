@@ -78,7 +78,8 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
 
             return counting.IsCompleted ? throw new InvalidOperationException($"The clients stopped: {counting.Exception}") : false;
         },
-        () => $"Only {_acknowledged} increments were acknowledged.");
+        () => $"Only {_acknowledged} increments were acknowledged.",
+        progress: () => Volatile.Read(ref _acknowledged));
 
     /// <summary>Increments the counter until cancelled, and counts the acknowledged increments and those with an unknown outcome.</summary>
     private async Task IncrementRepeatedlyAsync(string key, CancellationToken stop)

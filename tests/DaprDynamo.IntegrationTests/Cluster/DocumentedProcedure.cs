@@ -47,7 +47,7 @@ internal sealed class DocumentedProcedure(string heading)
                 await WaitUntilAllShowReadyAsync(tool);
                 break;
             case ["daprdynamo", .. var arguments]:
-                (await tool.RunAsync(arguments).WithTimeoutAsync(() => node.Output(40))).ShouldSucceed();
+                (await tool.RunAsync(arguments).WithTimeoutAsync(() => node.Output(40), TestTimeout.LongWork)).ShouldSucceed();
                 break;
             case ["systemctl", "stop", _]:
                 Assert.Equal(0, await node.StopAsync());

@@ -61,7 +61,8 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
             await LeaveAsync(cluster, load, "node-2");
 
             load.BeginPhase("three nodes again", [.. cluster.Nodes]);
-            await Poll.UntilAsync(() => load.Reads > 300, () => "The clients completed too few reads.");
+            await Poll.UntilAsync(
+                () => load.Reads > 300, () => $"The clients completed only {load.Reads} reads.", progress: () => load.Reads);
             await stop.CancelAsync();
             await work;
             output.WriteLine(load.Report());

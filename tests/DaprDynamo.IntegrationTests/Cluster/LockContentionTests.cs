@@ -128,7 +128,10 @@ public sealed class LockContentionTests(ITestOutputHelper output)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var target = Acquisitions + Clients;
-        await Poll.UntilAsync(() => Acquisitions >= target || _contending.IsCompleted, () => $"Too few acquisitions with {phase}.");
+        await Poll.UntilAsync(
+            () => Acquisitions >= target || _contending.IsCompleted,
+            () => $"Only {Acquisitions} of {target} acquisitions with {phase}.",
+            progress: () => Acquisitions);
         Assert.False(_contending.IsCompleted, $"The clients stopped: {_contending.Exception}");
         output.WriteLine($"{phase}: {Clients} acquisitions in {Stopwatch.GetElapsedTime(startedAt).TotalSeconds:0.0} s.");
     }

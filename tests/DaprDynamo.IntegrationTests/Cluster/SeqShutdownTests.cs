@@ -33,6 +33,6 @@ public sealed class SeqShutdownTests
 
         node.SendTerminate();
 
-        Assert.Equal(0, await node.WaitForExitAsync().WaitAsync(GracePeriod));
+        Assert.Equal(0, await node.WaitForExitAsync(GracePeriod));
     }
 }

@@ -78,7 +78,10 @@ internal sealed class SteadyLoad(Func<NodeProcess, KeyApi> apiOf, IReadOnlyList<
     internal async Task WaitForWritesAsync(int writes)
     {
         var enough = Acknowledged() + writes;
-        await Poll.UntilAsync(() => Acknowledged() >= enough, () => $"Too few writes are acknowledged while {_phase}.\n{Report()}");
+        await Poll.UntilAsync(
+            () => Acknowledged() >= enough,
+            () => $"Too few writes are acknowledged while {_phase}.\n{Report()}",
+            progress: () => Acknowledged());
 
         int Acknowledged() => _samples.Count(sample => sample is { IsWrite: true, Status: 200 });
     }

@@ -101,7 +101,8 @@ public sealed class ClientPackageTests : IDisposable
     private async Task<string> RunAsync(string program, params string[] arguments)
     {
         await using var process = ChildProcess.StartProgram(program, program, arguments, _folder.Path);
-        Assert.True(await process.WaitForExitAsync() == 0, $"{program} {string.Join(' ', arguments)}\n{process.Output}");
+        var exitCode = await process.WaitForExitAsync(TestTimeout.LongWork);
+        Assert.True(exitCode == 0, $"{program} {string.Join(' ', arguments)}\n{process.Output}");
         return process.Output.ToString();
     }
 }

@@ -55,7 +55,10 @@ public sealed class DaprCounterTests(DaprStateFixture dapr, ITestOutputHelper ou
     private Task WaitForProgressAsync()
     {
         var goal = _acknowledged.Count + IncrementsPerStep;
-        return Poll.UntilAsync(() => _acknowledged.Count >= goal, () => $"The counter is stuck.\n{dapr.Cluster.Output(20)}");
+        return Poll.UntilAsync(
+            () => _acknowledged.Count >= goal,
+            () => $"The counter is stuck.\n{dapr.Cluster.Output(20)}",
+            progress: () => _acknowledged.Count);
     }
 
     private async Task IncrementAsync(IStateApi api, CancellationToken stop)

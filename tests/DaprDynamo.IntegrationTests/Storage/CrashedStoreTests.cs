@@ -20,12 +20,12 @@ public sealed class CrashedStoreTests(ITestOutputHelper output)
         output.WriteLine($"Seed {seed}");
         var random = new Random(seed);
         var folder = Directory.CreateTempSubdirectory("daprdynamo-crash-").FullName;
-        using var timeout = new CancellationTokenSource(TestTimeout.Max);
         var total = 0;
         try
         {
             for (var kill = 1; kill <= Kills; kill++)
             {
+                using var timeout = new CancellationTokenSource(TestTimeout.Max);
                 var lines = await WriteUntilKilledAsync(folder, random.Next(), random.Next(1, 500), timeout.Token);
                 Assert.NotEmpty(lines);
                 total += lines.Count;

@@ -110,7 +110,7 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
             typeof(CrashRecords),
             [folder, seed.ToString(CultureInfo.InvariantCulture), "--until-killed"],
             Path.GetDirectoryName(folder)!);
-        await writer.WaitForExitAsync();
+        await writer.WaitForExitAsync(TestTimeout.LongWork);
         var calls = SystemCallLog.Read(log).ToList();
         Assert.True(calls.Exists(call => call is DiskCall.Print), $"The writer wrote nothing. {writer.Output}");
         return calls;

@@ -51,8 +51,9 @@ public sealed class BrowserFixture : IAsyncLifetime
             ReducedMotion = ReducedMotion.Reduce,
             BypassCSP = bypassCsp,
         });
-        context.SetDefaultTimeout(TestTimeout.CurrentMs);
-        Assertions.SetDefaultExpectTimeout(TestTimeout.CurrentMs);
+        var timeoutMs = (float)TestTimeout.Max.TotalMilliseconds;
+        context.SetDefaultTimeout(timeoutMs);
+        Assertions.SetDefaultExpectTimeout(timeoutMs);
         return new Tab(await context.NewPageAsync(), ownsContext: true);
     }
 

@@ -55,7 +55,7 @@ public sealed class ClipboardTests(PortalFixture portal)
             }
             """);
         await button.ClickAsync();
-        var confirmation = await tab.Page.EvaluateAsync<string>("() => window.confirmation").WaitAsync(TestTimeout.Current);
+        var confirmation = await tab.Page.EvaluateAsync<string>("() => window.confirmation").WaitAsync(TestTimeout.Max);
         Assert.Equal("Copied to the clipboard", confirmation);
         return await PasteAsync(tab);
     }

@@ -154,7 +154,10 @@ public sealed class MirrorTests(BrowserFixture browser, ITestOutputHelper output
     private Task WaitForWritesAsync(NodeCluster cluster)
     {
         var goal = Volatile.Read(ref _writes) + WritesPerPhase;
-        return Poll.UntilAsync(() => Volatile.Read(ref _writes) >= goal, () => $"Writes do not succeed.\n{cluster.Output(20)}");
+        return Poll.UntilAsync(
+            () => Volatile.Read(ref _writes) >= goal,
+            () => $"Writes do not succeed.\n{cluster.Output(20)}",
+            progress: () => Volatile.Read(ref _writes));
     }
 
     /// <summary>Generates the write load. Each key is changed at most twice, so that later writes do not hide a missed event.</summary>

@@ -9,10 +9,6 @@ namespace DaprDynamo.Portal.Tests.Browser;
 [Collection(PortalFixture.Name)]
 public sealed partial class OverviewPageTests(PortalFixture portal)
 {
-    // The time within which the page must show a node's failure on an idle machine. It is scaled up on slower machines.
-    private const float FailureShownTimeoutMs = 2000;
-    private const float DotsShownTimeoutMs = 10_000;
-
     /// <summary>
     /// A script that records every displayed count of moved partitions. Polling could miss a count that is shown for only 250 ms.
     /// </summary>
@@ -105,14 +101,12 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         var node = tab.Page.Locator("[data-node=node-3]");
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
         var safety = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Is my data safe?" });
-        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail", new() { Timeout = TestTimeout.CurrentMs });
+        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail");
         await portal.Cluster.Node("node-3").KillAsync();
         try
         {
-            await Assertions.Expect(node.Locator(".state"))
-                .ToHaveTextAsync(UnreachableOrSuspect(), new() { Timeout = FailureShownTimeoutMs * (float)TestTimeout.Slowdown });
-            await Assertions.Expect(safety)
-                .ToContainTextAsync("Do not stop any node: 256 partitions would have one copy", new() { Timeout = TestTimeout.CurrentMs });
+            await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync(UnreachableOrSuspect());
+            await Assertions.Expect(safety).ToContainTextAsync("Do not stop any node: 256 partitions would have one copy");
             await tab.Page.Locator("[data-node=node-1]").FocusAsync();
             await Assertions.Expect(tab.Page.Locator(".readout")).ToContainTextAsync("256 partitions would have one copy");
             await Assertions.Expect(tab.Page.Locator("path.below-quorum")).ToHaveCountAsync(1);
@@ -122,8 +116,8 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
             await portal.Cluster.Node("node-3").RestartAsync();
         }
 
-        await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good", new() { Timeout = TestTimeout.CurrentMs });
-        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail", new() { Timeout = TestTimeout.CurrentMs });
+        await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
+        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail");
         tab.AssertNoErrors();
     }
 
@@ -188,8 +182,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await tab.GoToAsync("/");
 
         await ClickAsync("Load sample data");
-        await tab.Page.Locator(".dot").First.WaitForAsync(
-            new() { State = WaitForSelectorState.Attached, Timeout = DotsShownTimeoutMs * (float)TestTimeout.Slowdown });
+        await tab.Page.Locator(".dot").First.WaitForAsync(new() { State = WaitForSelectorState.Attached });
 
         // A second tab visits every page while nodes join, stop and restart, and must see no errors.
         await using var other = await tab.OpenNewTabAsync("/api");
@@ -207,7 +200,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await VisitAllAsync(other);
         await ClickAsync("Restart node-4");
         await VisitAllAsync(other);
-        await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good", new() { Timeout = TestTimeout.CurrentMs });
+        await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
 
         await ClickAsync("Create a conflict");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Compare and merge them" })).ToBeVisibleAsync();

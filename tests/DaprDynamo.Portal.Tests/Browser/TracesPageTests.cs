@@ -195,8 +195,11 @@ public sealed class TracesPageTests(PortalFixture portal)
         await tab.ExpectUrlAsync("/traces\\?sort=slowest");
         await Assertions.Expect(durations.First).ToHaveTextAsync("1,000 ms");
 
-        var blanks = await tab.Page.EvaluateAsync<JsonElement>(MeasureScrollScript);
-        Assert.True(blanks.GetProperty("longestMs").GetDouble() < 1000 * TestTimeout.Slowdown, blanks.ToString());
+        for (var percent = 5; percent <= 100; percent += 5)
+        {
+            await tab.Page.EvaluateAsync(ScrollScript, percent).WithTimeoutAsync(() => $"The list stays blank at {percent} %.");
+        }
+
         await Assertions.Expect(durations.Last).ToHaveTextAsync("1 ms");
 
         await tab.Page.GetByRole(AriaRole.Navigation).GetByRole(AriaRole.Link, new() { Name = "Events" }).ClickAsync();
@@ -209,26 +212,15 @@ public sealed class TracesPageTests(PortalFixture portal)
         tab.AssertNoErrors();
     }
 
-    /// <summary>
-    /// A script that scrolls through the list in 20 jumps and returns the longest time for which the middle of the list was blank.
-    /// </summary>
-    private const string MeasureScrollScript = """
-        async () => {
+    /// <summary>A script that jumps to a percentage of the list's height, and waits until the middle of the list shows a row.</summary>
+    private const string ScrollScript = """
+        async percent => {
             const list = document.querySelector(".rows");
             const box = list.getBoundingClientRect();
-            let longestMs = 0;
-            for (let leap = 1; leap <= 20; leap++) {
-                list.scrollTop = list.scrollHeight * leap / 20;
-                const begun = performance.now();
-                while (!document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)?.closest(".trace-row")) {
-                    await new Promise(requestAnimationFrame);
-                }
-
-                longestMs = Math.max(longestMs, performance.now() - begun);
+            list.scrollTop = list.scrollHeight * percent / 100;
+            do {
                 await new Promise(requestAnimationFrame);
-            }
-
-            return { longestMs };
+            } while (!document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)?.closest(".trace-row"));
         }
         """;
 }

@@ -32,6 +32,9 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     private readonly TempFolder _folder = new();
     private readonly IDisposable _storeSubscription;
 
+    // The setting is global. bUnit's default of one second is too short for a busy machine.
+    static PortalTestContext() => DefaultWaitTimeout = TestTimeout.Max;
+
     /// <param name="addServices">Registers additional services that only some tests need.</param>
     protected PortalTestContext(Action<IServiceCollection>? addServices = null)
     {

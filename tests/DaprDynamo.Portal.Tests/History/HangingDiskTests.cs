@@ -36,9 +36,9 @@ public sealed class HangingDiskTests : PortalTestContext
         await File.WriteAllTextAsync(Path.Combine(folder.Path, HistoryFile.FileName), new string('x', 10_000));
 
         var opening = Task.Run(() => Open(folder, disk));
-        await disk.Blocked.WaitAsync(TestTimeout.Current);
+        await disk.Blocked.WaitAsync(TestTimeout.Max);
         _time.Advance(DiskGate.StallTimeout);
-        using var history = await opening.WaitAsync(TestTimeout.Current);
+        using var history = await opening.WaitAsync(TestTimeout.Max);
 
         _holder.History = history;
         var notice = Render<HistoryNotice>();
@@ -47,7 +47,7 @@ public sealed class HangingDiskTests : PortalTestContext
         Assert.Contains(found, result => result.Kind == "history is unavailable");
 
         disk.Release();
-        notice.WaitForState(() => notice.Markup.Contains("available again", StringComparison.Ordinal), TestTimeout.Current);
+        notice.WaitForState(() => notice.Markup.Contains("available again", StringComparison.Ordinal));
         await history.SaveAsync(HistoryRig.SnapshotOfCluster("first"));
         Assert.True(history is { Oldest: not null, Retention.IsOnDisk: true });
     }
@@ -62,11 +62,11 @@ public sealed class HangingDiskTests : PortalTestContext
 
         var hanging = history.Database.ReadAsync(_ => disk.Hang(), CancellationToken.None);
         var queued = history.FindTracesAsync(TestRequests.TraceId, CancellationToken.None);
-        await disk.Blocked.WaitAsync(TestTimeout.Current);
+        await disk.Blocked.WaitAsync(TestTimeout.Max);
         _time.Advance(DiskGate.StallTimeout);
 
-        Assert.False(await hanging.WaitAsync(TestTimeout.Current));
-        Assert.Single(await queued.WaitAsync(TestTimeout.Current));
+        Assert.False(await hanging.WaitAsync(TestTimeout.Max));
+        Assert.Single(await queued.WaitAsync(TestTimeout.Max));
         Assert.Contains("History is unavailable", history.Retention.StorageSummary, StringComparison.Ordinal);
 
         // Let the operation end, so that the database can be closed before its folder is deleted.

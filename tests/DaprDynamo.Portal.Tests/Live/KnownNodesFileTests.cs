@@ -30,11 +30,11 @@ public sealed class KnownNodesFileTests : IDisposable
         var file = new KnownNodesFile(new PortalOptions { DataDirectory = _folder.Path }, time, disk);
 
         var read = file.ReadAsync(CancellationToken.None);
-        await disk.Blocked.WaitAsync(TestTimeout.Current);
+        await disk.Blocked.WaitAsync(TestTimeout.Max);
         time.Advance(DiskGate.StallTimeout);
 
-        Assert.Empty(await read.WaitAsync(TestTimeout.Current));
-        await file.WriteAsync([First], CancellationToken.None).WaitAsync(TestTimeout.Current);
+        Assert.Empty(await read.WaitAsync(TestTimeout.Max));
+        await file.WriteAsync([First], CancellationToken.None).WaitAsync(TestTimeout.Max);
         disk.Release();
         await Poll.UntilAsync(
             async () =>

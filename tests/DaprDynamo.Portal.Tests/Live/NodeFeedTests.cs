@@ -148,7 +148,7 @@ public sealed class NodeFeedTests
             NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var run = feed.RunAsync(stop.Token);
-        await until.WaitAsync(TestTimeout.Current);
+        await until.WaitAsync(TestTimeout.Max);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }

@@ -47,14 +47,7 @@ internal sealed class CleanTree : IDisposable
         var command = $"dotnet {string.Join(' ', arguments)}";
         var environment = BuildVariables.Concat(variables).ToDictionary();
         await using var process = ChildProcess.StartProgram(command, "dotnet", arguments, Path, environment);
-        // The timeout restarts whenever the command prints output, because a whole build on a busy machine can exceed it.
-        while (!process.HasExited)
-        {
-            var seen = process.Output.ToString();
-            await Poll.UntilAsync(() => process.HasExited || process.Output.ToString() != seen, () => $"{command} hangs.\n{seen}");
-        }
-
-        var exitCode = await process.WaitForExitAsync();
+        var exitCode = await process.WaitForExitAsync(TestTimeout.LongWork);
         Assert.True(exitCode == 0, $"{command}\n{process.Output}");
     }
 

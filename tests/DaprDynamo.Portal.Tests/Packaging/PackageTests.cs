@@ -127,7 +127,7 @@ public sealed class PackageTests(BrowserFixture browser, PackedSolution solution
     {
         var variables = new Dictionary<string, string> { ["DAPRDYNAMO_CONFIG"] = Path.Combine(_folder.Path, "config.json") };
         await using var process = ChildProcess.StartProgram(program, program, arguments, _folder.Path, variables);
-        var exitCode = await process.WaitForExitAsync();
+        var exitCode = await process.WaitForExitAsync(TestTimeout.LongWork);
         Assert.True(exitCode == 0, $"{string.Join(' ', arguments)}\n{process.Output}");
         return process.Output.ToString();
     }

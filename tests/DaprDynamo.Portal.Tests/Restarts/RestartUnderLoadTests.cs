@@ -62,7 +62,7 @@ public sealed class RestartUnderLoadTests(ITestOutputHelper output)
 
                 // Keep the node down for some requests, so that it has writes to catch up on.
                 var target = Volatile.Read(ref _requests) + 200;
-                await Poll.UntilAsync(() => Volatile.Read(ref _requests) >= target, Describe);
+                await Poll.UntilAsync(() => Volatile.Read(ref _requests) >= target, Describe, progress: () => Volatile.Read(ref _requests));
                 node.Start();
             }
 

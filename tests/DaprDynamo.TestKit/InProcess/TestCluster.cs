@@ -144,7 +144,8 @@ public sealed class TestCluster : IAsyncDisposable
             async () =>
                 convergence.HasConverged(
                     await Task.WhenAll(_nodes.Values.Select(node => node.Http.GetFromJsonAsync<MembersResponse>("/admin/members")))),
-            () => $"{convergence.LatestViewsDescription}\n{Output(linesOfEach: 30)}");
+            () => $"{convergence.LatestViewsDescription}\n{Output(linesOfEach: 30)}",
+            progress: () => convergence.Progress);
     }
 
     /// <summary>Waits until a node reports that it has left the ring.</summary>
@@ -157,7 +158,8 @@ public sealed class TestCluster : IAsyncDisposable
                 view = await _nodes[nodeId].Http.GetFromJsonAsync<MembersResponse>("/admin/members");
                 return view!.Members.Single(member => member.IsSelf).State == MemberState.Left && view.ChangeWaitsFor is null;
             },
-            () => $"{nodeId} does not leave, waits for '{view?.ChangeWaitsFor}'.\n{Output(linesOfEach: 30)}");
+            () => $"{nodeId} does not leave, waits for '{view?.ChangeWaitsFor}'.\n{Output(linesOfEach: 30)}",
+            progress: () => RingConvergence.ProgressOf(view));
     }
 
     /// <summary>Returns the last log lines of each node.</summary>

@@ -144,10 +144,11 @@ public sealed class ChildProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the process has exited and its output is complete, and returns the exit code.</summary>
+    /// <param name="timeout">The time limit; null for <see cref="TestTimeout.Max"/>.</param>
     /// <exception cref="TimeoutException">The process did not exit in time.</exception>
-    public async Task<int> WaitForExitAsync()
+    public async Task<int> WaitForExitAsync(TimeSpan? timeout = null)
     {
-        await _process.WaitForExitAsync().WithTimeoutAsync(() => $"{Name} still runs. Its output:\n{Output}");
+        await _process.WaitForExitAsync().WithTimeoutAsync(() => $"{Name} still runs. Its output:\n{Output}", timeout);
         Running.TryRemove(_process.Id, out _);
         return _process.ExitCode;
     }

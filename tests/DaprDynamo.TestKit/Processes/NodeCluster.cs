@@ -128,7 +128,8 @@ public sealed class NodeCluster : IAsyncDisposable
                     return false;
                 }
             },
-            () => $"The nodes do not agree on the ring: {convergence.LatestViewsDescription} {notListening}\n{Output(60)}");
+            () => $"The nodes do not agree on the ring: {convergence.LatestViewsDescription} {notListening}\n{Output(60)}",
+            progress: () => convergence.Progress);
     }
 
     /// <summary>Returns the last output lines of each node, for the message of a failed test.</summary>

@@ -117,6 +117,7 @@ public sealed class NodeProcess : IAsyncDisposable
     public async Task WaitUntilReadyAsync()
     {
         var last = "no response yet";
+        var progress = "";
         await Poll.UntilAsync(
             async () =>
             {
@@ -128,8 +129,14 @@ public sealed class NodeProcess : IAsyncDisposable
                 try
                 {
                     using var response = await _http.GetAsync(new Uri(Address, "/healthz/ready"));
-                    last = $"/healthz/ready returned {(int)response.StatusCode}";
-                    return response.StatusCode == HttpStatusCode.OK;
+                    last = $"/healthz/ready returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync()}";
+                    if (response.StatusCode == HttpStatusCode.OK)
+                    {
+                        return true;
+                    }
+
+                    progress = RingConvergence.ProgressOf(await MembersAsync());
+                    return false;
                 }
                 catch (HttpRequestException error)
                 {
@@ -137,7 +144,8 @@ public sealed class NodeProcess : IAsyncDisposable
                     return false;
                 }
             },
-            () => $"{Id} is not ready; {last}.\n{Output(100)}");
+            () => $"{Id} is not ready; {last}\n{progress}\n{Output(100)}",
+            progress: () => progress);
     }
 
     /// <summary>Returns the node's view of the membership.</summary>
@@ -170,16 +178,16 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>Waits until the node reports that it has left the ring.</summary>
     public async Task WaitUntilLeftAsync()
     {
-        var seen = "no response yet";
+        MembersResponse? view = null;
         await Poll.UntilAsync(
             async () =>
             {
-                var view = await MembersAsync();
+                view = await MembersAsync();
                 var own = view.Members.Single(member => member.NodeId == Id);
-                seen = $"{own.State}/{own.Phase}, waits for '{view.ChangeWaitsFor}'";
                 return own.State == MemberState.Left && view.ChangeWaitsFor is null;
             },
-            () => $"{Id} does not leave: {seen}\n{Output(60)}");
+            () => $"{Id} does not leave, waits for '{view?.ChangeWaitsFor}': {RingConvergence.ProgressOf(view)}\n{Output(60)}",
+            progress: () => RingConvergence.ProgressOf(view));
     }
 
     /// <summary>Pauses the process with SIGSTOP. Its connections stay open.</summary>

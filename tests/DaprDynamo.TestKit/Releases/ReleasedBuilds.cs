@@ -71,7 +71,7 @@ public static class ReleasedBuilds
     private static async Task RunAsync(string program, string[] arguments, TempFolder folder)
     {
         await using var process = ChildProcess.StartProgram(program, program, arguments, folder.Path);
-        var exitCode = await process.WaitForExitAsync();
+        var exitCode = await process.WaitForExitAsync(TestTimeout.LongWork);
         if (exitCode != 0)
         {
             throw new InvalidOperationException($"'{program} {string.Join(' ', arguments)}' exited with {exitCode}.\n{process.Output}");

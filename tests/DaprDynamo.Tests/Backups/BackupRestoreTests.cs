@@ -203,7 +203,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
             await clusters.Large.RestartAsync("node-4");
         }
 
-        var complete = await BackupJob.RunAsync(Large, completeFile, strict with { RetryTimeout = TestTimeout.Current });
+        var complete = await BackupJob.RunAsync(Large, completeFile, strict with { RetryTimeout = TestTimeout.Max });
 
         Assert.Empty(complete.Warnings);
         Assert.Equal(entries.Select(TextOf), await ReadFileAsync(completeFile.ToArray()));

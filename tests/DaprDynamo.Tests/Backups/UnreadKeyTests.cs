@@ -19,7 +19,7 @@ public sealed class UnreadKeyTests
     {
         await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
         var entries = Numbered("k", 5);
-        var writeOptions = new WriteOptions { RetryTimeout = TestTimeout.Current };
+        var writeOptions = new WriteOptions { RetryTimeout = TestTimeout.Max };
         await new EntryWriter(ClientOf(cluster), writeOptions).WriteAsync(entries.ToAsyncEnumerable());
         var folder = cluster[1].Host.Services.GetRequiredService<NodeOptions>().EffectiveDataDirectory;
         await cluster.StopAsync("node-2");
@@ -29,7 +29,7 @@ public sealed class UnreadKeyTests
         var running = node.Host.Services.GetRequiredService<RunningNode>();
         await Poll.UntilAsync(() => running.Node.NotServingReason is null, () => node.Output(20));
         var strict = new SourceOptions { Scope = ReadScope.AllReplicas, RetryTimeout = TimeSpan.Zero };
-        var lenient = new SourceOptions { Scope = ReadScope.ReachableReplicas, RetryTimeout = TestTimeout.Current };
+        var lenient = new SourceOptions { Scope = ReadScope.ReachableReplicas, RetryTimeout = TestTimeout.Max };
         using var file = new MemoryStream();
 
         var degraded = await BackupJob.RunAsync(ClientOf(cluster), file, lenient);

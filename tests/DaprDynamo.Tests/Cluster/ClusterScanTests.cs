@@ -10,7 +10,7 @@ namespace DaprDynamo.Tests.Cluster;
 public class ClusterScanTests
 {
     private static readonly Key SomeKey = Key.FromText("some key");
-    private static readonly Deadline LongDeadline = Deadline.After(TestTimeout.Max, TimeProvider.System);
+    private static Deadline LongDeadline => Deadline.After(TestTimeout.Max, TimeProvider.System);
 
     [Fact]
     public async Task Scan_rereads_a_key_from_all_replicas_if_fallback_nodes_report_it_missing()

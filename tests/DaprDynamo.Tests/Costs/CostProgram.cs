@@ -25,7 +25,7 @@ internal static class CostProgram
         var resultFile = Path.Combine(folder.Path, "costs.txt");
         var assemblyFile = typeof(CostProgram).Assembly.Location;
         await using var child = ChildProcess.Start("The cost measurement", assemblyFile, [resultFile], folder.Path, RuntimeSettings);
-        var exitCode = await child.WaitForExitAsync();
+        var exitCode = await child.WaitForExitAsync(TestTimeout.LongWork);
         Assert.True(exitCode == 0, $"The operation after the last one in this table could not be measured:\n{child.Output}");
         return CostTable.Parse(await File.ReadAllLinesAsync(resultFile));
     }

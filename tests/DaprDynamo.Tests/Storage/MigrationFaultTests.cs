@@ -90,7 +90,7 @@ public sealed class MigrationFaultTests : IDisposable
 
             await Poll.UntilAsync(() => time.TimerCount > completedScanCount, () => "The listing does not limit its wait.");
             time.Advance(completedScanCount == 0 ? ListingTimeout : ListingTimeout / 2);
-            var response = await listing.WaitAsync(TestTimeout.Current);
+            var response = await listing.WaitAsync(TestTimeout.Max);
 
             if (completedScanCount == 0)
             {

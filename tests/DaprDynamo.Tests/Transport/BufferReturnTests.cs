@@ -150,7 +150,7 @@ public class BufferReturnTests
             if (_isHolding)
             {
                 _held.TrySetResult();
-                SpinWait.SpinUntil(() => !_isHolding, TestTimeout.Current);
+                SpinWait.SpinUntil(() => !_isHolding, TestTimeout.Max);
             }
 
             return inner.GetSpan(sizeHint);

@@ -64,7 +64,7 @@ public class LinkTests
                     break;
                 case ReadReplica:
                     started.Signal();
-                    disk.Wait(TestTimeout.Current, CancellationToken.None);
+                    disk.Wait(TestTimeout.Max, CancellationToken.None);
                     break;
             }
 

@@ -138,7 +138,7 @@ public class ChangeStreamTests
         var woken = watch.WaitAsync(Deadline.After(TestTimeout.Max, TimeProvider.System), CancellationToken.None);
 
         await cluster.CreateAsync(cluster.Walk[0], "1");
-        await woken;
+        Assert.True(await woken, "The watch timed out instead of waking up.");
 
         Assert.Equal(["1"], LinkedCluster.ValuesOf((await watch.ReadAsync())!));
     }

@@ -25,14 +25,14 @@ public sealed class SnapshotComponentTests : PortalTestContext
     {
         var page = Render<ErrorText>();
         SetError("first");
-        page.WaitForState(() => page.Markup == "first", TestTimeout.Current);
+        page.WaitForState(() => page.Markup == "first");
         for (var change = 1; change <= 100; change++)
         {
             SetError($"change {change}");
         }
 
         Time.Advance(RefreshInterval);
-        page.WaitForState(() => page.Markup == "change 100", TestTimeout.Current);
+        page.WaitForState(() => page.Markup == "change 100");
         Assert.Equal(3, page.RenderCount);
     }
 
@@ -41,11 +41,11 @@ public sealed class SnapshotComponentTests : PortalTestContext
     {
         var page = Render<ErrorText>();
         Cluster.Update(cluster => cluster with { Members = null });
-        await page.Instance.FirstEvaluation.Task.WaitAsync(TestTimeout.Current);
+        await page.Instance.FirstEvaluation.Task.WaitAsync(TestTimeout.Max);
 
         SetError("later");
         Time.Advance(RefreshInterval);
-        page.WaitForState(() => page.Markup == "later", TestTimeout.Current);
+        page.WaitForState(() => page.Markup == "later");
         Assert.Equal(2, page.RenderCount);
     }
 
@@ -59,7 +59,7 @@ public sealed class SnapshotComponentTests : PortalTestContext
         SetError("second");
 
         await visibility.ChangeAsync(isVisible: true);
-        page.WaitForState(() => page.Markup == "second", TestTimeout.Current);
+        page.WaitForState(() => page.Markup == "second");
         Assert.Equal(2, page.RenderCount);
     }
 
@@ -73,7 +73,7 @@ public sealed class SnapshotComponentTests : PortalTestContext
 
         SetError("second");
 
-        page.WaitForState(() => page.Markup == "matches", TestTimeout.Current);
+        page.WaitForState(() => page.Markup == "matches");
     }
 
     private void SetError(string error) => Cluster.Update(cluster => cluster with { Error = error });

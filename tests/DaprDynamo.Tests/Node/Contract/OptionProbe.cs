@@ -180,7 +180,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         if (endpoint == KeyEndpoint.Watch && response.IsSuccessStatusCode)
         {
             var events = SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync();
-            var change = await events.FirstAsync(item => item.EventType != "position").AsTask().WaitAsync(TestTimeout.Current);
+            var change = await events.FirstAsync(item => item.EventType != "position").AsTask().WaitAsync(TestTimeout.Max);
             return (200, $"{change.EventType} {change.Data}");
         }
 

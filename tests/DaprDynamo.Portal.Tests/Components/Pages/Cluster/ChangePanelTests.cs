@@ -19,9 +19,9 @@ public sealed class ChangePanelTests : ClusterPageTestContext
                 ? FakeNodes.Json(TestPlans.WithNodes(2))
                 : FakeNodes.Json(new Contracts.Admin.ChangeResponse("See /admin/members.")));
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        panel.WaitForAssertion(() =>
-            Assert.Contains("Every key will have 2 replicas instead of the configured 3.", panel.Markup, StringComparison.Ordinal),
-            TestTimeout.Current);
+        panel.WaitForAssertion(
+            () =>
+            Assert.Contains("Every key will have 2 replicas instead of the configured 3.", panel.Markup, StringComparison.Ordinal));
         await ClickAsync(panel, "Decommission node-3");
         AssertShows(panel, "node-3 is waiting to leave.");
         Assert.Equal(["operator: decommission node-3: started"], await ReadAuditAsync());
@@ -35,7 +35,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
             cluster => cluster.With(
                 "node-3", member => member with { State = MemberState.Left, Phase = ChangePhase.None, Transfer = null }));
         AssertShows(panel, "Done: node-3 has left.");
-        panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0, TestTimeout.Current);
+        panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0);
         Assert.Equal(["operator: decommission node-3: done"], await ReadAuditAsync());
         Assert.DoesNotContain("/admin", panel.Markup, StringComparison.Ordinal);
         await Tracker.StopAsync(default);
@@ -46,7 +46,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     {
         Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Remove, "node-2"));
-        panel.WaitForElement("input[type=text]", TestTimeout.Current);
+        panel.WaitForElement("input[type=text]");
         await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-3"));
         Assert.True(Button(panel, "Remove node-2").HasAttribute("disabled"));
         await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-2"));
@@ -61,13 +61,13 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     {
         Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Replace, "node-2", ReplacementId: "node-4"));
-        panel.WaitForElement("input[type=text]", TestTimeout.Current);
+        panel.WaitForElement("input[type=text]");
         await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-2"));
         await ClickAsync(panel, "Show the command");
         AssertShows(panel, "--Dynamo:Replaces=node-2");
         Assert.All(Nodes.Requests, sent => Assert.StartsWith("GET ", sent, StringComparison.Ordinal));
         await ClickAsync(panel, "Cancel");
-        panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0, TestTimeout.Current);
+        panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0);
         Assert.Equal(["operator: replace node-2 with node-4: cancelled before it started"], await ReadAuditAsync());
         Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal);
     }
@@ -77,10 +77,9 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     {
         Starter = new FakeStarter();
         var panel = RenderPanel(new RingChange(RingChangeKind.Join, "node-4"));
-        panel.WaitForAssertion(() => Button(panel, "Start node-4"), TestTimeout.Current);
+        panel.WaitForAssertion(() => Button(panel, "Start node-4"));
         await ClickAsync(panel, "Start node-4");
-        panel.WaitForAssertion(
-            () => Assert.EndsWith("?change=join&node=node-5", Navigation.Uri, StringComparison.Ordinal), TestTimeout.Current);
+        panel.WaitForAssertion(() => Assert.EndsWith("?change=join&node=node-5", Navigation.Uri, StringComparison.Ordinal));
         Assert.Equal(["operator: add node-5: started"], await ReadAuditAsync());
     }
 
@@ -108,7 +107,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     public async Task Server_rejects_a_ring_change_from_a_read_only_user()
     {
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        panel.WaitForAssertion(() => Button(panel, "Decommission node-3"), TestTimeout.Current);
+        panel.WaitForAssertion(() => Button(panel, "Decommission node-3"));
         User.MayChange = false;
         await ClickAsync(panel, "Decommission node-3");
         AssertShows(panel, "You have read-only access.");
@@ -120,8 +119,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         Render<ChangePanel>(parameters => parameters.Add(it => it.Change, change));
 
     private static void AssertShows(IRenderedComponent<ChangePanel> panel, string text) =>
-        panel.WaitForAssertion(
-            () => Assert.Contains(text, panel.Find("section").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        panel.WaitForAssertion(() => Assert.Contains(text, panel.Find("section").TextContent, StringComparison.Ordinal));
 
     /// <summary>Finds and clicks a button in one dispatcher call, so that the panel cannot re-render between the two steps.</summary>
     private static Task ClickAsync(IRenderedComponent<ChangePanel> panel, string text) =>

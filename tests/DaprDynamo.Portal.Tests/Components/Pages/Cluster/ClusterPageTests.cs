@@ -85,8 +85,7 @@ public sealed class ClusterPageTests : ClusterPageTestContext
         await Audit.WriteAsync("viewer", "sign in", "done", from: null);
         var list = Render<AuditList>(parameters => parameters.Add(it => it.Filter, "10.0.0"));
         list.WaitForAssertion(
-            () => Assert.Contains("let node-2 leave", Assert.Single(list.FindAll("tbody tr")).TextContent, StringComparison.Ordinal),
-            TestTimeout.Current);
+            () => Assert.Contains("let node-2 leave", Assert.Single(list.FindAll("tbody tr")).TextContent, StringComparison.Ordinal));
         Assert.Equal("audit.csv?q=10.0.0", list.Find("a[download]").GetAttribute("href"));
         list.Render(parameters => parameters.Add(it => it.Filter, "nobody"));
         Assert.Contains("No entry contains", list.Markup, StringComparison.Ordinal);
@@ -104,8 +103,7 @@ public sealed class ClusterPageTests : ClusterPageTestContext
 
         var list = Render<AuditList>();
 
-        list.WaitForAssertion(
-            () => Assert.Contains("Showing 51 of 201 entries", list.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Contains("Showing 51 of 201 entries", list.Markup, StringComparison.Ordinal));
         Assert.Contains("delete key cart", list.Markup, StringComparison.Ordinal);
     }
 

@@ -125,7 +125,7 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Null(RecentActivity.Of(Publisher.Current));
         Assert.Equal(renderCounts, (page.RenderCount, list.RenderCount, panel.RenderCount));
         await PollAsync(Healthy(3).WithLinks("node-1", 90));
-        page.WaitForAssertion(() => Assert.Equal("Slow link", page.Find(".diagnosis h3").TextContent), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Equal("Slow link", page.Find(".diagnosis h3").TextContent));
         Assert.Equal(renderCounts.Item2, list.RenderCount);
     }
 
@@ -142,8 +142,8 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal(selected, SelectStates(page, panel));
         Assert.All([page.Markup, panel.Markup], markup => Assert.Contains("paused as of", markup, StringComparison.Ordinal));
         await PollAsync(Healthy(3).WithFsync("node-1", new(100, 150, 150)));
-        page.WaitForAssertion(() => Assert.Equal("Slow disk", page.Find(".diagnosis h3").TextContent), TestTimeout.Current);
-        panel.WaitForAssertion(() => Assert.Equal("Slow disk", panel.Find(".cause").TextContent.Trim()), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Equal("Slow disk", page.Find(".diagnosis h3").TextContent));
+        panel.WaitForAssertion(() => Assert.Equal("Slow disk", panel.Find(".cause").TextContent.Trim()));
     }
 
     [Fact]
@@ -169,8 +169,8 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal(selected, SelectStates(page, panel));
         Assert.Empty(page.FindAll(".paused-figures"));
         await PollAsync(Healthy(3).WithLinks("node-2", 9, "node-3").WithProcess("node-1", it => it with { CpuCores = new(1.2, 2) }));
-        page.WaitForAssertion(() => Assert.Contains("1.2 cores", page.Markup, StringComparison.Ordinal), TestTimeout.Current);
-        panel.WaitForAssertion(() => Assert.Contains("node-3: 9 ms", panel.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Contains("1.2 cores", page.Markup, StringComparison.Ordinal));
+        panel.WaitForAssertion(() => Assert.Contains("node-3: 9 ms", panel.Markup, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -21,11 +21,10 @@ public sealed class EventsPageTests : PortalTestContext
     {
         AddMemberEvent("node-6");
         var page = Render<EventsPage>();
-        page.WaitForElement(".event", TestTimeout.Current);
+        page.WaitForElement(".event");
         await page.FindComponent<LiveList>().Instance.SetReadingAsync(isReading: true);
         AddMemberEvent("node-7");
-        page.WaitForAssertion(
-            () => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal));
         Assert.Single(page.FindAll(".event"));
 
         await page.Find(".count button").ClickAsync();
@@ -39,7 +38,7 @@ public sealed class EventsPageTests : PortalTestContext
         AddMemberEvent("node-6");
         Services.GetRequiredService<NavigationManager>().NavigateTo("/events?node=node-1&severity=problem");
         var page = Render<EventsPage>();
-        page.WaitForElement(".empty-state", TestTimeout.Current);
+        page.WaitForElement(".empty-state");
         Assert.Empty(page.FindAll(".event"));
         Assert.Equal("events", page.Find(".empty-state a").GetAttribute("href"));
     }
@@ -54,7 +53,7 @@ public sealed class EventsPageTests : PortalTestContext
         AddMemberEvent("node-7");
         Services.GetRequiredService<NavigationManager>().NavigateTo($"/events?search={Uri.EscapeDataString(search)}");
         var page = Render<EventsPage>();
-        page.WaitForState(() => page.FindAll(".event, .empty-state").Count > 0, TestTimeout.Current);
+        page.WaitForState(() => page.FindAll(".event, .empty-state").Count > 0);
         Assert.Equal(expected, string.Join(' ', page.FindAll(".event .node-name").Select(node => node.TextContent)));
     }
 
@@ -68,7 +67,7 @@ public sealed class EventsPageTests : PortalTestContext
 
         var india = BrowserZone.Of([new(0, 330)]);
         var page = Render<EventsPage>(parameters => parameters.AddCascadingValue(india));
-        page.WaitForAssertion(() => Assert.Equal(200, page.FindAll(".event").Count), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Equal(200, page.FindAll(".event").Count));
         await page.Find(".older button").ClickAsync();
         Assert.Equal(india.Format(_start, "MMM d, HH:mm:ss"), page.FindAll(".event time")[200].TextContent);
     }

@@ -33,16 +33,16 @@ public sealed class KeyActionsTests : PortalTestContext
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "clock", null) { ETag = "\"tag\"" };
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "a").Add(it => it.Current, read));
         actions.Find("[aria-label=Delete]").Click();
-        dialogs.WaitForElement("[data-dismisses] ~ button", TestTimeout.Current).Click();
-        var restore = snackbars.WaitForElement(".mud-snackbar-action-button", TestTimeout.Current);
+        dialogs.WaitForElement("[data-dismisses] ~ button").Click();
+        var restore = snackbars.WaitForElement(".mud-snackbar-action-button");
 
         User.MayChange = false;
         restore.Click();
-        var retry = snackbars.WaitForElement(".mud-alert-filled-error .mud-snackbar-action-button", TestTimeout.Current);
+        var retry = snackbars.WaitForElement(".mud-alert-filled-error .mud-snackbar-action-button");
         User.MayChange = true;
         retry.Click();
 
-        snackbars.WaitForAssertion(() => Assert.Equal(["""/v1/a {"value":1}"""], _written), TestTimeout.Current);
+        snackbars.WaitForAssertion(() => Assert.Equal(["""/v1/a {"value":1}"""], _written));
     }
 
     [Fact]
@@ -64,8 +64,7 @@ public sealed class KeyActionsTests : PortalTestContext
                 .QuerySelectorAll("button").Single(button => button.TextContent.Trim() == "Restore").Click());
         }
 
-        snackbars.WaitForAssertion(
-            () => Assert.Equal(["""/v1/a {"value":1}""", """/v1/b {"value":2}"""], _written.Order()), TestTimeout.Current);
+        snackbars.WaitForAssertion(() => Assert.Equal(["""/v1/a {"value":1}""", """/v1/b {"value":2}"""], _written.Order()));
 
         void Show(ComponentParameterCollectionBuilder<KeyActions> parameters, string key, string value) => parameters
             .Add(it => it.Key, key)
@@ -74,11 +73,9 @@ public sealed class KeyActionsTests : PortalTestContext
         void Delete(int count)
         {
             actions.FindAll("button").Single(button => button.TextContent.Trim() == "Delete").Click();
-            dialogs.WaitForAssertion(
-                () => dialogs.FindAll("button").Single(button => button.TextContent.Trim() == "Delete").Click(), TestTimeout.Current);
+            dialogs.WaitForAssertion(() => dialogs.FindAll("button").Single(button => button.TextContent.Trim() == "Delete").Click());
             snackbars.WaitForAssertion(
-                () => Assert.Equal(count, snackbars.FindAll("button").Count(button => button.TextContent.Trim() == "Restore")),
-                TestTimeout.Current);
+                () => Assert.Equal(count, snackbars.FindAll("button").Count(button => button.TextContent.Trim() == "Restore")));
         }
     }
 }

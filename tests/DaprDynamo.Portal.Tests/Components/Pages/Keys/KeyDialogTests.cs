@@ -28,7 +28,7 @@ public sealed class KeyDialogTests : PortalTestContext
     {
         await ShowAsync<CreateKeyDialog>([]);
         _dialogs.Find("[data-dismisses]").Click();
-        _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")), TestTimeout.Current);
+        _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")));
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class KeyDialogTests : PortalTestContext
 
         await _dialogs.InvokeAsync(() => navigation.NavigateTo("traces"));
 
-        var discard = _dialogs.WaitForElement(".dialog-question ~ button:last-child", TestTimeout.Current);
+        var discard = _dialogs.WaitForElement(".dialog-question ~ button:last-child");
         Assert.Equal(navigation.BaseUri, navigation.Uri);
         discard.Click();
         await Poll.UntilAsync(() => navigation.Uri.EndsWith("/traces", StringComparison.Ordinal), () => navigation.Uri);
@@ -52,9 +52,9 @@ public sealed class KeyDialogTests : PortalTestContext
         await ShowAsync(new DialogParameters<PortalDialog> { { it => it.HasInput, true }, { it => it.IsBusy, true } });
         await _dialogs.InvokeAsync(() => Services.GetRequiredService<NavigationManager>().NavigateTo("traces"));
 
-        _dialogs.WaitForElement(".dialog-question ~ [data-dismisses]", TestTimeout.Current).Click();
+        _dialogs.WaitForElement(".dialog-question ~ [data-dismisses]").Click();
 
-        _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".dialog-question")), TestTimeout.Current);
+        _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".dialog-question")));
         Assert.Single(_dialogs.FindAll(".portal-dialog"));
     }
 
@@ -67,7 +67,7 @@ public sealed class KeyDialogTests : PortalTestContext
         {
             { it => it.ListQuery, new KeyQuery { Prefix = "cart/", ConflictsOnly = true } },
         });
-        _dialogs.WaitForAssertion(() => Assert.Contains("Delete 2 keys", _dialogs.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        _dialogs.WaitForAssertion(() => Assert.Contains("Delete 2 keys", _dialogs.Markup, StringComparison.Ordinal));
         Assert.Equal(
             "The list's filters do not apply here (Conflicts). Every key with this prefix is deleted.",
             _dialogs.Find(".state-mark").TextContent.Trim());
@@ -92,19 +92,19 @@ public sealed class KeyDialogTests : PortalTestContext
 
         await _dialogs.InvokeAsync(() => _dialogs.Find("form").Submit());
 
-        _dialogs.WaitForElement(".key-field input[readonly]", TestTimeout.Current);
+        _dialogs.WaitForElement(".key-field input[readonly]");
         Assert.Empty(_dialogs.FindAll("input:not([readonly]):not([disabled]), textarea:not([readonly])"));
         if (!hasLateInput)
         {
             gate.SetResult();
-            _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")), TestTimeout.Current);
+            _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")));
             return;
         }
 
         // The browser reports text that was typed before the fields became read-only.
         await _dialogs.InvokeAsync(() => _dialogs.Find(".key-field input").Change("sent later"));
         gate.SetResult();
-        var notice = _dialogs.WaitForElement("[role=alert]", TestTimeout.Current);
+        var notice = _dialogs.WaitForElement("[role=alert]");
         Assert.Contains("without what you typed afterwards", notice.TextContent, StringComparison.Ordinal);
         Assert.Equal("sent", _dialogs.Find(".exact-key").TextContent.Trim());
     }
@@ -122,15 +122,15 @@ public sealed class KeyDialogTests : PortalTestContext
         var navigation = Services.GetRequiredService<NavigationManager>();
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null);
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "old").Add(it => it.Current, read));
-        actions.WaitForElement("[aria-label=Rename]", TestTimeout.Current).Click();
-        _dialogs.WaitForElement(".key-field input", TestTimeout.Current).Change("sent");
+        actions.WaitForElement("[aria-label=Rename]").Click();
+        _dialogs.WaitForElement(".key-field input").Change("sent");
         await _dialogs.InvokeAsync(() => _dialogs.Find("form").Submit());
-        _dialogs.WaitForElement(".key-field input[readonly]", TestTimeout.Current).Change("sent later");
+        _dialogs.WaitForElement(".key-field input[readonly]").Change("sent later");
         gate.SetResult();
-        _dialogs.WaitForElement("[role=alert]", TestTimeout.Current);
+        _dialogs.WaitForElement("[role=alert]");
 
         await _dialogs.InvokeAsync(() => _dialogs.Find("[data-dismisses]").Click());
-        _dialogs.WaitForElement(".dialog-question ~ button:last-child", TestTimeout.Current).Click();
+        _dialogs.WaitForElement(".dialog-question ~ button:last-child").Click();
 
         await Poll.UntilAsync(() => navigation.Uri.EndsWith("?key=sent", StringComparison.Ordinal), () => navigation.Uri);
     }
@@ -140,6 +140,6 @@ public sealed class KeyDialogTests : PortalTestContext
     {
         var service = Services.GetRequiredService<IDialogService>();
         await _dialogs.InvokeAsync(() => service.ShowAsync<T>("Title", parameters, PortalDialog.Options));
-        _dialogs.WaitForElement(".dialog-form", TestTimeout.Current);
+        _dialogs.WaitForElement(".dialog-form");
     }
 }

@@ -31,12 +31,12 @@ public sealed class KeyListTests : PortalTestContext
 
         await _watches.SendAsync(WatchEventNames.Created, "cart/15");
 
-        list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/15", "cart/2", "user/1"], Names(list)), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/15", "cart/2", "user/1"], Names(list)));
         Assert.Contains("4 keys in total", list.Find(".status").TextContent, StringComparison.Ordinal);
         Assert.Equal("expires 2099-01-02", list.Find(".expiry").TextContent.Trim());
         _keys.All.RemoveAt(3);
         await _watches.SendAsync(WatchEventNames.Expired, "cart/15");
-        list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/2", "user/1"], Names(list)), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/2", "user/1"], Names(list)));
     }
 
     [Fact]
@@ -46,8 +46,7 @@ public sealed class KeyListTests : PortalTestContext
         _watches.RejectsWatches = true;
         var list = RenderList(KeyQuery.All);
         _keys.All[0] = _keys.All[0] with { ExpiresAt = new(2099, 1, 2, 3, 4, 5, TimeSpan.Zero) };
-        list.WaitForAssertion(
-            () => Assert.Contains("2099", list.Find(".expiry").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Contains("2099", list.Find(".expiry").TextContent, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -88,11 +87,10 @@ public sealed class KeyListTests : PortalTestContext
         await (isConnectionLost ? _watches.BreakAsync() : _watches.SendAsync(WatchEventNames.Gap, ""));
 
         list.WaitForAssertion(
-            () => Assert.Contains("Too many watchers.", list.Find(".watch-notice").TextContent, StringComparison.Ordinal),
-            TestTimeout.Current);
+            () => Assert.Contains("Too many watchers.", list.Find(".watch-notice").TextContent, StringComparison.Ordinal));
         _keys.All.RemoveAt(0);
         _watches.RejectsWatches = false;
-        list.WaitForAssertion(() => Assert.Equal(["cart/2", "user/1"], Names(list)), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal(["cart/2", "user/1"], Names(list)));
         Assert.Empty(list.FindAll(".watch-notice"));
     }
 
@@ -110,9 +108,9 @@ public sealed class KeyListTests : PortalTestContext
 
         await _watches.SendAsync(WatchEventNames.Gap, "");
 
-        list.WaitForAssertion(() => Assert.Equal("Not live yet", list.Find(".live-state").TextContent.Trim()), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal("Not live yet", list.Find(".live-state").TextContent.Trim()));
         gate.SetResult();
-        list.WaitForElement(".live-state [data-tone=Good]", TestTimeout.Current);
+        list.WaitForElement(".live-state [data-tone=Good]");
     }
 
     [Fact]
@@ -145,7 +143,7 @@ public sealed class KeyListTests : PortalTestContext
         var list = RenderList(KeyQuery.All, "/", "user/1");
         Assert.Equal(["cart/", "user/", "user/1"], Names(list));
         list.Find("[data-row='cart/']").Click();
-        list.WaitForAssertion(() => Assert.Equal(["cart/", "cart/1", "cart/2", "user/", "user/1"], Names(list)), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal(["cart/", "cart/1", "cart/2", "user/", "user/1"], Names(list)));
     }
 
     [Theory]
@@ -160,14 +158,14 @@ public sealed class KeyListTests : PortalTestContext
 
         var list = RenderList(new KeyQuery { Prefix = prefix }, delimiter, selected);
 
-        list.WaitForAssertion(() => Assert.Equal(rows.Split(' '), Names(list)), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal(rows.Split(' '), Names(list)));
     }
 
     [Fact]
     public void Empty_filter_result_offers_to_show_all_keys()
     {
         var list = RenderList(new KeyQuery { ConflictsOnly = true }, waitForRows: false);
-        list.WaitForAssertion(() => Assert.Contains("No keys have conflicts", list.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Contains("No keys have conflicts", list.Markup, StringComparison.Ordinal));
         Assert.Contains(list.FindAll("button"), button => button.TextContent.Trim() == "Show all keys");
     }
 
@@ -177,17 +175,16 @@ public sealed class KeyListTests : PortalTestContext
         Cluster.Update(_ => ClusterSnapshot.Empty);
         var list = RenderList(KeyQuery.All, waitForRows: false);
         list.WaitForAssertion(
-            () => Assert.Contains("No node is reachable.", list.Find("[role=alert]").TextContent, StringComparison.Ordinal),
-            TestTimeout.Current);
+            () => Assert.Contains("No node is reachable.", list.Find("[role=alert]").TextContent, StringComparison.Ordinal));
         Cluster.Update(_ => TestSnapshots.Of(3));
         list.FindAll("button").Single(button => button.TextContent.Trim() == "Try again").Click();
-        list.WaitForAssertion(() => Assert.Equal(3, Names(list).Count()), TestTimeout.Current);
+        list.WaitForAssertion(() => Assert.Equal(3, Names(list).Count()));
     }
 
     private IRenderedComponent<KeyList> RenderLiveList()
     {
         var list = RenderList(KeyQuery.All);
-        list.WaitForElement(".live-state [data-tone=Good]", TestTimeout.Current);
+        list.WaitForElement(".live-state [data-tone=Good]");
         return list;
     }
 
@@ -198,7 +195,7 @@ public sealed class KeyListTests : PortalTestContext
             parameters => parameters.Add(it => it.Query, query).Add(it => it.Delimiter, delimiter).Add(it => it.Selected, selected));
         if (waitForRows)
         {
-            list.WaitForElement("[data-row]", TestTimeout.Current);
+            list.WaitForElement("[data-row]");
         }
 
         return list;

@@ -55,7 +55,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         Press(pane, "Edit");
         Change(pane, "textarea", "[3]");
         Press(pane, "Review and save");
-        var review = pane.WaitForElement(".diff", TestTimeout.Current).TextContent;
+        var review = pane.WaitForElement(".diff").TextContent;
 
         await WriteAsAnotherClientAsync("7");
 
@@ -85,7 +85,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     {
         var pane = RenderPane();
         Press(pane, "Edit");
-        pane.WaitForElement("textarea", TestTimeout.Current);
+        pane.WaitForElement("textarea");
         var view = pane.FindComponent<KeyValue>().Instance;
         var renderedDraft = view.Draft!;
         await WriteAsAnotherClientAsync("7");
@@ -125,7 +125,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
 
         WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
 
-        snackbars.WaitForAssertion(() => Assert.Contains("Not saved", snackbars.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        snackbars.WaitForAssertion(() => Assert.Contains("Not saved", snackbars.Markup, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -180,5 +180,5 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     }
 
     private static void WaitForText(IRenderedComponent<KeyPane> pane, string selector, string text) =>
-        pane.WaitForAssertion(() => Assert.Contains(text, pane.Find(selector).TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Contains(text, pane.Find(selector).TextContent, StringComparison.Ordinal));
 }

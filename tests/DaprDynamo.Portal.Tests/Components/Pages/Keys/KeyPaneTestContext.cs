@@ -83,7 +83,7 @@ public abstract class KeyPaneTestContext : PortalTestContext
         var pane = Render<KeyPane>(parameters => parameters.Add(it => it.Key, "cart"));
         if (waitForValue)
         {
-            pane.WaitForElement(".json, .siblings", TestTimeout.Current);
+            pane.WaitForElement(".json, .siblings");
         }
 
         return pane;
@@ -102,8 +102,8 @@ public abstract class KeyPaneTestContext : PortalTestContext
 
     // Finds the element and raises the event in one step, because a live update may render in between.
     private protected static void Press(IRenderedComponent<KeyPane> pane, string text) =>
-        pane.WaitForAssertion(() => Button(pane, text).Click(), TestTimeout.Current);
+        pane.WaitForAssertion(() => Button(pane, text).Click());
 
     private protected static void Change(IRenderedComponent<KeyPane> pane, string selector, string value) =>
-        pane.WaitForAssertion(() => pane.Find(selector).Change(value), TestTimeout.Current);
+        pane.WaitForAssertion(() => pane.Find(selector).Change(value));
 }

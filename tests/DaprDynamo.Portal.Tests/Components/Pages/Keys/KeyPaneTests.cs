@@ -23,8 +23,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
             () => Assert.StartsWith(
                 "The change was saved, but the key cannot be read at the moment: ",
                 pane.Find("[role=alert]").TextContent.Trim(),
-                StringComparison.Ordinal),
-            TestTimeout.Current);
+                StringComparison.Ordinal));
         // The pane must no longer offer the outdated value for editing.
         Assert.Empty(pane.FindAll(".json"));
         Assert.Equal(["operator: put key cart: done"], await ReadAuditAsync());
@@ -39,7 +38,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         Change(pane, "textarea", text.Replace("1.0", "1.00", StringComparison.Ordinal));
         Press(pane, "Review and save");
         Press(pane, "Save");
-        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"a":"\u0416ж😀","b":1.00}}""", LastWrite), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"a":"\u0416ж😀","b":1.00}}""", LastWrite));
     }
 
     [Fact]
@@ -47,7 +46,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        pane.WaitForAssertion(() => Assert.NotEmpty(LastWrite), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.NotEmpty(LastWrite));
         await DisposeComponentsAsync();
         WriteResponse.SetResult(FakeNodes.Json(new { message = "ok", clock = "c2" }));
         await Poll.UntilAsync(async () => (await ReadAuditAsync()).Any(), () => "The write was not audited.");
@@ -63,8 +62,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         Values = "7";
         await Watches.SendAsync(WatchEventNames.Updated, "cart");
         pane.WaitForAssertion(
-            () => Assert.Contains("wrote a newer value", pane.Find("[role=alert]").TextContent, StringComparison.Ordinal),
-            TestTimeout.Current);
+            () => Assert.Contains("wrote a newer value", pane.Find("[role=alert]").TextContent, StringComparison.Ordinal));
         Assert.True(Button(pane, "Review and save").HasAttribute("disabled"));
         Press(pane, "Keep my changes");
         Press(pane, "Review and save");
@@ -86,7 +84,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         WriteResponse.SetResult(
             FakeNodes.Json(new { type = ProblemTypes.Overloaded, detail = "Overloaded." }, HttpStatusCode.ServiceUnavailable));
 
-        pane.WaitForAssertion(() => Assert.Contains("wrote a newer value", pane.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Contains("wrote a newer value", pane.Markup, StringComparison.Ordinal));
 
         Assert.True(Button(pane, "Save").HasAttribute("disabled"));
     }
@@ -113,14 +111,13 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         Tag = "\"t2\"";
         WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
 
-        pane.WaitForAssertion(
-            () => Assert.Contains(expectedAlert, pane.Find("[role=alert]").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Contains(expectedAlert, pane.Find("[role=alert]").TextContent, StringComparison.Ordinal));
         if (values == "1")
         {
             Press(pane, "Back to the editor");
         }
 
-        var editor = pane.WaitForElement("textarea", TestTimeout.Current);
+        var editor = pane.WaitForElement("textarea");
         Assert.Contains(values == "1" ? "[2]" : "1", editor.GetAttribute("value"), StringComparison.Ordinal);
         Assert.Equal(["operator: put key cart: Another client has changed the key cart since it was read."], await ReadAuditAsync());
     }
@@ -132,7 +129,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         var pane = RenderPane();
         Change(pane, ".option:nth-of-type(2) input", "on");
         Press(pane, "Save result");
-        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"n":2,"x":0}}""", LastWrite), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"n":2,"x":0}}""", LastWrite));
     }
 
     [Theory]
@@ -166,7 +163,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        pane.WaitForAssertion(() => Assert.True(Button(pane, "Back to the editor").HasAttribute("disabled")), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.True(Button(pane, "Back to the editor").HasAttribute("disabled")));
     }
 
     [Fact]
@@ -181,10 +178,10 @@ public sealed class KeyPaneTests : KeyPaneTestContext
 
         Press(pane, "Create");
 
-        pane.WaitForElement("textarea[readonly]", TestTimeout.Current);
+        pane.WaitForElement("textarea[readonly]");
         Assert.Empty(pane.FindAll(".editor input:not([readonly]):not([disabled])"));
         WriteResponse.SetResult(FakeNodes.Json(new { type = ProblemTypes.BadRequest, detail = "No." }, HttpStatusCode.BadRequest));
-        pane.WaitForAssertion(() => Assert.Empty(pane.FindAll(".editor [readonly], .editor input[disabled]")), TestTimeout.Current);
+        pane.WaitForAssertion(() => Assert.Empty(pane.FindAll(".editor [readonly], .editor input[disabled]")));
     }
 
     [Fact]
@@ -197,11 +194,11 @@ public sealed class KeyPaneTests : KeyPaneTestContext
 
         Press(pane, "Cancel");
 
-        var discard = dialogs.WaitForElement("[data-dismisses] ~ button", TestTimeout.Current);
+        var discard = dialogs.WaitForElement("[data-dismisses] ~ button");
         Assert.Single(pane.FindAll("textarea"));
         Assert.True(Button(pane, "Delete").HasAttribute("disabled"));
         discard.Click();
-        pane.WaitForElement(".json", TestTimeout.Current);
+        pane.WaitForElement(".json");
     }
 
     [Fact]

@@ -77,8 +77,8 @@ public sealed class KeyTimerTests : PortalTestContext
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "clock", null) { ETag = "\"tag\"" };
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "lock").Add(it => it.Current, read));
         actions.Find("[aria-label=Delete]").Click();
-        dialogs.WaitForElement("[data-dismisses] ~ button", TestTimeout.Current).Click();
-        snackbars.WaitForElement(".mud-snackbar-action-button", TestTimeout.Current);
+        dialogs.WaitForElement("[data-dismisses] ~ button").Click();
+        snackbars.WaitForElement(".mud-snackbar-action-button");
         var offeredAt = _time.GetUtcNow();
 
         await AdvanceUntilAsync(() => snackbars.FindAll(".mud-snackbar").Count == 0, stepMs: 1000);

@@ -86,10 +86,9 @@ public sealed class SiblingExpiryTests : KeyPaneTestContext
         Assert.EndsWith("never expires.", pane.Find(".shared-expiry").TextContent.Trim(), StringComparison.Ordinal);
 
         Press(pane, "Delete");
-        dialogs.WaitForElement("[data-dismisses] ~ button", TestTimeout.Current).Click();
+        dialogs.WaitForElement("[data-dismisses] ~ button").Click();
 
-        snackbars.WaitForAssertion(
-            () => Assert.Contains("restored values will never expire", snackbars.Markup, StringComparison.Ordinal), TestTimeout.Current);
+        snackbars.WaitForAssertion(() => Assert.Contains("restored values will never expire", snackbars.Markup, StringComparison.Ordinal));
     }
 
     [Fact]

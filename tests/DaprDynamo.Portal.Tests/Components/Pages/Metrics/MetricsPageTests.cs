@@ -17,11 +17,11 @@ public sealed class MetricsPageTests : PortalTestContext
     [Fact]
     public void Page_without_metrics_shows_a_message()
     {
-        var emptyState = Render<MetricsPage>().WaitForElement(".empty-state", TestTimeout.Current);
+        var emptyState = Render<MetricsPage>().WaitForElement(".empty-state");
         Assert.Contains("No metrics yet", emptyState.TextContent, StringComparison.Ordinal);
         Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-9");
         var page = Render<MetricsPage>();
-        page.WaitForElement(".empty-state", TestTimeout.Current);
+        page.WaitForElement(".empty-state");
         Assert.Contains("No metrics for node-9 yet", page.Markup, StringComparison.Ordinal);
         Assert.EndsWith("/charts", page.Find(".empty-state a").GetAttribute("href"), StringComparison.Ordinal);
     }
@@ -39,7 +39,7 @@ public sealed class MetricsPageTests : PortalTestContext
 
         Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-2&verb=get");
         var page = Render<MetricsPage>();
-        page.WaitForElement(".tiles", TestTimeout.Current);
+        page.WaitForElement(".tiles");
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();
         Assert.Equal(["60", "64 ms", "2", "–", "6", "10"], tiles);
         Assert.Matches(@"^traces\?node=node-2&operation=get&failures=1&from=.+Z&to=.+Z$", page.Find(".tiles a").GetAttribute("href"));

@@ -98,7 +98,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
         RunNode(seconds: 10, requestsPerSecond: 1);
         RunNode(seconds: 60, requestsPerSecond: 0);
         var page = Render<MetricsPage>();
-        page.WaitForElement(".paused", TestTimeout.Current);
+        page.WaitForElement(".paused");
         var tiles = page.FindComponent<MetricsTiles>();
         var renderCount = tiles.RenderCount;
         for (var step = 0; step < 20; step++)
@@ -123,7 +123,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
         Render<MudPopoverProvider>();
         RunNode(seconds: 1, requestsPerSecond: 0);
         var page = Render<MetricsPage>();
-        page.WaitForElement(".tiles", TestTimeout.Current);
+        page.WaitForElement(".tiles");
         Assert.False(page.FindComponent<MetricsTiles>().Instance.View.Total.HasData);
 
         await Poll.UntilAsync(
@@ -141,7 +141,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
         Render<MudPopoverProvider>();
         RunNode(seconds: 10, requestsPerSecond: 0, hasHints: false);
         var page = Render<MetricsPage>();
-        Assert.Contains("None in this time", page.WaitForElement(".group", TestTimeout.Current).TextContent, StringComparison.Ordinal);
+        Assert.Contains("None in this time", page.WaitForElement(".group").TextContent, StringComparison.Ordinal);
         Assert.DoesNotContain(page.FindAll("h2"), title => title.TextContent == "Repairs");
 
         await Poll.UntilAsync(

@@ -251,8 +251,7 @@ public sealed class RestartPageTests : PortalTestContext
         page.InvokeAsync(() => page.FindAll("button").Single(button => button.TextContent.Trim() == text).ClickAsync(new()));
 
     private static void Expect(IRenderedComponent<RestartPage> page, params string[] texts) => page.WaitForAssertion(
-        () => Assert.All(texts, text => Assert.Contains(text, page.Find(".restart").TextContent, StringComparison.Ordinal)),
-        TestTimeout.Current);
+        () => Assert.All(texts, text => Assert.Contains(text, page.Find(".restart").TextContent, StringComparison.Ordinal)));
 
     private async Task StepAndExpectAsync(IRenderedComponent<RestartPage> page, params string[] texts)
     {

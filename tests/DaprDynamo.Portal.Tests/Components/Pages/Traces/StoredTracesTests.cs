@@ -26,7 +26,7 @@ public sealed class StoredTracesTests : PortalTestContext
 
         var page = Render<TracePage>(parameters => parameters.Add(trace => trace.TraceId, $"{1:x32}"));
 
-        Assert.Contains("504", page.WaitForElement(".verdict", TestTimeout.Current).TextContent, StringComparison.Ordinal);
+        Assert.Contains("504", page.WaitForElement(".verdict").TextContent, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -38,8 +38,7 @@ public sealed class StoredTracesTests : PortalTestContext
         var page = RenderList($"{range}&trace={1:x32}");
 
         page.WaitForAssertion(
-            () => Assert.Equal(["key-1"], page.FindAll(".trace-row[data-open] .key-text").Select(key => key.TextContent)),
-            TestTimeout.Current);
+            () => Assert.Equal(["key-1"], page.FindAll(".trace-row[data-open] .key-text").Select(key => key.TextContent)));
         Assert.Single(page.FindAll(".trace-row"));
     }
 
@@ -50,9 +49,9 @@ public sealed class StoredTracesTests : PortalTestContext
 
         var page = RenderList("failures=1&sort=slowest");
 
-        page.WaitForAssertion(() => Assert.Equal("900 ms", page.Find(".trace-row .took").TextContent), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Equal("900 ms", page.Find(".trace-row .took").TextContent));
         await page.Find(".count .load").ClickAsync();
-        page.WaitForAssertion(() => Assert.Equal("521 requests", page.Find(".count").TextContent.Trim()), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Equal("521 requests", page.Find(".count").TextContent.Trim()));
     }
 
     [Fact]
@@ -73,7 +72,7 @@ public sealed class StoredTracesTests : PortalTestContext
         await Stored.Database.WriteAsync(_ => throw new SqliteException("The disk is full.", SQLitePCL.raw.SQLITE_FULL));
         Traces.Add("node-1", [Failure(1)]);
 
-        var warning = notice.WaitForElement(".history-problem", TestTimeout.Current);
+        var warning = notice.WaitForElement(".history-problem");
         Assert.Contains("disk is full", warning.TextContent, StringComparison.Ordinal);
     }
 

@@ -68,7 +68,7 @@ public sealed class TracePageTests()
     {
         var page = RenderPage(TestRequests.TraceId);
         Traces.Add("node-1", [TestRequests.Put(1)]);
-        page.WaitForAssertion(() => page.Find(".waterfall"), TestTimeout.Current);
+        page.WaitForAssertion(() => page.Find(".waterfall"));
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class TracePageTests()
     private IRenderedComponent<TracePage> RenderPage(string traceId)
     {
         var page = Render<TracePage>(parameters => parameters.Add(page => page.TraceId, traceId));
-        page.WaitForState(() => !page.Instance.IsSearching, TestTimeout.Current);
+        page.WaitForState(() => !page.Instance.IsSearching);
         return page;
     }
 }

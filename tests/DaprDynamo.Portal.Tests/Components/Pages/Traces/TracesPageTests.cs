@@ -51,7 +51,7 @@ public sealed class TracesPageTests : PortalTestContext
         Assert.StartsWith("12 ms: only 1 of 2 required replicas responded", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
         page.Find("[data-closes-pane]").Click();
-        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")));
         Assert.EndsWith("/traces", _navigation.Uri, StringComparison.Ordinal);
     }
 
@@ -62,8 +62,7 @@ public sealed class TracesPageTests : PortalTestContext
         _navigation.NavigateTo($"/traces?key=one&trace={"one".GetHashCode(StringComparison.Ordinal):x}");
         var page = Render<TracesPage>();
         page.WaitForAssertion(
-            () => Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal),
-            TestTimeout.Current);
+            () => Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal));
         _navigation.NavigateTo(page.Find(".trace-row a").GetAttribute("href")!);
         Assert.True(page.Find("[title='Previous request']").HasAttribute("disabled"));
         page.Find("[title='Next request']").Click();
@@ -96,15 +95,14 @@ public sealed class TracesPageTests : PortalTestContext
         var list = page.FindComponent<LiveList>().Instance;
         await list.SetReadingAsync(isReading: true);
         AddTraces(RequestWithKey("second", 2));
-        page.WaitForAssertion(
-            () => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal));
         Assert.Equal(["first"], Keys(page));
         await page.Find(".count button:not(.load)").ClickAsync();
         Assert.Equal(["second", "first"], Keys(page));
 
         await list.SetReadingAsync(isReading: false);
         AddTraces(RequestWithKey("third", 3));
-        page.WaitForAssertion(() => Assert.Equal(["third", "second", "first"], Keys(page)), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Equal(["third", "second", "first"], Keys(page)));
     }
 
     [Fact]
@@ -116,8 +114,7 @@ public sealed class TracesPageTests : PortalTestContext
         });
         var page = Render<TracesPage>();
         page.WaitForAssertion(
-            () => Assert.Contains("2,400 requests not traced", page.Find(".missing").TextContent, StringComparison.Ordinal),
-            TestTimeout.Current);
+            () => Assert.Contains("2,400 requests not traced", page.Find(".missing").TextContent, StringComparison.Ordinal));
         Assert.Contains("1 event dropped", page.Find(".missing").TextContent, StringComparison.Ordinal);
     }
 
@@ -129,7 +126,7 @@ public sealed class TracesPageTests : PortalTestContext
         Traces.AddUntracedErrors(1200, TestRequests.Start);
 
         Assert.Contains(
-            "1,200 failed or rejected responses", page.WaitForElement(".flood", TestTimeout.Current).TextContent, StringComparison.Ordinal);
+            "1,200 failed or rejected responses", page.WaitForElement(".flood").TextContent, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -181,7 +178,7 @@ public sealed class TracesPageTests : PortalTestContext
     {
         AddTraces(RequestWithKey("one", 1));
         var page = Render<TracesPage>();
-        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".count [role=status]")), TestTimeout.Current);
+        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".count [role=status]")));
         var list = page.FindComponent<LiveList>();
         var renderCount = list.RenderCount;
 
@@ -190,12 +187,12 @@ public sealed class TracesPageTests : PortalTestContext
 
         // The notice refreshes less often than the list. Once it shows a later change, the list has seen the idle polls too.
         Traces.AddUntracedErrors(1, TestRequests.Start);
-        page.WaitForElement(".flood", TestTimeout.Current);
+        page.WaitForElement(".flood");
         Assert.Equal(renderCount, list.RenderCount);
     }
 
     private static string EmptyStateText(IRenderedComponent<TracesPage> page) =>
-        page.WaitForElement(".empty-state", TestTimeout.Current).TextContent;
+        page.WaitForElement(".empty-state").TextContent;
 
     private static RequestEvent RequestWithKey(string key, int number) =>
         TestRequests.Put(1) with { Key = key, Sequence = number, TraceId = $"{number:x32}", At = TestRequests.Start.AddSeconds(number) };
