@@ -97,20 +97,13 @@ public sealed class ChaosTests(ITestOutputHelper output)
         foreach (var node in cluster.Nodes)
         {
             var since = DateTimeOffset.UtcNow;
-            await Poll.UntilAsync(
-                async () =>
-                {
-                    var exchanges = (await StatsAsync(cluster, node))
-                        .GetProperty("antiEntropy")
-                        .GetProperty("latest")
-                        .EnumerateArray()
-                        .ToList();
-                    return exchanges.Count == 4 && exchanges.TrueForAll(exchange =>
-                        exchange.GetProperty("endedAt").GetDateTimeOffset() > since
-                        && exchange.GetProperty("compared").GetInt32() > 0
-                        && exchange.GetProperty("different").GetInt32() == 0);
-                },
-                () => $"The replicas of {node.Id} still differ.");
+            await Poll.ForValueAsync(
+                async () => (await StatsAsync(cluster, node)).GetProperty("antiEntropy").GetProperty("latest"),
+                exchanges => exchanges.GetArrayLength() == 4 && exchanges.EnumerateArray().All(exchange =>
+                    exchange.GetProperty("endedAt").GetDateTimeOffset() > since
+                    && exchange.GetProperty("compared").GetInt32() > 0
+                    && exchange.GetProperty("different").GetInt32() == 0),
+                $"The replicas of {node.Id} still differ.");
         }
     }
 
@@ -120,7 +113,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
             var pending = await Task.WhenAll(cluster.Nodes.Select(node => StatsAsync(cluster, node)));
             return pending.All(stats => !stats.GetProperty("hints").GetProperty("pending").EnumerateObject().Any());
         },
-        () => "Some hints were not delivered.");
+        () => $"Some hints were not delivered.\n{cluster.Output(20)}");
 
     /// <summary>Compares each replica's local record with the acknowledged writes, and describes every mismatch.</summary>
     private static async Task<List<string>> FindViolationsAsync(NodeCluster cluster, SteadyWriters writers)

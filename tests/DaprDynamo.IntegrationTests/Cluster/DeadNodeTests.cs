@@ -51,7 +51,8 @@ public sealed class DeadNodeTests(FiveNodes nodes, ITestOutputHelper output) : C
         foreach (var primary in primaries)
         {
             var api = Nodes.ApiOf(Nodes.Cluster.Node(primary));
-            await Poll.UntilAsync(async () => await ReadLocalValuesAsync(api, key) == "2", () => $"{primary} did not receive its hint.");
+            await Poll.ForValueAsync(
+                async () => await ReadLocalValuesAsync(api, key), values => values == "2", $"{primary} did not receive its hint.");
         }
     }
 
@@ -65,7 +66,8 @@ public sealed class DeadNodeTests(FiveNodes nodes, ITestOutputHelper output) : C
 
         // Poll until the replica stores the value. If it was briefly suspected of being down, the write went to a fallback node and arrives
         // later as a hint.
-        await Poll.UntilAsync(async () => await ReadLocalValuesAsync(api, key) == "1", () => $"{last.Id} does not hold the key.");
+        await Poll.ForValueAsync(
+            async () => await ReadLocalValuesAsync(api, key), values => values == "1", $"{last.Id} does not hold the key.");
         await Task.WhenAll(Nodes.Running.Where(node => node != last).Select(node => node.KillAsync()));
 
         (await api.GetAsync(key, "?quorum=1")).ShouldHaveValues("1");

@@ -32,10 +32,11 @@ public sealed class LogOutageTests(ITestOutputHelper output) : IDisposable
 
         var down = await ServeAsync(node, requestsPerPhase, invalidEvery: 10);
         await using var seq = await FakeSeq.StartAsync(FakeSeq.NeverRespondStatus, seqPort);
-        await Poll.UntilAsync(() => seq.HasReceivedRequestWithStatus(FakeSeq.NeverRespondStatus), () => "The node has not retried.");
+        await Poll.UntilAsync(
+            () => seq.HasReceivedRequestWithStatus(FakeSeq.NeverRespondStatus), () => $"The node has not retried.\n{node.Output.Tail(20)}");
         var slow = await ServeAsync(node, requestsPerPhase, invalidEvery: 10);
         seq.Status = 401;
-        await Poll.UntilAsync(() => seq.HasReceivedRequestWithStatus(401), () => "The node has not retried.");
+        await Poll.UntilAsync(() => seq.HasReceivedRequestWithStatus(401), () => $"The node has not retried.\n{node.Output.Tail(20)}");
         var rejecting = await ServeAsync(node, requestsPerPhase, invalidEvery: 10);
         serving.Stop();
 

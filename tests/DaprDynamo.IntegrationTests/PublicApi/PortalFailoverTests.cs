@@ -105,11 +105,12 @@ public sealed class PortalFailoverTests(ITestOutputHelper output)
     /// Waits until node-1 no longer considers the killed node up. Before that, a write may be forwarded to the dead node's sidecar, whose
     /// error does not reveal whether the write arrived.
     /// </summary>
-    private static Task WaitUntilFailureIsDetectedAsync(NodeCluster cluster) => Poll.UntilAsync(
+    private static Task WaitUntilFailureIsDetectedAsync(NodeCluster cluster) => Poll.ForValueAsync(
         async () =>
         {
             var response = await cluster.Nodes[0].GetAsync<MembersResponse>("/admin/members");
-            return response.Members.Single(member => member.NodeId == "node-2").Health != MemberHealth.Up;
+            return response.Members.Single(member => member.NodeId == "node-2").Health;
         },
-        () => "The killed node is still considered up.");
+        health => health != MemberHealth.Up,
+        "The killed node is still considered up.");
 }

@@ -14,7 +14,7 @@ public abstract class TimeToLiveContract(IApiUnderTest target, ITestOutputHelper
         var created = (await Api.PostAsync(key, "1", "?ttl=1")).ShouldBeJson(201);
         Assert.Equal("1", created.Headers["X-Dynamo-Expires-In"]);
 
-        await Poll.UntilAsync(async () => (await Api.GetAsync(key)).Status == 404, () => "The value did not expire.");
+        await Poll.ForValueAsync(async () => (await Api.GetAsync(key)).Status, status => status == 404, "The value did not expire.");
 
         (await Api.GetAsync(key)).ShouldBeProblem(404);
         Assert.False((await Api.PostAsync(key, "2")).ShouldBeJson(201).Json.TryGetProperty("expiresAt", out _));

@@ -74,7 +74,7 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
 
         Assert.Equal(Done, await api.SetAsync(_key, 3, ttl: "1"));
 
-        await Poll.UntilAsync(async () => (await api.GetAsync(_key)).Value is null, () => "The value does not expire.");
+        await Poll.ForValueAsync(async () => (await api.GetAsync(_key)).Value, value => value is null, "The value does not expire.");
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class AdvertisedAddressTests : IDisposable
                 (await _tool.RunAsync(bench)).ShouldSucceed();
                 return received.Contains($"Bearer {Token}");
             },
-            () => "The advertised address was not probed.");
+            () => $"The advertised address was not probed. Received: {string.Join(", ", received)}");
     }
 
     [Theory]

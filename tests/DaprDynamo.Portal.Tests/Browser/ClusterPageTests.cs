@@ -36,13 +36,14 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await Assertions.Expect(HealthChip(tab)).ToContainTextAsync("Degraded");
 
         // Reload the join form until it suggests the name node-3 again, which happens only after the departed node's data has been deleted.
-        await Poll.UntilAsync(
+        await Poll.ForValueAsync(
             async () =>
             {
                 await tab.GoToAsync("/cluster?change=join");
-                return await tab.Page.GetByLabel("Name").InputValueAsync() == "node-3";
+                return await tab.Page.GetByLabel("Name").InputValueAsync();
             },
-            () => "The next node is not node-3.");
+            name => name == "node-3",
+            "The next node is not node-3.");
         await tab.Page.GetByLabel("Zone").FillAsync("b");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Preview" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start node-3" }).ClickAsync();
@@ -118,7 +119,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
     private static async Task AssertNotHealthyWhileJoiningAsync(Tab tab, Uri members, string nodeId)
     {
         using var http = new HttpClient();
-        await Poll.UntilAsync(
+        await Poll.ForValueAsync(
             async () =>
             {
                 var health = await HealthChip(tab).TextContentAsync();
@@ -126,8 +127,9 @@ public sealed class ClusterPageTests(PortalFixture shared)
                 Assert.False(
                     joiner.State is MemberState.New or MemberState.Pending && health!.Contains("Healthy", StringComparison.Ordinal),
                     $"{health} while {nodeId} is {joiner.State}.");
-                return joiner.State == MemberState.Ready;
+                return joiner.State;
             },
-            () => $"{nodeId} does not join.");
+            state => state == MemberState.Ready,
+            $"{nodeId} does not join.");
     }
 }

@@ -81,7 +81,7 @@ public sealed class MirrorTests(BrowserFixture browser, ITestOutputHelper output
             await tab.Page.EvaluateAsync(BrowserMirrorScript, Prefix);
             await Poll.UntilAsync(
                 async () => direct.Tags.Count > 0 && proxied.Tags.Count > 0 && await tab.Page.EvaluateAsync<int>("mirror.connections") > 0,
-                () => "The mirrors do not start.");
+                () => $"The mirrors do not start. Keys: {direct.Tags.Count} direct, {proxied.Tags.Count} proxied.");
 
             foreach (var node in cluster.Nodes)
             {

@@ -127,7 +127,8 @@ public sealed class TracesPageTests(PortalFixture portal)
             var box = (await row.BoundingBoxAsync())!;
             var targetHref = await row.GetByRole(AriaRole.Link).GetAttributeAsync("href");
             var seen = busy.Traces.LastId;
-            await Poll.UntilAsync(() => busy.Traces.LastId > seen + 25, () => "The simulated load has stopped.");
+            await Poll.UntilAsync(
+                () => busy.Traces.LastId > seen + 25, () => $"The simulated load has stopped. Last trace: {busy.Traces.LastId}");
             await tab.Page.Mouse.ClickAsync(box.X + (box.Width / 2), box.Y + (box.Height / 2));
             await tab.ExpectUrlAsync(Regex.Escape($"/{targetHref}"));
             await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Close" }).ClickAsync();
@@ -160,7 +161,8 @@ public sealed class TracesPageTests(PortalFixture portal)
         // Measure the WebSocket traffic for 500 requests, which is ten seconds of load.
         var sizeBefore = Interlocked.Read(ref sizeBytes);
         var before = busy.Traces.LastId;
-        await Poll.UntilAsync(() => busy.Traces.LastId >= before + 500, () => "The simulated load has stopped.");
+        await Poll.UntilAsync(
+            () => busy.Traces.LastId >= before + 500, () => $"The simulated load has stopped. Last trace: {busy.Traces.LastId}");
         Assert.InRange(Interlocked.Read(ref sizeBytes) - sizeBefore, 1000, 10 * 30 * 1024);
         await browser.SendAsync("HeapProfiler.collectGarbage");
         await browser.SendAsync("Performance.enable");
@@ -175,7 +177,8 @@ public sealed class TracesPageTests(PortalFixture portal)
         {
             await tab.Page.Keyboard.PressAsync("Tab");
             var seen = busy.Traces.LastId;
-            await Poll.UntilAsync(() => busy.Traces.LastId > seen + 15, () => "The simulated load has stopped.");
+            await Poll.UntilAsync(
+                () => busy.Traces.LastId > seen + 15, () => $"The simulated load has stopped. Last trace: {busy.Traces.LastId}");
         }
 
         Assert.Equal(0, await tab.Page.EvaluateAsync<int>("() => window.losses"));

@@ -49,7 +49,7 @@ public sealed class KeyListingTests : IDisposable
             ? Task.FromResult(_keys.Respond(request))
             : scan.Task;
         var listed = _listing.StartAsync(new KeyQuery { Search = "sku" });
-        await Poll.UntilAsync(() => _listing.Current.Keys.Count > 0, () => "Nothing was found.");
+        await Poll.UntilAsync(() => _listing.Current.Keys.Count > 0, () => $"Nothing was found. {_listing.Current}");
         Assert.Equal(["sku/1"], Names);
         _handler.Respond = request => Task.FromResult(_keys.Respond(request));
         scan.SetResult(_keys.Respond(new HttpRequestMessage(HttpMethod.Get, "http://node-1/admin/keys?prefix=&after=&limit=500")));

@@ -48,7 +48,9 @@ public sealed class KeyWatchHubTests : PortalTestContext
         Assert.Equal([""], _watches.OpenPrefixes);
         Assert.InRange(LookupCount, 1, 12);
         pages.ForEach(page => page.Dispose());
-        await Poll.UntilAsync(() => !_watches.OpenPrefixes.Any(), () => "The watch outlives its last page.");
+        await Poll.UntilAsync(
+            () => !_watches.OpenPrefixes.Any(),
+            () => $"The watch outlives its last page. Prefixes: {string.Join(", ", _watches.OpenPrefixes)}");
     }
 
     [Fact]
@@ -75,7 +77,9 @@ public sealed class KeyWatchHubTests : PortalTestContext
     public async Task Pages_beyond_the_limit_of_prefix_watches_share_a_watch_of_all_keys()
     {
         var pages = Enumerable.Range(0, KeyWatchHub.MaxPrefixWatches + 3).Select(page => Subscribe($"{page}/")).ToList();
-        await Poll.UntilAsync(() => pages.TrueForAll(page => page.Status.State == WatchState.Live), () => "A watch is not live.");
+        await Poll.UntilAsync(
+            () => pages.TrueForAll(page => page.Status.State == WatchState.Live),
+            () => $"A watch is not live. {string.Join(", ", pages.Select(page => page.Status))}");
         Assert.Equal(["", "0/", "1/", "2/", "3/"], _watches.OpenPrefixes);
         pages.ForEach(page => page.Dispose());
     }
@@ -89,7 +93,7 @@ public sealed class KeyWatchHubTests : PortalTestContext
         using var page = Subscribe("");
         using var pane = Subscribe("", needsDetails: false);
         await _watches.SendAsync(WatchEventNames.Created, "lock");
-        await Poll.UntilAsync(() => LookupCount == 1, () => "The key was not looked up.");
+        await Poll.UntilAsync(() => LookupCount == 1, () => $"The key was looked up {LookupCount} times.");
 
         _keys.All.Clear();
         await _watches.SendAsync(WatchEventNames.Deleted, "lock", "marker");
@@ -108,7 +112,7 @@ public sealed class KeyWatchHubTests : PortalTestContext
         using var page = Subscribe("");
         using var pane = Subscribe("", needsDetails: false);
         await _watches.SendAsync(WatchEventNames.Created, "slow");
-        await Poll.UntilAsync(() => LookupCount == 1, () => "The key was not looked up.");
+        await Poll.UntilAsync(() => LookupCount == 1, () => $"The key was looked up {LookupCount} times.");
         await _watches.SendAsync(WatchEventNames.Deleted, "lock");
         await CollectAsync(pane, changes => changes.ContainsKey("lock"));
         Assert.True(page.Take().HasGap);

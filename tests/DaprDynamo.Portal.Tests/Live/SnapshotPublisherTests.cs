@@ -31,11 +31,14 @@ public sealed class SnapshotPublisherTests : IDisposable
         _stores.Events.Add("node-1", new HealthEvent("node-2", IsSuspect: true) { At = TestRequests.Start });
 
         _time.Advance(PublishInterval);
-        await Poll.UntilAsync(() => _publisher.Current.Events.Count == 1, () => "The event was not published.");
+        await Poll.UntilAsync(
+            () => _publisher.Current.Events.Count == 1, () => $"The event was not published. Events: {_publisher.Current.Events.Count}");
         Assert.Same(first.Cluster, _publisher.Current.Cluster);
 
         _time.Advance(TimeSpan.FromSeconds(1));
-        await Poll.UntilAsync(() => _publisher.Current.Cluster.Nodes["node-1"].Stats!.UptimeSeconds == 2, () => "No statistics.");
+        await Poll.UntilAsync(
+            () => _publisher.Current.Cluster.Nodes["node-1"].Stats!.UptimeSeconds == 2,
+            () => $"No statistics. {_publisher.Current.Cluster.Nodes["node-1"]}");
     }
 
     [Fact]
@@ -46,7 +49,9 @@ public sealed class SnapshotPublisherTests : IDisposable
 
         _time.Advance(PublishInterval);
 
-        await Poll.UntilAsync(() => _publisher.Current.Cluster.Nodes["node-2"].Feed == FeedState.Lost, () => "The loss was not published.");
+        await Poll.UntilAsync(
+            () => _publisher.Current.Cluster.Nodes["node-2"].Feed == FeedState.Lost,
+            () => $"The loss was not published. {_publisher.Current.Cluster.Nodes["node-2"]}");
     }
 
     [Fact]

@@ -63,13 +63,14 @@ public sealed class ProxyLimitTests
         Assert.Equal(HttpStatusCode.OK, completed.StatusCode);
 
         // Poll, because the concurrency permit is released only after the response has been sent.
-        await Poll.UntilAsync(
+        await Poll.ForValueAsync(
             async () =>
             {
                 using var later = await portal.Http.GetAsync("/v1/cart");
-                return later.StatusCode == HttpStatusCode.OK;
+                return later.StatusCode;
             },
-            () => "The concurrency permit was not released.");
+            status => status == HttpStatusCode.OK,
+            "The concurrency permit was not released.");
     }
 
     [Fact]

@@ -62,7 +62,8 @@ public sealed class DiscoveryTests
 
         await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(() => client.GetAsync<int>("cart"));
         await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(() => client.GetWatchPositionAsync());
-        await Poll.UntilAsync(() => versions.ContainsKey(KeyApi.NodesPath), () => "The nodes are not requested.");
+        await Poll.UntilAsync(
+            () => versions.ContainsKey(KeyApi.NodesPath), () => $"The nodes are not requested. Paths: {string.Join(", ", versions.Keys)}");
 
         Assert.Equal(Enumerable.Repeat(ClientVersion.Current, 3), versions.Values);
     }

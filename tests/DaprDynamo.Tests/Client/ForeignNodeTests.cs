@@ -87,7 +87,8 @@ public sealed class ForeignNodeTests : IDisposable
 
         using var stop = new CancellationTokenSource();
         var watch = client.WatchAsync(cancellationToken: stop.Token).AnyAsync().AsTask();
-        await Poll.UntilAsync(() => watch.IsCompleted || IsWatchRetrying(), () => "The watch has not failed.");
+        await Poll.UntilAsync(
+            () => watch.IsCompleted || IsWatchRetrying(), () => $"The watch has not failed. Sent: {string.Join(", ", _nodes.Sent)}");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch);
     }
@@ -120,7 +121,7 @@ public sealed class ForeignNodeTests : IDisposable
         var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => client.CreateAsync("cart", 1));
         await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => client.BatchAsync(batch));
         await Assert.ThrowsAsync<DaprDynamoUnavailableException>(async () => await client.ListAsync().AnyAsync());
-        await Poll.UntilAsync(IsWatchRetrying, () => "The watch has not failed.");
+        await Poll.UntilAsync(IsWatchRetrying, () => $"The watch has not failed. Sent: {string.Join(", ", _nodes.Sent)}");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watch);
 
@@ -140,7 +141,7 @@ public sealed class ForeignNodeTests : IDisposable
                 await client.GetAsync<int>("cart");
                 return _logger.Warnings().Count > 0;
             },
-            () => "The takeover is not detected.");
+            () => $"The takeover is not detected. Sent: {string.Join(", ", _nodes.Sent.TakeLast(5))}");
         _nodes.Responses["n1"] = _nodes.Responses["n2"] = _nodes.Responses["n3"] = () => ScriptedNodes.Rejection();
 
         await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => client.CreateAsync("cart", 1));

@@ -81,7 +81,8 @@ public sealed class LockTests(RunningStore store) : IClassFixture<RunningStore>
         var before = await other.GetAsync<string>(name);
 
         time.Advance(Ttl / 3);
-        await Poll.UntilAsync(async () => (await other.GetAsync<string>(name)).ExpiresAt > before.ExpiresAt, () => "No renewal arrived.");
+        await Poll.ForValueAsync(
+            async () => (await other.GetAsync<string>(name)).ExpiresAt, expiry => expiry > before.ExpiresAt, "No renewal arrived.");
         Assert.True((await other.TryReplaceAsync(name, "rival", before.ETag!)).Replaced);
         time.Advance(Ttl / 3);
         await Poll.UntilAsync(() => lease.CancellationToken.IsCancellationRequested, () => "The takeover was not detected.");

@@ -60,7 +60,7 @@ public sealed class RegistrationTests
                 await NewClient().GetAsync<int>("cart");
                 return nodes.Sent[^1] == "n2 GET";
             },
-            () => "New clients do not use the nodes that earlier ones discovered.");
+            () => $"New clients do not use the nodes that earlier ones discovered. Last request: {nodes.Sent[^1]}");
 
         Assert.Same(JsonNamingPolicy.SnakeCaseLower, NewClient().Json.PropertyNamingPolicy);
     }

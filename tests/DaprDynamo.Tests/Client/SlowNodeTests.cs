@@ -118,7 +118,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
                 _time.Advance(TimeSpan.FromMinutes(1));
                 return _nodes.DiscoveryRequests.Count(node => node == "n2") > probes;
             },
-            () => "The slow node is not probed.");
+            () => $"The slow node is not probed. Probes: {string.Join(", ", _nodes.DiscoveryRequests)}");
         await caller.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => write);

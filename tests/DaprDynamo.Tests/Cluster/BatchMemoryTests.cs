@@ -88,7 +88,8 @@ public class BatchMemoryTests
         var puts = CreateTestCase("put").Operations;
         meter.Pause(onlyChanges: true);
         var holding = ExecuteAsync(cluster, puts[..10], TestTimeout.Max);
-        await Poll.UntilAsync(() => meter.PausedChanges == 10, () => "The writes have not reached the store.");
+        await Poll.UntilAsync(
+            () => meter.PausedChanges == 10, () => $"The writes have not reached the store. Paused writes: {meter.PausedChanges}");
 
         var rejected = Assert.Single(await ExecuteAsync(cluster, [puts[10]], TimeSpan.FromMilliseconds(100)));
         var small = Assert.Single(await ExecuteAsync(cluster, [new ReadKey(Key.FromText("missing"), null)], TestTimeout.Max));

@@ -25,7 +25,9 @@ public class SloppyQuorumTests
         Assert.True((await cluster.StoredAtAsync(fallback)).IsEmpty);
 
         cluster.Down.Clear();
-        await Poll.UntilAsync(() => cluster[fallback].Admin.Statistics.HintsDelivered == 1, () => "The hint was not delivered.");
+        await Poll.UntilAsync(
+            () => cluster[fallback].Admin.Statistics.HintsDelivered == 1,
+            () => $"The hint was not delivered. Deliveries: {cluster[fallback].Admin.Statistics.HintsDelivered}");
         Assert.Empty(await cluster[fallback].Admin.CountHintsAsync());
         Assert.Equal(["1"], LinkedCluster.ValuesOf(await cluster.StoredAtAsync(absent)));
     }

@@ -229,7 +229,9 @@ public class TimeToLiveTests
         var expiresAtMs = at.ClusterTimeMs!.Value + 500;
         var created = await ExecuteAsync(cluster, create with { ExpiresAtMs = expiresAtMs });
         Assert.Equal(OperationStatus.Created, created.Status);
-        await Poll.UntilAsync(() => at.ClusterTimeMs > expiresAtMs, () => "The cluster time has not passed the expiry.");
+        await Poll.UntilAsync(
+            () => at.ClusterTimeMs > expiresAtMs,
+            () => $"The cluster time has not passed the expiry. It is {at.ClusterTimeMs} of {expiresAtMs}.");
         foreach (var other in cluster.Walk.Skip(1).Take(2))
         {
             await cluster.Stores[other].ChangeAsync(

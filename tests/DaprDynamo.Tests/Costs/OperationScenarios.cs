@@ -131,8 +131,10 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
             await Parallel.ForAsync(0, WarmUpBatchesPerNode, async (_, _) => await GetAllAsync(client, [key]));
         }
 
-        await Poll.UntilAsync(
-            async () => (await _client.GetAsync<string>(key)).Coordinator == "node-2", () => "The client does not discover the ring.");
+        await Poll.ForValueAsync(
+            async () => (await _client.GetAsync<string>(key)).Coordinator,
+            coordinator => coordinator == "node-2",
+            "The client does not discover the ring.");
     }
 
     private async Task<Func<Task>> PrepareGetAsync()

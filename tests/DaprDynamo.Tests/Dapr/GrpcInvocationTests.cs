@@ -83,7 +83,8 @@ public class GrpcInvocationTests
             Assert.Equal(1, sidecars.App.OpenStreams);
         }
 
-        await Poll.UntilAsync(() => sidecars.App.OpenStreams == 0, () => "The app has not closed the stream.");
+        await Poll.UntilAsync(
+            () => sidecars.App.OpenStreams == 0, () => $"The app has not closed the stream. Open streams: {sidecars.App.OpenStreams}");
     }
 
     [Fact]

@@ -36,8 +36,10 @@ public sealed class ConnectionLimitTests
         Assert.Contains("Too many connections are open.", await rejection.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.Equal("served", await served[0].GetStringAsync("/"));
         served.ForEach(client => client.Dispose());
-        await Poll.UntilAsync(
-            async () => (await extraClient.GetAsync("/")).StatusCode == HttpStatusCode.OK, () => "New connections are still rejected.");
+        await Poll.ForValueAsync(
+            async () => (await extraClient.GetAsync("/")).StatusCode,
+            status => status == HttpStatusCode.OK,
+            "New connections are still rejected.");
     }
 
     private static HttpClient NewClient(Uri address) => new() { BaseAddress = address, Timeout = TestTimeout.Max };

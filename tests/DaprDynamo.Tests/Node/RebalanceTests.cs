@@ -58,9 +58,10 @@ public sealed class RebalanceTests : IAsyncLifetime
         Assert.Matches("^[2-9] members take over more partitions", plan.Change);
         using var started = await _cluster.Http.PostAsync(UriOf("node-1", "/admin/rebalance"), content: null);
         Assert.Equal(HttpStatusCode.Accepted, started.StatusCode);
-        await Poll.UntilAsync(
-            async () => await RingAsync() is { Balance: { PrimariesMaxToMean: <= 1.10, ReplicasMaxToMean: <= 1.10 } },
-            () => "The ring did not become balanced.");
+        await Poll.ForValueAsync(
+            async () => await RingAsync(),
+            latest => latest is { Balance: { PrimariesMaxToMean: <= 1.10, ReplicasMaxToMean: <= 1.10 } },
+            "The ring did not become balanced.");
         await _cluster.WaitForStableRingAsync();
         await ShouldBeAsPlannedAsync(plan);
 

@@ -139,8 +139,10 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
 
         Assert.Equal(("1", "1", null), (await first.ReadAsync(_key), await second.ReadAsync(_key), await otherName.ReadAsync(_key)));
         first.Dispose();
-        await Poll.UntilAsync(
-            async () => await Record.ExceptionAsync(() => second.InitAsync(otherNode.Address)) is null, () => "The name is still in use.");
+        await Poll.ForValueAsync(
+            async () => await Record.ExceptionAsync(() => second.InitAsync(otherNode.Address)),
+            failure => failure is null,
+            "The name is still in use.");
         Assert.Null(await second.ReadAsync(_key));
     }
 

@@ -180,5 +180,5 @@ public sealed class StateWriteTests(StateStoreFixture store)
     }
 
     private Task WaitUntilExpiredAsync() =>
-        Poll.UntilAsync(async () => await _sidecar.ReadAsync(_key) is null, () => "It does not expire.");
+        Poll.ForValueAsync(async () => await _sidecar.ReadAsync(_key), value => value is null, "It does not expire.");
 }

@@ -43,7 +43,9 @@ public sealed class MigrationFaultTests : IDisposable
 
         // The first step and these writes are queued for the same thread, so they can share a transaction.
         await Task.WhenAll(Numbered("h/", 20).Select(key => store.ChangeHintAsync("node-2", key, Write("v"), None).AsTask()));
-        await Poll.UntilAsync(() => store.MigrationStatus!.Contains("cannot continue", StringComparison.Ordinal), () => "Not paused.");
+        await Poll.UntilAsync(
+            () => store.MigrationStatus!.Contains("cannot continue", StringComparison.Ordinal),
+            () => $"Not paused. {store.MigrationStatus}");
 
         Assert.Contains("delete this node's data directory", store.MigrationStatus, StringComparison.Ordinal);
         Assert.Equal(StoredValue, Value(await store.ReadAsync(Key("k/00999"), None)));

@@ -56,7 +56,8 @@ public class LinkFailureTests
         server.Carrier.BreakAll();
 
         // A request that is sent before the client notices the break still fails, so retry.
-        await Poll.UntilAsync(async () => await client.RequestAsync(SomeRead) is ReplicaMerged, () => "The link was not reopened.");
+        await Poll.ForValueAsync(
+            async () => await client.RequestAsync(SomeRead), response => response is ReplicaMerged, "The link was not reopened.");
         Assert.Equal(2, server.Carrier.Attempts);
     }
 
@@ -80,7 +81,7 @@ public class LinkFailureTests
 
                 return server.Carrier.Attempts == before;
             },
-            () => "The client keeps reconnecting without backing off.");
+            () => $"The client keeps reconnecting without backing off. Attempts: {server.Carrier.Attempts}");
     }
 
     [Fact]
@@ -159,9 +160,10 @@ public class LinkFailureTests
 
         server.Links.Stop();
 
-        await Poll.UntilAsync(
-            async () => await client.RequestAsync(SomeRead, seconds: 0.1) is PeerFailure { Kind: PeerFailureKind.Unreachable },
-            () => "The client still sends requests to the stopping peer.");
+        await Poll.ForValueAsync(
+            async () => await client.RequestAsync(SomeRead, seconds: 0.1),
+            response => response is PeerFailure { Kind: PeerFailureKind.Unreachable },
+            "The client still sends requests to the stopping peer.");
         gate.SetResult();
         Assert.IsType<ReplicaMerged>(await inFlight);
     }

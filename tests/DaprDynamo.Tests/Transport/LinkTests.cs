@@ -76,7 +76,7 @@ public class LinkTests
         var reads =
             new[] { client.RequestAsync(
                 new ReadReplica(SomeKey), seconds: 600), client.RequestAsync(new ReadReplica(SomeKey), seconds: 600) };
-        await Poll.UntilAsync(() => started.IsSet, () => "The two reads did not run concurrently.");
+        await Poll.UntilAsync(() => started.IsSet, () => $"The two reads did not run concurrently. Not started: {started.CurrentCount}");
         Assert.IsType<ReplicaMerged>(await client.RequestAsync(Ping.Instance, seconds: 600));
         Assert.All(reads, read => Assert.False(read.IsCompleted));
 

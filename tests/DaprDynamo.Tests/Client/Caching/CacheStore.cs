@@ -48,7 +48,8 @@ public sealed class CacheStore : IAsyncLifetime
         _clock.Lead += time;
         var node = _node!.Host.Services.GetRequiredService<RunningNode>().Node;
         await Poll.UntilAsync(
-            () => node.ClusterTimeMs >= Now.ToUnixTimeMilliseconds() - 1000, () => "The node's cluster time has not advanced.");
+            () => node.ClusterTimeMs >= Now.ToUnixTimeMilliseconds() - 1000,
+            () => $"The node's cluster time has not advanced. It is {node.ClusterTimeMs} at {Now.ToUnixTimeMilliseconds()}.");
     }
 
     public async Task InitializeAsync() => _node = await TestNode.StartAsync(

@@ -169,7 +169,8 @@ public sealed class LockLeaseTests : LockTest
         Store.Faults[LockRequest.Release] = FakeLockStore.Hang;
 
         var disposing = lease.DisposeAsync().AsTask();
-        await Poll.UntilAsync(() => Store.Count(LockRequest.Release) == 1, () => "No release was sent.");
+        await Poll.UntilAsync(
+            () => Store.Count(LockRequest.Release) == 1, () => $"{Store.Count(LockRequest.Release)} releases were sent.");
         await AdvanceAsync(4);
 
         await disposing.WithTimeoutAsync(() => "Dispose hangs.");

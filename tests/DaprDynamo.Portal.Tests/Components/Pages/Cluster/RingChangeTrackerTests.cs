@@ -34,9 +34,13 @@ public sealed class RingChangeTrackerTests : IDisposable
         var change = new RingChange(RingChangeKind.Leave, "node-3");
         await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString);
         using var tracker = await StartAsync();
-        await Poll.UntilAsync(() => tracker.Current.Unfinished.Count == 1, () => "The change is not tracked.");
+        await Poll.UntilAsync(
+            () => tracker.Current.Unfinished.Count == 1,
+            () => $"The change is not tracked. Unfinished: {string.Join(", ", tracker.Current.Unfinished)}");
         _cluster.Update(cluster => cluster.With("node-3", member => member with { State = MemberState.Left }));
-        await Poll.UntilAsync(() => tracker.Current.Unfinished.Count == 0, () => "The change does not complete.");
+        await Poll.UntilAsync(
+            () => tracker.Current.Unfinished.Count == 0,
+            () => $"The change does not complete. Unfinished: {string.Join(", ", tracker.Current.Unfinished)}");
         Assert.Equal("done", Assert.Single(await _audit.ReadLatestAsync(10)).Outcome);
         await tracker.StopAsync(default);
     }
@@ -72,10 +76,13 @@ public sealed class RingChangeTrackerTests : IDisposable
         var tracked =
             new TrackedChange(await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString), change);
         tracker.Track(tracked);
-        await Poll.UntilAsync(() => _nodes.Requests.Count >= 2, () => "The plan is not requested twice.");
+        await Poll.UntilAsync(
+            () => _nodes.Requests.Count >= 2, () => $"The plan is not requested twice. Requests: {string.Join(", ", _nodes.Requests)}");
         Assert.Null(tracker.Current.OutcomeOf(tracked));
         remainingMoves = 0;
-        await Poll.UntilAsync(() => tracker.Current.OutcomeOf(tracked) == ChangeOutcome.Done, () => "The change does not complete.");
+        await Poll.UntilAsync(
+            () => tracker.Current.OutcomeOf(tracked) == ChangeOutcome.Done,
+            () => $"The change does not complete. Outcome: {tracker.Current.OutcomeOf(tracked)}");
         await tracker.StopAsync(default);
     }
 

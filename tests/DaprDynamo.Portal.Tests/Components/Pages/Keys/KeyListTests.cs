@@ -54,7 +54,7 @@ public sealed class KeyListTests : PortalTestContext
     {
         // Open the watch first, so that the list does not reload when it becomes live.
         using var otherPage = Services.GetRequiredService<KeyWatchHub>().Subscribe(new("", _ => false, NeedsDetails: false), () => { });
-        await Poll.UntilAsync(() => otherPage.Status.State == WatchState.Live, () => "The watch is not live.");
+        await Poll.UntilAsync(() => otherPage.Status.State == WatchState.Live, () => $"The watch is not live. {otherPage.Status}");
         _keys.All[0] = _keys.All[0] with { ExpiresAt = DateTimeOffset.UtcNow.AddHours(1) };
         var list = RenderLiveList();
         await RewriteAndAwaitLookupAsync();
@@ -72,7 +72,9 @@ public sealed class KeyListTests : PortalTestContext
         {
             var requestCount = Nodes.Requests.Count;
             await _watches.SendAsync(WatchEventNames.Updated, "cart/2");
-            await Poll.UntilAsync(() => Nodes.Requests.Count > requestCount, () => "The key was not looked up.");
+            await Poll.UntilAsync(
+                () => Nodes.Requests.Count > requestCount,
+                () => $"The key was not looked up. Requests: {string.Join(", ", Nodes.Requests)}");
         }
     }
 

@@ -31,7 +31,9 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         var pane = RenderPane();
         await Poll.UntilAsync(() => Watches.OpenPrefixes.Any(), () => "No watch is open.");
         await tab.ChangeAsync(isVisible: false);
-        await Poll.UntilAsync(() => !Watches.OpenPrefixes.Any(), () => "The hidden tab still has a watch.");
+        await Poll.UntilAsync(
+            () => !Watches.OpenPrefixes.Any(),
+            () => $"The hidden tab still has a watch. Prefixes: {string.Join(", ", Watches.OpenPrefixes)}");
 
         Values = "\"written during the sleep\"";
         await tab.ChangeAsync(isVisible: true);
@@ -120,7 +122,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         var snackbars = Render<MudSnackbarProvider>();
         var pane = RenderPane();
         Save(pane, "[2]");
-        await Poll.UntilAsync(() => LastWrite.Length > 0, () => "Nothing was written.");
+        await Poll.UntilAsync(() => LastWrite.Length > 0, () => $"Nothing was written. Requests: {string.Join(", ", Nodes.Requests)}");
         Tag = "\"t2\"";
 
         WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));

@@ -74,13 +74,16 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => "Nothing was written.");
+        await Poll.UntilAsync(
+            () => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
         var requestCount = Nodes.Requests.Count;
         Values = "\"theirs\"";
         Tag = "\"t2\"";
         await Watches.SendAsync(WatchEventNames.Updated, "cart");
         // Wait until the pane has reloaded the key while its own write is still in flight.
-        await Poll.UntilAsync(() => Nodes.Requests.Skip(requestCount).Contains("GET /v1/cart"), () => "The key was not read again.");
+        await Poll.UntilAsync(
+            () => Nodes.Requests.Skip(requestCount).Contains("GET /v1/cart"),
+            () => $"The key was not read again. Requests: {string.Join(", ", Nodes.Requests)}");
         WriteResponse.SetResult(
             FakeNodes.Json(new { type = ProblemTypes.Overloaded, detail = "Overloaded." }, HttpStatusCode.ServiceUnavailable));
 
@@ -106,7 +109,8 @@ public sealed class KeyPaneTests : KeyPaneTestContext
             Press(pane, "Save result");
         }
 
-        await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => "Nothing was written.");
+        await Poll.UntilAsync(
+            () => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
         Values = newer;
         Tag = "\"t2\"";
         WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
@@ -154,7 +158,8 @@ public sealed class KeyPaneTests : KeyPaneTestContext
             Press(pane, "Save");
         }
 
-        await Poll.UntilAsync(() => LastWriteQuery is not null, () => "Nothing was written.");
+        await Poll.UntilAsync(
+            () => LastWriteQuery is not null, () => $"Nothing was written. Requests: {string.Join(", ", Nodes.Requests)}");
         Assert.Equal(query, LastWriteQuery);
     }
 

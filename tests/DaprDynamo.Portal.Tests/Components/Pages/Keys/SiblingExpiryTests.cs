@@ -57,7 +57,7 @@ public sealed class SiblingExpiryTests : KeyPaneTestContext
 
         Press(pane, button);
 
-        await Poll.UntilAsync(() => !_writes.IsEmpty, () => "Nothing was written.");
+        await Poll.UntilAsync(() => !_writes.IsEmpty, () => $"Nothing was written. Requests: {string.Join(", ", Nodes.Requests)}");
         Assert.Equal([write], _writes);
     }
 

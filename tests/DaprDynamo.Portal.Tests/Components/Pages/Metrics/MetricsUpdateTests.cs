@@ -114,7 +114,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
                 RunNode(seconds: 5, requestsPerSecond: 1);
                 return page.FindAll(".paused").Count == 0;
             },
-            () => "The charts did not resume.");
+            () => $"The charts did not resume.\n{page.Markup}");
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
                 _time.Advance(TimeSpan.FromSeconds(1));
                 return page.FindComponent<MetricsTiles>().Instance is { View.Total.HasData: true, IsPaused: true };
             },
-            () => "The charts did not show the first step and then pause.");
+            () => $"The charts did not show the first step and then pause.\n{page.Markup}");
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
                 RunNode(seconds: 5, requestsPerSecond: 0);
                 return page.FindAll("h2").Any(title => title.TextContent == "Repairs");
             },
-            () => "The replication charts stayed collapsed.");
+            () => $"The replication charts stayed collapsed.\n{page.Markup}");
     }
 
     /// <summary>Advances the clock while a node reports its statistics once per second.</summary>

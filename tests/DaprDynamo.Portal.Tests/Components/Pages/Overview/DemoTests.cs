@@ -31,7 +31,7 @@ public sealed class DemoTests : PortalTestContext
         await demo.BeginAsync(Ada);
         await Poll.UntilAsync(() => Nodes.Requests.Count > Demo.KeyCount, () => $"{Nodes.Requests.Count} requests.");
         await demo.StopAsync(Ada);
-        await Poll.UntilAsync(() => !demo.State.IsRunning, () => "The demo is still running.");
+        await Poll.UntilAsync(() => !demo.State.IsRunning, () => $"The demo is still running. {demo.State}");
         Assert.Equal(Demo.KeyCount, Nodes.Requests.Count(sent => sent.StartsWith("POST /v1/", StringComparison.Ordinal)));
         Assert.Equal(
             ["ada: stop demo traffic: done", "ada: load 200 sample keys under demo/ and generate traffic: started"],
@@ -43,7 +43,7 @@ public sealed class DemoTests : PortalTestContext
     {
         var demo = Services.GetRequiredService<Demo>();
         await demo.BeginAsync(Ada);
-        await Poll.UntilAsync(() => !demo.State.IsRunning, () => "The demo is still running.");
+        await Poll.UntilAsync(() => !demo.State.IsRunning, () => $"The demo is still running. {demo.State}");
         Assert.NotNull(demo.State.Error);
     }
 
