@@ -25,7 +25,9 @@ public sealed class KillTests : IDisposable
     private readonly List<Entry> _entries =
     [
         .. Enumerable.Range(0, KeyCount).Select(number =>
-            new Entry($"k{number:000}", [.. Enumerable.Range(0, number % 5 == 0 ? 2 : 1).Select(_ => RandomValue())])),
+            new Entry(
+                $"k{number:000}",
+                [.. Enumerable.Range(0, number % 5 == 0 ? 2 : 1).Select(sibling => RandomValue((2 * number) + sibling))])),
     ];
 
     [Fact]
@@ -76,7 +78,8 @@ public sealed class KillTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private static EntryValue RandomValue() => new(new RawJson(Encoding.ASCII.GetBytes($"\"{Random.Shared.GetHexString(10_000)}\"")));
+    private static EntryValue RandomValue(int seed) =>
+        new(new RawJson(Encoding.ASCII.GetBytes($"\"{new Random(seed).GetHexString(10_000)}\"")));
 
     private static IAsyncEnumerable<Entry> ReadFile(string path) =>
         new BackupFileReader(new MemoryStream(File.ReadAllBytes(path))).ReadAsync();

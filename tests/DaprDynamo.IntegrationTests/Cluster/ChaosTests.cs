@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.IntegrationTests.PublicApi;
+using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 using Xunit.Abstractions;
@@ -16,8 +17,6 @@ public sealed class ChaosTests(ITestOutputHelper output)
 {
     private static readonly int Kills = int.Parse(
         Environment.GetEnvironmentVariable("DYNAMO_TEST_KILLS") ?? "4", CultureInfo.InvariantCulture);
-    private static readonly int Seed = int.Parse(
-        Environment.GetEnvironmentVariable("DYNAMO_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
 
     [Fact]
     public async Task No_acknowledged_write_is_lost_when_nodes_are_killed_and_one_loses_its_disk()
@@ -33,7 +32,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
             var writers = new SteadyWriters(cluster, clients: 4, keysPerClient: 25);
             using var stop = new CancellationTokenSource();
             var writing = writers.RunAsync(stop.Token);
-            output.WriteLine($"{Kills} kills, seed {Seed}");
+            output.WriteLine($"{Kills} kills, seed {TestSeed.Value}");
             await KillAndRestartNodesAsync(cluster, writers, writing);
             await stop.CancelAsync();
             await writing;
@@ -55,7 +54,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
     /// <summary>Repeatedly kills and restarts a random node. Halfway through, one node restarts with an empty disk.</summary>
     private static async Task KillAndRestartNodesAsync(NodeCluster cluster, SteadyWriters writers, Task writing)
     {
-        var random = new Random(Seed);
+        var random = new Random(TestSeed.Value);
         for (var kill = 1; kill <= Kills; kill++)
         {
             var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];

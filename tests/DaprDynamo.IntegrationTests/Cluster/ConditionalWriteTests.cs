@@ -1,6 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Client;
 using DaprDynamo.IntegrationTests.PublicApi;
+using DaprDynamo.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -27,7 +28,8 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
         var key = NewKeys(1)[0];
         (await AnyApi(0).PostAsync(key, "0")).ShouldBeJson(201);
         using var stop = new CancellationTokenSource();
-        var counting = Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => IncrementRepeatedlyAsync(key, stop.Token)));
+        var counting = Task.WhenAll(
+            Enumerable.Range(0, Clients).Select(client => IncrementRepeatedlyAsync(key, new Random(TestSeed.Value + client), stop.Token)));
 
         try
         {
@@ -82,7 +84,7 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
         progress: () => Volatile.Read(ref _acknowledged));
 
     /// <summary>Increments the counter until cancelled, and counts the acknowledged increments and those with an unknown outcome.</summary>
-    private async Task IncrementRepeatedlyAsync(string key, CancellationToken stop)
+    private async Task IncrementRepeatedlyAsync(string key, Random random, CancellationToken stop)
     {
         using var http = new HttpClient(new SocketsHttpHandler());
         var client = new DaprDynamoClient(http, new DaprDynamoClientOptions
@@ -90,7 +92,7 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
             Nodes =
             [
                 .. Nodes.Cluster.Nodes.Select(static node => node.Address.GetLeftPart(UriPartial.Authority))
-                    .OrderBy(_ => Random.Shared.Next()),
+                    .OrderBy(_ => random.Next()),
             ],
             TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds,
         });

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using DaprDynamo.Client;
+using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 using Xunit.Abstractions;
@@ -141,6 +142,7 @@ public sealed class LockContentionTests(ITestOutputHelper output)
         var network = new Network();
         using var http = new HttpClient(network);
         var client = new DaprDynamoClient(http, new() { Nodes = [.. cluster.Nodes.Select(static node => node.Address.ToString())] });
+        var random = new Random(TestSeed.Value + number);
         try
         {
             while (true)
@@ -152,7 +154,7 @@ public sealed class LockContentionTests(ITestOutputHelper output)
                 wanted?.SetResult(holder);
 
                 // Hold the lock for a random time to simulate work or, if the test asked for this holder, until the test releases it.
-                await (wanted is null ? Task.Delay(Random.Shared.Next(50), stop) : holder.Done.Task.WaitAsync(stop)).ConfigureAwait(false);
+                await (wanted is null ? Task.Delay(random.Next(50), stop) : holder.Done.Task.WaitAsync(stop)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

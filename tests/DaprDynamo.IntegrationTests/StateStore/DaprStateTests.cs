@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
+using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -81,7 +82,7 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
     public async Task Binary_values_come_back_unchanged_and_limits_are_named()
     {
         var value = new byte[1024 * 1024];
-        Random.Shared.NextBytes(value);
+        new Random(TestSeed.Value).NextBytes(value);
         await dapr.Dapr.SaveByteStateAsync(IStateApi.Store, _key, value);
 
         Assert.Equal(value, (await dapr.Dapr.GetByteStateAsync(IStateApi.Store, _key)).ToArray());

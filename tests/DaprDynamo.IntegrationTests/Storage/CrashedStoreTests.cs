@@ -1,4 +1,4 @@
-using System.Globalization;
+using DaprDynamo.TestKit;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -16,9 +16,8 @@ public sealed class CrashedStoreTests(ITestOutputHelper output)
     [Fact]
     public async Task Acknowledged_writes_survive_a_kill()
     {
-        var seed = int.Parse(Environment.GetEnvironmentVariable("DYNAMO_TEST_SEED") ?? "1", CultureInfo.InvariantCulture);
-        output.WriteLine($"Seed {seed}");
-        var random = new Random(seed);
+        output.WriteLine($"Seed {TestSeed.Value}");
+        var random = new Random(TestSeed.Value);
         var folder = Directory.CreateTempSubdirectory("daprdynamo-crash-").FullName;
         var total = 0;
         try

@@ -3,6 +3,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.CrashWriter;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Data.Sqlite;
@@ -26,7 +27,7 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
     public async Task Acknowledged_writes_and_recovered_records_survive_a_power_failure(bool isMigrating)
     {
         Strace.Require();
-        var seed = Setting("DYNAMO_TEST_SEED", 1);
+        var seed = TestSeed.Value;
         var cuts = Setting("DYNAMO_TEST_POWER_CUTS", isMigrating ? 24 : 45);
         var runs = 3 + (cuts / 100);
         output.WriteLine($"Seed {seed}");

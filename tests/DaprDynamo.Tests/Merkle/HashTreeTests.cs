@@ -16,7 +16,7 @@ public class HashTreeTests
             var forward = TreeOf(contents).Snapshot;
             var backward = TreeOf(contents.Reverse()).Snapshot;
             return forward.Root == backward.Root && HashTree.DifferingLeavesMask(forward, backward) == 0;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Reverting_a_record_change_restores_the_root_hash() =>
@@ -29,7 +29,7 @@ public class HashTreeTests
             tree.ApplyRecordChange(key, 5, 7);
             tree.ApplyRecordChange(key, 7, 0);
             return tree.Snapshot.Root == before.Root;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Changing_one_key_changes_the_root_hash_and_exactly_one_leaf() =>
@@ -40,7 +40,7 @@ public class HashTreeTests
             tree.ApplyRecordChange(pair.Key, pair.Value, pair.Value ^ 1);
             var after = tree.Snapshot;
             return after.Root != before.Root && HashTree.DifferingLeavesMask(before, after) == 1UL << HashTree.LeafIndexOf(pair.Key);
-        })).QuickCheckThrowOnFailure();
+        })).CheckSeeded();
 
     [Fact]
     public void Root_of_an_empty_tree_is_zero() => Assert.Equal(0UL, new MutableHashTree().Snapshot.Root);

@@ -79,7 +79,7 @@ public class KeyPathTests
             var base64Url = System.Buffers.Text.Base64Url.EncodeToString(Encoding.UTF8.GetBytes(text.Get));
             return KeyPath.TryDecode(Uri.EscapeDataString(text.Get), false, out var key, out _) && Encoding.UTF8.GetString(key) == text.Get
                 && KeyPath.TryDecode(base64Url, true, out var same, out _) && same.AsSpan().SequenceEqual(key);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     private static bool IsKey(string text) =>
         Encoding.UTF8.GetByteCount(text) <= 1024 && text.EnumerateRunes().All(rune => rune != Rune.ReplacementChar);

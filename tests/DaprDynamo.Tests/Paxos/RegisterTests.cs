@@ -26,13 +26,13 @@ public class RegisterTests
             ];
             return after.All(next => next is null || next.PromisedBallot >= register.PromisedBallot)
                 && (register.Promise(ballot) is null) == (ballot < register.PromisedBallot);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Only_the_promised_ballot_is_accepted() =>
         Prop.ForAll(Registers(), Ballots().ToArbitrary(), (register, ballot) =>
             register.Accept(ProposalOf(new ProposalId(ballot, 9))) is null
-                == (ballot != register.PromisedBallot || ballot < register.LastCommittedProposalId.Ballot)).QuickCheckThrowOnFailure();
+                == (ballot != register.PromisedBallot || ballot < register.LastCommittedProposalId.Ballot)).CheckSeeded();
 
     [Fact]
     public void Older_proposal_of_the_same_ballot_is_rejected()
@@ -80,7 +80,7 @@ public class RegisterTests
             AreSame(a.Merge(b) with { LocalActorEpoch = 0 }, b.Merge(a) with { LocalActorEpoch = 0 })
             && AreSame(a.Merge(b).Merge(c), a.Merge(b.Merge(c)))
             && AreSame(a.Merge(a), a)
-            && AreSame(a.Merge(b).Merge(b), a.Merge(b))).QuickCheckThrowOnFailure();
+            && AreSame(a.Merge(b).Merge(b), a.Merge(b))).CheckSeeded();
 
     [Fact]
     public void Merging_two_Paxos_states_keeps_their_promises_proposals_and_request_outcomes() =>
@@ -92,7 +92,7 @@ public class RegisterTests
                     .All(one => both.PromisedBallot >= one.PromisedBallot && both.LastCommittedProposalId >= one.LastCommittedProposalId
                     && (one.Accepted is null || both.Accepted?.Id >= one.Accepted.Id || both.LastCommittedProposalId >= one.Accepted.Id)
                     && one.Receipts.All(both.Receipts.Contains));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Paxos_state_keeps_only_the_request_outcomes_of_its_newest_commit()
@@ -135,7 +135,7 @@ public class RegisterTests
                 && read.Receipts.SequenceEqual(register.Receipts)
                 && (read.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty)
                     .Equals(register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Decoding_a_corrupt_register_throws_no_exception_but_InvalidDataException() =>
@@ -145,7 +145,7 @@ public class RegisterTests
             var flipped = bytes.ToArray();
             flipped[position.Get / 8 % bytes.Length] ^= (byte)(1 << (position.Get % 8));
             return IsDecodedOrRejected(flipped) && IsDecodedOrRejected(bytes[..(position.Get % bytes.Length)]);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     private static bool IsDecodedOrRejected(byte[] bytes)
     {

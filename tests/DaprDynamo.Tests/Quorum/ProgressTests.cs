@@ -26,7 +26,7 @@ public class ProgressTests
             }
 
             return progress.Verdict == Expected(replicas, needed, outcomes);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Read_succeeds_if_and_only_if_enough_replicas_respond() =>
@@ -40,7 +40,7 @@ public class ProgressTests
             }
 
             return progress.Verdict == Expected(replicas, needed, outcomes);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Two_responses_for_the_same_replica_count_once_towards_the_quorum()

@@ -1,5 +1,4 @@
 using DaprDynamo.Core.Ring;
-using FsCheck;
 using FsCheck.Fluent;
 using Xunit;
 
@@ -39,5 +38,5 @@ public sealed class PartitionCoverTests
             Assert.Equal(
                 Enumerable.Range(0, owners.Count).Where(partition => owners[partition].Any(number => number < 12)),
                 assignments.Select(part => part.Partition).Order());
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 }

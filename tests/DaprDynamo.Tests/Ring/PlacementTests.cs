@@ -20,7 +20,7 @@ public class PlacementTests
             return straight.Digest == shuffled.Digest
                 && Partitions().All(partition =>
                     straight.PreferenceListOf(partition).AllMemberIds.SequenceEqual(shuffled.PreferenceListOf(partition).AllMemberIds));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Preference_list_has_N_distinct_members() =>
@@ -34,7 +34,7 @@ public class PlacementTests
                     && list.AllMemberIds.Distinct().Count() == ring.Count
                     && list.ReplicaIds.Concat(list.FallbackIds).SequenceEqual(list.AllMemberIds);
             });
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Replicas_are_spread_over_zones() =>
@@ -45,7 +45,7 @@ public class PlacementTests
             var placement = Placement.Of(Space, 3, ring);
             return Partitions().All(partition =>
                 placement.PreferenceListOf(partition).ReplicaIds.Select(nodeId => zones[nodeId]).Distinct().Count() == possible);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Placement_digests_are_equal_if_and_only_if_all_preference_lists_are_equal() =>
@@ -56,7 +56,7 @@ public class PlacementTests
             var same = Partitions().All(
                 partition => one.PreferenceListOf(partition).AllMemberIds.SequenceEqual(other.PreferenceListOf(partition).AllMemberIds));
             return same == (one.Digest == other.Digest);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Partition_belongs_to_the_member_with_the_nearest_token_at_or_before_it()

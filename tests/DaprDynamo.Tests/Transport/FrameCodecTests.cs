@@ -35,7 +35,7 @@ public class FrameCodecTests
 
             Assert.Empty(kept);
             Assert.Equal(payloads.Select((payload, index) => ((uint)index, Convert.ToHexString(payload))), read);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Frame_with_a_flipped_bit_is_rejected()

@@ -21,7 +21,7 @@ public class CodecTests
                 && read.ExpiresAtMs == record.ExpiresAtMs
                 && read.Siblings.Zip(record.Siblings).All(pair => pair.First.Value.Span.SequenceEqual(pair.Second.Value.Span)
                     && (pair.First.ExpiresAtMs, pair.First.ContentType) == (pair.Second.ExpiresAtMs, pair.Second.ContentType));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Theory]
     [InlineData(0, null, "02010161010101030101610101040501" + "37")]
@@ -45,7 +45,7 @@ public class CodecTests
             var flipped = bytes.ToArray();
             flipped[position.Get / 8 % bytes.Length] ^= (byte)(1 << (position.Get % 8));
             return IsRejected(flipped) && IsRejected(bytes[..(position.Get % bytes.Length)]);
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Causal_context_survives_a_round_trip_and_is_URL_safe() =>
@@ -55,7 +55,7 @@ public class CodecTests
             return new ContextTokens("cluster", "formed", "token").TryDecode(SomeKey, token, out var read)
                 && read.Equals(context)
                 && Uri.EscapeDataString(token) == token;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Theory]
     [InlineData("another cluster", "formed", "token")]
@@ -93,7 +93,7 @@ public class CodecTests
 
     [Fact]
     public void Random_text_is_rejected_as_a_causal_context() =>
-        Prop.ForAll(ArbMap.Default.ArbFor<string>(), text => !Clocks.TryDecode(SomeKey, text, out _)).QuickCheckThrowOnFailure();
+        Prop.ForAll(ArbMap.Default.ArbFor<string>(), text => !Clocks.TryDecode(SomeKey, text, out _)).CheckSeeded();
 
     [Theory]
     [InlineData("")]

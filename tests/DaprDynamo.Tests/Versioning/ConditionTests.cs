@@ -12,13 +12,13 @@ public class ConditionTests
         Prop.ForAll(Replicas(), replicas => replicas.All(record =>
             Condition.None.IsMetBy(record)
             && Condition.AnyValue.IsMetBy(record) == record.Values.Any()
-            && Condition.NoValue.IsMetBy(record) != Condition.AnyValue.IsMetBy(record))).QuickCheckThrowOnFailure();
+            && Condition.NoValue.IsMetBy(record) != Condition.AnyValue.IsMetBy(record))).CheckSeeded();
 
     [Fact]
     public void AnyValue_condition_holds_after_a_write_and_NoValue_holds_after_a_delete() =>
         Prop.ForAll(Replicas(), replicas => replicas.All(record =>
             Condition.AnyValue.IsMetBy(record.Write(VersionVector.Empty, new Actor("writer", 1, 1), default, out _))
-            && Condition.NoValue.IsMetBy(record.Delete(record.Context)))).QuickCheckThrowOnFailure();
+            && Condition.NoValue.IsMetBy(record.Delete(record.Context)))).CheckSeeded();
 
     /// <summary>
     /// The condition of a create holds after a delete even if a stale replica still has the deleted value. It fails if any replica that the
@@ -31,7 +31,7 @@ public class ConditionTests
             var deleted = replicas[0].Delete(replicas[0].Context);
             var other = replicas[1];
             return Condition.NoValue.IsMetBy(deleted.Merge(other)) == other.Siblings.All(sibling => deleted.Context.Contains(sibling.Dot));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     /// <summary>Generates the records of two replicas after a random series of writes, deletes and merges.</summary>
     private static Arbitrary<DottedVersionVectorSet[]> Replicas() =>

@@ -29,7 +29,7 @@ public class DottedVersionVectorSetTests
 
             static IEnumerable<Dot> DotsOf(VersionVector vector) => vector.Ranges.SelectMany(range =>
                 Enumerable.Range((int)range.First, (int)(range.Last - range.First + 1)).Select(i => new Dot(range.Actor, (ulong)i)));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Merge_is_commutative_associative_and_idempotent() =>
@@ -43,12 +43,12 @@ public class DottedVersionVectorSetTests
                 && x.Merge(y).Merge(z).Equals(x.Merge(y.Merge(z)))
                 && x.Merge(x).Equals(x)
                 && x.Merge(y).Merge(y).Equals(x.Merge(y));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Siblings_are_exactly_the_unreplaced_writes() =>
         Prop.ForAll(Histories(), history =>
-            history.Replay().All(replica => replica.Live.SetEquals(replica.Versions.Siblings.Select(ValueOf)))).QuickCheckThrowOnFailure();
+            history.Replay().All(replica => replica.Live.SetEquals(replica.Versions.Siblings.Select(ValueOf)))).CheckSeeded();
 
     [Fact]
     public void Siblings_never_outnumber_concurrent_writes() =>
@@ -58,7 +58,7 @@ public class DottedVersionVectorSetTests
             var merged = replicas.Select(replica => replica.Versions).Aggregate((left, right) => left.Merge(right));
             var replaced = replicas.SelectMany(replica => replica.ReplacedKnowingly).ToHashSet();
             return merged.Siblings.Select(ValueOf).ToHashSet().SetEquals(replicas.SelectMany(replica => replica.Known).Except(replaced));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Write_replaces_exactly_what_its_context_has_seen() =>
@@ -70,7 +70,7 @@ public class DottedVersionVectorSetTests
             var written = record.Write(seen, new Actor("writer", 9, 9), "new"u8.ToArray(), out _);
             return written.Siblings.Select(sibling => sibling.Dot).Where(dot => dot.Actor.NodeId != "writer")
                 .SequenceEqual(record.Siblings.Select(sibling => sibling.Dot).Where(dot => !seen.Contains(dot)));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Merge_with_a_stale_replica_does_not_resurrect_a_value()

@@ -1,5 +1,4 @@
 using DaprDynamo.Core.Versioning;
-using FsCheck;
 using FsCheck.Fluent;
 using Xunit;
 
@@ -13,7 +12,7 @@ public class RecordTagTests
         {
             var tag = new RecordTag(halves.Item1, halves.Item2);
             return RecordTag.TryParse(tag.ToString(), out var read) && read == tag;
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Theory]
     [InlineData("")]

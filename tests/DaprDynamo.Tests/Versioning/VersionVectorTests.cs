@@ -13,24 +13,24 @@ public class VersionVectorTests
         {
             var merged = left.Merge(right);
             return AllDots().All(dot => merged.Contains(dot) == (left.Contains(dot) || right.Contains(dot)));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Vector_descends_from_another_if_and_only_if_it_contains_all_its_dots() =>
         Prop.ForAll(Vectors(), Vectors(), (left, right) =>
-            left.Descends(right) == AllDots().All(dot => left.Contains(dot) || !right.Contains(dot))).QuickCheckThrowOnFailure();
+            left.Descends(right) == AllDots().All(dot => left.Contains(dot) || !right.Contains(dot))).CheckSeeded();
 
     [Fact]
     public void Vectors_with_the_same_dots_are_equal() =>
         Prop.ForAll(Vectors(), vector =>
             AllDots().Where(vector.Contains).Reverse().Aggregate(VersionVector.Empty, (sofar, dot) => sofar.With(dot))
-                .Equals(vector)).QuickCheckThrowOnFailure();
+                .Equals(vector)).CheckSeeded();
 
     [Fact]
     public void Vectors_that_descend_from_each_other_are_equal() =>
         Prop.ForAll(Vectors(), Vectors(), (left, right) =>
             (left.Descends(right) && right.Descends(left)) == left.Equals(right)
-            && (!left.Equals(right) || left.GetHashCode() == right.GetHashCode())).QuickCheckThrowOnFailure();
+            && (!left.Equals(right) || left.GetHashCode() == right.GetHashCode())).CheckSeeded();
 
     [Fact]
     public void Vector_contains_the_dots_up_to_its_counter()
@@ -55,7 +55,7 @@ public class VersionVectorTests
             var removed = AllDots().Where(other.Contains).ToHashSet();
             var left = vector.Without(removed);
             return AllDots().All(dot => left.Contains(dot) == (vector.Contains(dot) && !removed.Contains(dot)));
-        }).QuickCheckThrowOnFailure();
+        }).CheckSeeded();
 
     [Fact]
     public void Adding_a_dot_to_a_vector_does_not_add_the_earlier_dots_of_its_actor()
