@@ -83,13 +83,15 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
         var plan = await PlanAsync(cluster, $"?join={nodeId}");
         IReadOnlyList<NodeProcess> before = [.. cluster.Nodes];
         var epochBefore = (await before[0].MembersAsync()).Epoch;
-        // Transfer one partition at a time, so that the join lasts long enough to be interrupted.
-        var node = cluster.Add(nodeId, isKilled ? ["--Dynamo:MaxTransfers=1"] : []);
+        var node = cluster.Add(nodeId);
         load.BeginPhase($"{nodeId} joins", before, node);
-        node.Start();
         if (isKilled)
         {
             await KillWhileCopyingAsync(cluster, before[0], node);
+        }
+        else
+        {
+            node.Start();
         }
 
         await cluster.WaitForStableRingAsync();
@@ -100,9 +102,12 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
         load.BeginPhase($"with {nodeId}", [.. cluster.Nodes]);
     }
 
-    /// <summary>Kills and restarts a joining node after it has copied some of its partitions, but not all.</summary>
+    /// <summary>Starts a joining node, and kills and restarts it after it has copied some of its partitions, but not all.</summary>
     private async Task KillWhileCopyingAsync(NodeCluster cluster, NodeProcess observer, NodeProcess joiner)
     {
+        using var gate = new TransferGate();
+        gate.HoldAfter(partitions: 20);
+        joiner.Start(gate.Variables);
         MemberResponse? seen = null;
         await Poll.UntilAsync(
             async () =>
@@ -111,7 +116,7 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
                 return seen is { State: MemberState.Pending, Phase: ChangePhase.Copying, Transfer: { PartitionsDone: > 0 } transfer }
                     && transfer.PartitionsDone < transfer.PartitionsTotal;
             },
-            () => $"{joiner.Id} was never observed while copying. Last record: {seen}.\n{cluster.Output(40)}");
+            () => $"{joiner.Id} has not started to copy. Last record: {seen}.\n{cluster.Output(40)}");
         await joiner.KillAsync();
         var killed = await RecordAsync();
         output.WriteLine($"{joiner.Id} killed with {seen!.Transfer!.PartitionsDone} of {seen.Transfer.PartitionsTotal} partitions copied");

@@ -9,17 +9,6 @@ namespace DaprDynamo.Portal.Tests.Browser;
 [Collection(PortalFixture.Name)]
 public sealed partial class OverviewPageTests(PortalFixture portal)
 {
-    /// <summary>
-    /// A script that records every displayed count of moved partitions. Polling could miss a count that is shown for only 250 ms.
-    /// </summary>
-    private const string RecordCountsScript = """
-        () => {
-            window.counts = new Set();
-            new MutationObserver(() => document.querySelectorAll(".moving").forEach(shown => window.counts.add(shown.innerText)))
-                .observe(document.body, { subtree: true, childList: true, characterData: true });
-        }
-        """;
-
     [Fact]
     public async Task Ring_shows_the_replicas_of_a_partition_selected_by_mouse_or_keyboard()
     {
@@ -174,8 +163,9 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         Needs.Chromium();
         using var folder = new TempFolder();
         var port = LoopbackPorts.FindFreeRange(8);
+        using var gate = new TransferGate();
         await using var cluster = ChildProcess.Start(
-            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--ephemeral", "--port", $"{port}"], folder.Path);
+            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--ephemeral", "--port", $"{port}"], folder.Path, gate.Variables);
         await Poll.UntilAsync(() => cluster.Output.Contains("The cluster is ready"), () => cluster.Output.ToString());
         await using var tab = await portal.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
         await tab.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.NoPreference });
@@ -187,13 +177,17 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         // A second tab visits every page while nodes join, stop and restart, and must see no errors.
         await using var other = await tab.OpenNewTabAsync("/api");
         var before = DateTimeOffset.UtcNow;
-        await tab.Page.EvaluateAsync(RecordCountsScript);
+        gate.HoldAfter(partitions: 0);
         await ClickAsync("Add a node");
+        await ExpectMovedAsync("0");
+        gate.HoldAfter(partitions: 50);
+        await ExpectMovedAsync("5[0-9]");
         await VisitAllAsync(other);
+        gate.HoldAfter(partitions: 100);
+        await ExpectMovedAsync("10[0-9]");
+        gate.Open();
         var node = tab.Page.Locator("[data-node=node-4]");
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
-        var counts = await tab.Page.EvaluateAsync<string[]>("() => [...window.counts]");
-        Assert.True(counts.Length >= 3, string.Join(", ", counts));
 
         await ClickAsync("Stop a node");
         await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync(UnreachableOrSuspect());
@@ -212,6 +206,8 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await Assertions.Expect(tab.Page.Locator("[data-node]")).ToHaveCountAsync(4);
         tab.AssertNoErrors();
         other.AssertNoErrors();
+
+        Task ExpectMovedAsync(string count) => Assertions.Expect(tab.Page.Locator(".moving")).ToHaveTextAsync(new Regex($"^{count} of "));
 
         Task ClickAsync(string button) => tab.Page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();
     }

@@ -90,7 +90,8 @@ public sealed class NodeProcess : IAsyncDisposable
         _earlierOutput.Contains(text, StringComparison.OrdinalIgnoreCase) || _process?.Output.Contains(text) == true;
 
     /// <summary>Starts the process without waiting for it to become ready.</summary>
-    public void Start()
+    /// <param name="variables">Additional environment variables, for this start only.</param>
+    public void Start(IReadOnlyDictionary<string, string>? variables = null)
     {
         if (_process is not null)
         {
@@ -98,14 +99,15 @@ public sealed class NodeProcess : IAsyncDisposable
         }
 
         string[] arguments = [.. Program.Skip(1), .. _arguments];
+        var environment = variables is null ? _environment : _environment.Concat(variables).ToDictionary();
         _process = Launcher.Count == 0
-            ? ChildProcess.Start(Id, Program[0], arguments, _workingDirectory, _environment)
+            ? ChildProcess.Start(Id, Program[0], arguments, _workingDirectory, environment)
             : ChildProcess.StartProgram(
                 Id,
                 Launcher[0],
                 [.. Launcher.Skip(1), "dotnet", Path.Combine(AppContext.BaseDirectory, Program[0]), .. arguments],
                 _workingDirectory,
-                _environment);
+                environment);
         if (Sidecar is { IsRunning: false } sidecar)
         {
             sidecar.Start();
