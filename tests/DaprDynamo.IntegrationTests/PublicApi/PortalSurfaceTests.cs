@@ -2,6 +2,8 @@ using System.Net.Http.Json;
 using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.Live;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -26,25 +28,22 @@ public sealed class PortalSurfaceTests(PortalApi target, ITestOutputHelper outpu
     public async Task Request_is_forwarded_to_a_replica_of_the_key()
     {
         var ring = await target.Cluster[1].Http.GetFromJsonAsync<RingResponse>("/admin/ring");
-        await Poll.UntilAsync(
-            async () =>
-            {
-                // Create and read 20 keys, and record whether each key's primary replica coordinated both requests. A read is coordinated
-                // by the node that receives it, so this shows where the portal sent it. Until the portal has loaded the ring, it may pick
-                // any node.
-                var coordinators = new List<bool>();
-                for (var i = 0; i < 20; i++)
-                {
-                    var key = NewKey();
-                    var created = (await Api.PostAsync(key, "1")).ShouldBeJson(201);
-                    var read = (await Api.GetAsync(key)).ShouldHaveValues("1");
-                    coordinators.Add(
-                        new[] { created, read }.All(response => PrimaryOf(ring!, key) == response.Headers["X-Dynamo-Coordinator"]));
-                }
 
-                return coordinators.All(isPrimary => isPrimary);
-            },
-            () => "Requests are not coordinated by the primaries of their keys.");
+        // Until the portal has loaded the ring and reached every node, it may pick any node.
+        var live = target.Portal.Host.Services.GetRequiredService<LiveCluster>();
+        await Poll.UntilAsync(
+            () => live.Current.Ring?.Digest == ring!.Digest && live.Current.ReachableNodes.Count() == target.Cluster.Nodes.Count,
+            () => $"Ring epoch {live.Current.Ring?.Epoch}, reachable: {string.Join(", ", live.Current.ReachableNodes)}");
+
+        for (var i = 0; i < 20; i++)
+        {
+            var key = NewKey();
+            var created = (await Api.PostAsync(key, "1")).ShouldBeJson(201);
+
+            // A read is coordinated by the node that receives it, so it shows where the portal sent it.
+            var read = (await Api.GetAsync(key)).ShouldHaveValues("1");
+            Assert.All([created, read], response => Assert.Equal(PrimaryOf(ring!, key), response.Headers["X-Dynamo-Coordinator"]));
+        }
     }
 
     [Theory]

@@ -13,7 +13,7 @@ public sealed class EventsPageTests(PortalFixture portal)
         await using var tab = await portal.OpenAsync("/events");
         await tab.Field("Search events").FillAsync("nonexistent");
         await tab.ExpectUrlAsync(@"/events\?search=nonexistent");
-        await tab.ClickUntilUrlAsync(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Show all events" }), "/events");
+        await tab.ClickToUrlAsync(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Show all events" }), "/events");
         await Assertions.Expect(tab.Field("Search events")).ToHaveValueAsync("");
         tab.AssertNoErrors();
     }

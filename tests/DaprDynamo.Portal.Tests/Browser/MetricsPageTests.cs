@@ -34,7 +34,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
     {
         await portal.CreateAsync($"metrics-{Guid.NewGuid():n}", 1);
         await using var tab = await portal.OpenAsync("/charts?verb=create");
-        await tab.ClickUntilUrlAsync(
+        await tab.ClickToUrlAsync(
             tab.Page.GetByRole(AriaRole.Button, new() { Name = "5 min", Exact = true }), @"/charts\?verb=create&range=5m");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "5 min", Exact = true }))
             .ToHaveAttributeAsync("aria-pressed", "true");
@@ -82,7 +82,7 @@ public sealed class MetricsPageTests(PortalFixture portal)
     {
         await portal.CreateAsync($"metrics/{Guid.NewGuid():n}", 1);
         await using var tab = await portal.OpenAsync("/charts");
-        await tab.ClickUntilUrlAsync(tab.Page.Locator(".who-and-what a[href^='keys?prefix=']").First, @"/keys\?prefix=.+");
+        await tab.ClickToUrlAsync(tab.Page.Locator(".who-and-what a[href^='keys?prefix=']").First, @"/keys\?prefix=.+");
         tab.AssertNoErrors();
     }
 

@@ -13,8 +13,6 @@ public sealed class Tab : IAsyncDisposable
     // failure: an exception in a handler closes the circuit and is logged with a different message.
     private const string StaleEventError = "There was an exception invoking 'DispatchEventAsync'";
 
-    private const int ClickTimeoutMs = 5000;
-
     private readonly bool _ownsContext;
     private readonly ConcurrentQueue<string> _errors = [];
 
@@ -71,28 +69,20 @@ public sealed class Tab : IAsyncDisposable
     /// Playwright's <c>WaitForURLAsync</c> checks the URL once and then subscribes to navigations, so it can miss an in-page
     /// navigation that happens between the two steps.
     /// </remarks>
-    public Task ExpectUrlAsync([StringSyntax(StringSyntaxAttribute.Regex)] string pathAndQuery, float? timeoutMs = null) =>
-        Assertions.Expect(Page).ToHaveURLAsync(new Regex($"^http://[^/]+{pathAndQuery}$"), new() { Timeout = timeoutMs });
+    public Task ExpectUrlAsync([StringSyntax(StringSyntaxAttribute.Regex)] string pathAndQuery) =>
+        Assertions.Expect(Page).ToHaveURLAsync(new Regex($"^http://[^/]+{pathAndQuery}$"));
 
     /// <summary>
-    /// Clicks an element until the URL matches a regular expression. It retries because a click is lost if the element is re-rendered at
-    /// that moment.
+    /// Clicks an element, and waits until the URL matches a regular expression. The click is a single event, because a mouse click is lost
+    /// if a render moves or replaces the element between press and release.
     /// </summary>
-    public Task ClickUntilUrlAsync(ILocator target, [StringSyntax(StringSyntaxAttribute.Regex)] string pathAndQuery) => Poll.UntilAsync(
-        async () =>
-        {
-            await target.ClickAsync();
-            try
-            {
-                await ExpectUrlAsync(pathAndQuery, ClickTimeoutMs);
-                return true;
-            }
-            catch (PlaywrightException)
-            {
-                return false;
-            }
-        },
-        () => Page.Url);
+    public async Task ClickToUrlAsync(ILocator target, [StringSyntax(StringSyntaxAttribute.Regex)] string pathAndQuery)
+    {
+        // The trial checks that a user could click the element.
+        await target.ClickAsync(new() { Trial = true });
+        await target.DispatchEventAsync("click");
+        await ExpectUrlAsync(pathAndQuery);
+    }
 
     /// <summary>Fails if the tab has recorded a console error or warning, a script exception or a failed request.</summary>
     public void AssertNoErrors() => Assert.True(_errors.IsEmpty, string.Join('\n', _errors));

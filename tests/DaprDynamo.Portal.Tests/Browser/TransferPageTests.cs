@@ -15,7 +15,7 @@ public sealed class TransferPageTests(PortalFixture portal)
     {
         var prefix = $"{Guid.NewGuid():N}/";
         await using var tab = await portal.OpenAsync($"/keys?prefix={prefix}");
-        await tab.ClickUntilUrlAsync(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Import and export" }), "/keys/import-export.*");
+        await tab.ClickToUrlAsync(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Import and export" }), "/keys/import-export.*");
         var content = Encoding.Latin1.GetBytes("Customers\r\nid;name\r\n007;Zoë\r\n8;=1+1\r\n8;Bob\r\n");
         var file = new FilePayload { Name = "people.csv", MimeType = "text/csv", Buffer = content };
 

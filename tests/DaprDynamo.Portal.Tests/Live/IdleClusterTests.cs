@@ -11,52 +11,48 @@ public sealed class IdleClusterTests
     // Each node is polled every two seconds, so this many polls span more than a step of activity and a poll of the member list.
     private const int QuietPolls = 4;
 
-    // After this many polls without a quiet period, the test starts another portal. On a busy machine a node can miss its polls, and the
-    // portal then rightly scrolls its charts for five minutes.
-    private const int MaxPollsPerPortal = 15;
+    private const int NodeCount = 3;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     [Fact]
     public async Task Portal_publishes_no_snapshot_while_real_nodes_are_idle()
     {
-        await using var nodes = await TestCluster.StartAsync(3);
-        var explanation = "";
+        await using var nodes = await TestCluster.StartAsync(NodeCount);
+        var clock = new SteppedWallClock();
 
-        await Poll.UntilAsync(
-            async () =>
-            {
-                (var isQuiet, explanation) = await ObserveNewPortalAsync(nodes);
-                return isQuiet;
-            },
-            () => explanation);
-    }
-
-    private static async Task<(bool IsQuiet, string Explanation)> ObserveNewPortalAsync(TestCluster nodes)
-    {
-        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={nodes[1].Address}"]);
+        // Without a clock of its own, the log does not mistake the steps for jumps of the system clock.
+        var activity = new ActivityLog();
+        await using var portal = await TestPortal.StartAsync(
+            [$"--Portal:Nodes:0={nodes[1].Address}", "--Portal:NodeTimeoutMs=60000"],
+            configure: services => services.AddSingleton<TimeProvider>(clock).AddSingleton(activity));
         var publisher = portal.Host.Services.GetRequiredService<SnapshotPublisher>();
-        var cluster = portal.Host.Services.GetRequiredService<LiveCluster>();
-        var uptimesSincePublish = new ConcurrentDictionary<double, bool>();
-        var allUptimes = new ConcurrentDictionary<double, bool>();
         var published = new ConcurrentQueue<PortalSnapshot>();
+        var pollsSincePublish = 0;
         using var snapshots = publisher.Subscribe(() =>
         {
             published.Enqueue(publisher.Current);
-            uptimesSincePublish.Clear();
-        });
-        using var polls = cluster.Subscribe(() =>
-        {
-            var uptime = cluster.Current.Nodes.GetValueOrDefault("node-1")?.Stats?.UptimeSeconds ?? 0;
-            uptimesSincePublish.TryAdd(uptime, true);
-            allUptimes.TryAdd(uptime, true);
+            Volatile.Write(ref pollsSincePublish, 0);
         });
 
         await Poll.UntilAsync(
-            () => uptimesSincePublish.Count > QuietPolls || allUptimes.Count > MaxPollsPerPortal,
-            () => "The portal does not poll the nodes.");
+            () =>
+            {
+                // Let time pass only after every node has reported. On a busy machine a node could otherwise count as unresponsive, and
+                // the portal would then rightly scroll its charts for five minutes.
+                var now = clock.GetUtcNow();
+                if (activity.Read(nodeId: null, now).LatestNodeSamples.Count(node => node.ReportedAt == now) < NodeCount)
+                {
+                    return false;
+                }
 
-        var isQuiet = uptimesSincePublish.Count > QuietPolls && publisher.Current.Cluster.ReachableNodes.Count() == 3;
-        var changedParts = ChangedParts([.. published.TakeLast(2)]);
-        return (isQuiet, $"The portal published {published.Count} snapshots. The last one changed: {changedParts}");
+                clock.Advance(PollInterval);
+                return Interlocked.Increment(ref pollsSincePublish) > QuietPolls;
+            },
+            () => $"The portal published {published.Count} snapshots, the last one {pollsSincePublish} polls ago. "
+                + $"It changed: {ChangedParts([.. published.TakeLast(2)])}");
+
+        Assert.Equal(NodeCount, publisher.Current.Cluster.ReachableNodes.Count());
     }
 
     private static string ChangedParts(PortalSnapshot[] snapshots) => string.Join(
@@ -64,4 +60,14 @@ public sealed class IdleClusterTests
         typeof(PortalSnapshot).GetProperties()
             .Where(part => snapshots is [var before, var after] && !Equals(part.GetValue(before), part.GetValue(after)))
             .Select(part => part.Name));
+
+    /// <summary>A wall clock that only the test advances. Timers run in real time, so the portal keeps polling. Thread-safe.</summary>
+    private sealed class SteppedWallClock : TimeProvider
+    {
+        private long _ticks = DateTimeOffset.UtcNow.Ticks;
+
+        public override DateTimeOffset GetUtcNow() => new(Interlocked.Read(ref _ticks), TimeSpan.Zero);
+
+        internal void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
+    }
 }
