@@ -22,7 +22,7 @@ internal static class ClusterRunner
             await using var nodes = new LocalNodeManager(options);
             await using var portal = await LocalPortal.StartAsync(options, nodes, cancellationToken);
             Console.WriteLine($"Portal: {options.PortalAddress}");
-            await nodes.StartAsync(Console.WriteLine, cancellationToken);
+            await nodes.StartAsync(new StartProgress(TimeProvider.System), Console.WriteLine, cancellationToken);
 
             // The state store starts last, because a sidecar's Init fails while no node responds.
             await using var stateStore = options.RunsStateStore

@@ -32,10 +32,11 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
     }
 
     /// <summary>Starts the nodes listed in the data folder, or those of a new cluster, and waits until they are ready.</summary>
+    /// <param name="progress">Decides when to show progress, and when the start has stalled.</param>
     /// <param name="show">Displays a line of progress. It is called periodically during a slow start.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a port in use.</exception>
-    internal async Task StartAsync(Action<string> show, CancellationToken cancellationToken)
+    internal async Task StartAsync(StartProgress progress, Action<string> show, CancellationToken cancellationToken)
     {
         await _changeLock.WaitAsync(cancellationToken);
         try
@@ -49,7 +50,6 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             // finds the others instead of bootstrapping a second cluster if it has lost its data.
             var seeds = folder.IsNew ? [first] : folder.Nodes;
             var others = folder.Nodes.Skip(1);
-            var progress = new StartProgress(TimeProvider.System);
             foreach (var entry in folder.IsNew ? [first, .. others] : others.Append(first))
             {
                 if (progress.TryClaimProgressReport())
@@ -277,17 +277,18 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
                 .Where(report => !IsDeparting(report))
                 .Where(report => !report.IsReady || reports.Any(report.SuspectsReadyNode))
                 .ToList();
+            if (progress.TryClaimProgressReport())
+            {
+                show($"{reports.Count - waiting.Count} of {reports.Count} nodes are ready.");
+            }
+
             if (waiting.Count == 0)
             {
                 return;
             }
 
+            // Show each node's reason only if the start stalls. In a normal start, the reasons repeat each other and need no action.
             var status = string.Join(' ', waiting.Select(report => $"{report.Node.Id} is {report.State}. {report.WaitReason}".TrimEnd()));
-            if (progress.TryClaimProgressReport())
-            {
-                show($"{reports.Count - waiting.Count} of {reports.Count} nodes are ready. {status}");
-            }
-
             if (progress.IsStalled($"{status} {string.Join(' ', reports.Select(report => report.Progress))}"))
             {
                 throw new StartupFailureException(

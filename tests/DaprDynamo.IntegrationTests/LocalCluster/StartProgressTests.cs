@@ -1,4 +1,5 @@
 using DaprDynamo.LocalCluster.Nodes;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -35,6 +36,29 @@ public sealed class StartProgressTests
         }
 
         Assert.Equal([2, 6, 14, 30, 60, 90, 120, 150, 180], shownAt);
+    }
+
+    [Fact]
+    public async Task Progress_lines_count_the_nodes_without_describing_each_one()
+    {
+        await using var nodes = new LocalNodeManager(
+            new() { NodeCount = 3, IsNodeCountSpecified = true, Port = LoopbackPorts.FindFreeRange(4), DataDirectory = null });
+        var progress = new StartProgress(_time);
+        var reportInterval = TimeSpan.FromSeconds(30);
+        List<string> lines = [];
+        _time.Advance(reportInterval);
+
+        await nodes.StartAsync(progress, Show, CancellationToken.None).WithTimeoutAsync(() => string.Join('\n', lines));
+
+        Assert.Equal(["0 of 3 nodes have started.", "1 of 3 nodes have started.", "2 of 3 nodes have started."], lines[..^1]);
+        Assert.Matches(@"^[0-3] of 3 nodes are ready\.$", lines[^1]);
+
+        // Make the next line due immediately, up to the first one about readiness.
+        void Show(string line)
+        {
+            lines.Add(line);
+            _time.Advance(lines.Count <= 3 ? reportInterval : TimeSpan.Zero);
+        }
     }
 
     [Fact]
