@@ -165,7 +165,11 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         var port = LoopbackPorts.FindFreeRange(8);
         using var gate = new TransferGate();
         await using var cluster = ChildProcess.Start(
-            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--ephemeral", "--port", $"{port}"], folder.Path, gate.Variables);
+            "local cluster",
+            "DaprDynamo.LocalCluster.dll",
+            ["--nodes", "3", "--ephemeral", "--port", $"{port}"],
+            folder.Path,
+            gate.Variables);
         await Poll.UntilAsync(() => cluster.Output.Contains("The cluster is ready"), () => cluster.Output.ToString());
         await using var tab = await portal.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
         await tab.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.NoPreference });

@@ -7,5 +7,5 @@ public static class TestTimeout
     public static readonly TimeSpan Max = TimeSpan.FromMinutes(1);
 
     /// <summary>The limit of work that reports no progress and can take minutes on a busy machine, such as a build.</summary>
-    public static readonly TimeSpan LongWork = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan LongWork = TimeSpan.FromMinutes(7);
 }

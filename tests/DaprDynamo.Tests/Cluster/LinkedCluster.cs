@@ -84,7 +84,8 @@ internal sealed class LinkedCluster : IReplicaTransport, IAsyncDisposable
         await Poll.UntilAsync(
             () => cluster._members.All(member => cluster._nodes.Values.All(node => !node.Admin.IsSuspect(member.NodeId)))
                 && cluster._nodes.Values.All(node => node.NotServingReason is null),
-            () => $"The nodes did not discover each other. {string.Join(", ", cluster._nodes.Values.Select(node => node.NotServingReason))}");
+            () => "The nodes did not discover each other. "
+                + string.Join(", ", cluster._nodes.Values.Select(node => node.NotServingReason)));
 
         return cluster;
     }

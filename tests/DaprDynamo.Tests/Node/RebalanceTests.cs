@@ -59,8 +59,8 @@ public sealed class RebalanceTests : IAsyncLifetime
         using var started = await _cluster.Http.PostAsync(UriOf("node-1", "/admin/rebalance"), content: null);
         Assert.Equal(HttpStatusCode.Accepted, started.StatusCode);
         await Poll.ForValueAsync(
-            async () => await RingAsync(),
-            latest => latest is { Balance: { PrimariesMaxToMean: <= 1.10, ReplicasMaxToMean: <= 1.10 } },
+            async () => (await RingAsync()).Balance,
+            balance => balance is { PrimariesMaxToMean: <= 1.10, ReplicasMaxToMean: <= 1.10 },
             "The ring did not become balanced.");
         await _cluster.WaitForStableRingAsync();
         await ShouldBeAsPlannedAsync(plan);

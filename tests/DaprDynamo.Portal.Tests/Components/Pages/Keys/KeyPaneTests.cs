@@ -74,8 +74,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        await Poll.UntilAsync(
-            () => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
+        await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
         var requestCount = Nodes.Requests.Count;
         Values = "\"theirs\"";
         Tag = "\"t2\"";
@@ -109,8 +108,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
             Press(pane, "Save result");
         }
 
-        await Poll.UntilAsync(
-            () => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
+        await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
         Values = newer;
         Tag = "\"t2\"";
         WriteResponse.SetResult(ValueResponse(HttpStatusCode.PreconditionFailed));
