@@ -73,7 +73,10 @@ public sealed class ResponseMemoryTests
     {
         await using var node = await StartAsync(ShortTimeoutMs);
         var large = new Uri("/v1/large", UriKind.Relative);
-        using var before = await node.Http.GetAsync(large);
+
+        // Read only the headers. With the short timeout, the node would abort a large response if a busy machine delayed the client.
+        using var head = new HttpRequestMessage(HttpMethod.Head, large);
+        using var before = await node.Http.SendAsync(head);
         await Poll.UntilAsync(() => IsAllAvailable(MemoryOf(node)), () => "The reservation was not released.");
         using var all = MemoryOf(node).TryReserve(KeyApi.MaxBatchSizeBytes);
         using var ifChanged = new HttpRequestMessage(HttpMethod.Get, large) { Headers = { IfNoneMatch = { before.Headers.ETag! } } };
