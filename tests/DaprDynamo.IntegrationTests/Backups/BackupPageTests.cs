@@ -56,7 +56,7 @@ public sealed class BackupPageTests : IAsyncLifetime, IDisposable
         {
             _port = LoopbackPorts.FindFreeRange(6);
             _cluster = LocalClusterProcess.Start(_folder, [.. command.Split(' ').Skip(1), "--port", $"{_port}"]);
-            await LocalClusterProcess.WaitUntilReadyAsync(_cluster);
+            await _cluster.WaitUntilClusterReadyAsync();
             return;
         }
 

@@ -125,14 +125,19 @@ public sealed class ComposeClusterTests(ITestOutputHelper output) : IAsyncLifeti
             {
                 for (var host = 1; host <= 3; host++)
                 {
-                    await UntilAsync(() => SendAsync(Client, Node(host, "/healthz/ready"), token), "");
                     var members = await UntilAsync(() => SendAsync(Client, Node(host, "/admin/members"), token), "");
                     views[host - 1] = JsonSerializer.Deserialize<MembersResponse>(members, JsonSerializerOptions.Web);
                 }
 
                 return convergence.HasConverged(views);
             },
-            () => Explain(convergence.LatestViewsDescription));
+            () => Explain(convergence.LatestViewsDescription),
+            progress: () => convergence.Progress);
+        for (var host = 1; host <= 3; host++)
+        {
+            await UntilAsync(() => SendAsync(Client, Node(host, "/healthz/ready"), token), "");
+        }
+
         return views[0]!.Formation;
     }
 

@@ -40,7 +40,7 @@ internal static class LocalClusterProcess
             var process = Start(folder, ["--port", $"{port}", .. arguments]);
             try
             {
-                await WaitUntilReadyAsync(process);
+                await process.WaitUntilClusterReadyAsync();
                 return (process, port);
             }
             catch (PortTakenException) when (tries < 5)
@@ -54,18 +54,4 @@ internal static class LocalClusterProcess
             }
         }
     }
-
-    /// <summary>Waits until the process prints that the cluster is ready.</summary>
-    public static Task WaitUntilReadyAsync(ChildProcess process) => Poll.UntilAsync(
-        () =>
-        {
-            if (process.HasExited)
-            {
-                var message = $"The local cluster ended before it was ready.\n{process.Output}";
-                throw process.Output.Contains("in use") ? new PortTakenException(message) : new InvalidOperationException(message);
-            }
-
-            return process.Output.Contains("The cluster is ready");
-        },
-        () => $"The local cluster does not say that it is ready.\n{process.Output}");
 }

@@ -80,9 +80,9 @@ public sealed class LocalClusterTests(ITestOutputHelper output) : IDisposable
     {
         var port = LoopbackPorts.FindFreeRange(6);
         await using var first = LocalClusterProcess.Start(_folder, "--nodes", "1", "--port", $"{port + 3}", "--ephemeral");
-        await LocalClusterProcess.WaitUntilReadyAsync(first);
+        await first.WaitUntilClusterReadyAsync();
         await using var second = LocalClusterProcess.Start(_folder, "--nodes", "1", "--port", $"{port}", "--ephemeral");
-        await LocalClusterProcess.WaitUntilReadyAsync(second);
+        await second.WaitUntilClusterReadyAsync();
 
         ApiTestResponse? written = null;
         await Poll.UntilAsync(

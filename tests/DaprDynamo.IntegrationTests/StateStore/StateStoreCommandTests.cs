@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using DaprDynamo.IntegrationTests.LocalCluster;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.TestKit.Processes;
 using Grpc.Core;
@@ -66,7 +65,7 @@ public sealed class StateStoreCommandTests : IDisposable
     {
         var port = LoopbackPorts.FindFreeRange(2);
         await using var cluster = StartTool("--nodes", "1", "--ephemeral", "--port", $"{port}", "--state-store");
-        await LocalClusterProcess.WaitUntilReadyAsync(cluster);
+        await cluster.WaitUntilClusterReadyAsync();
         Assert.True(cluster.Output.Contains($"Dapr state store: {SocketPath}") && File.Exists(SocketPath), cluster.Output.ToString());
 
         // Init fails if the node is too slow to respond before a sidecar would time out.

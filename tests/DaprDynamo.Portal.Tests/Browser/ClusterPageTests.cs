@@ -23,7 +23,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         var port = LoopbackPorts.FindFreeRange(8);
         await using var cluster = ChildProcess.Start(
             "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--ephemeral", "--port", $"{port}"], folder.Path);
-        await Poll.UntilAsync(() => cluster.Output.Contains("The cluster is ready"), () => cluster.Output.ToString());
+        await cluster.WaitUntilClusterReadyAsync();
         await using var tab = await shared.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
 
         await tab.GoToAsync("/cluster");

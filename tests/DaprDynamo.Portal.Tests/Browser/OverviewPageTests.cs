@@ -170,7 +170,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
             ["--nodes", "3", "--ephemeral", "--port", $"{port}"],
             folder.Path,
             gate.Variables);
-        await Poll.UntilAsync(() => cluster.Output.Contains("The cluster is ready"), () => cluster.Output.ToString());
+        await cluster.WaitUntilClusterReadyAsync();
         await using var tab = await portal.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
         await tab.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.NoPreference });
         await tab.GoToAsync("/");

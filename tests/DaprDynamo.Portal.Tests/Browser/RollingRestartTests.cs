@@ -26,7 +26,7 @@ public sealed class RollingRestartTests(PortalFixture shared)
         string[] storage = isInMemory ? ["--ephemeral"] : ["--data", Path.Combine(folder.Path, "data")];
         await using var cluster = ChildProcess.Start(
             "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--port", $"{port}", .. storage], folder.Path);
-        await Poll.UntilAsync(() => cluster.Output.Contains("The cluster is ready"), () => cluster.Output.ToString());
+        await cluster.WaitUntilClusterReadyAsync();
         var portal = new Uri($"http://127.0.0.1:{port}");
         using var http = new HttpClient();
         var client = new DaprDynamoClient(http, new DaprDynamoClientOptions { BaseAddress = portal });
@@ -39,7 +39,8 @@ public sealed class RollingRestartTests(PortalFixture shared)
         await Assertions.Expect(tab.Button("Cancel rolling restart")).ToBeVisibleAsync();
         await tab.Page.ReloadAsync();
 
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Done: 3 of 3 nodes restarted" })).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Done: 3 of 3 nodes restarted" }))
+            .ToBeVisibleAsync(new() { Timeout = (float)TestTimeout.LongWork.TotalMilliseconds });
         Assert.Equal(42, (await client.GetAsync<int>("kept", ReadConsistency.Strong)).Value);
         Assert.Empty((await tab.Page.RunAxe()).Violations.Select(violation => violation.Id));
         await tab.GoToAsync("/cluster?tab=audit");

@@ -38,7 +38,7 @@ public sealed class PublishedProgramTests(BrowserFixture browser) : IClassFixtur
 
         await using var cluster = ChildProcess.StartProgram(
             "local cluster", programs[0], ["--ephemeral", "--nodes", "3", "--port", $"{port}"], _folder.Path);
-        await Artifact.WaitForOutputAsync(cluster, "The cluster is ready");
+        await cluster.WaitUntilClusterReadyAsync();
 
         await Artifact.AssertPortalWorksAsync(browser, $"http://127.0.0.1:{port}");
     }
