@@ -1,9 +1,12 @@
+using DaprDynamo.Cluster.Messages;
+
 namespace DaprDynamo.Simulation.Network;
 
 /// <summary>The network faults that are currently active.</summary>
 internal sealed class NetworkConditions
 {
     private readonly List<(IReadOnlySet<string> From, IReadOnlySet<string> To)> _cuts = [];
+    private readonly List<Func<string, string, PeerRequest, bool>> _blocks = [];
     private IReadOnlySet<string>? _isolated;
     private readonly Dictionary<string, TimeSpan> _extraLatencyByNode = new(StringComparer.Ordinal);
 
@@ -34,6 +37,21 @@ internal sealed class NetworkConditions
         return () => _cuts.Remove(cut);
     }
 
+    /// <summary>
+    /// Rejects the matching requests as a full send queue does. Unlike a cut, this holds back one step of a protocol while the nodes still
+    /// regard each other as healthy.
+    /// </summary>
+    /// <param name="matches">Receives the sender, the receiver and the request.</param>
+    /// <returns>An action that ends the block.</returns>
+    internal Action Block(Func<string, string, PeerRequest, bool> matches)
+    {
+        _blocks.Add(matches);
+        return () => _blocks.Remove(matches);
+    }
+
+    internal bool IsBlocked(string from, string to, PeerRequest request) =>
+        _blocks.Count > 0 && _blocks.Exists(matches => matches(from, to, request));
+
     /// <summary>Returns the extra latency of messages from or to a node.</summary>
     internal TimeSpan ExtraLatencyOf(string nodeId) => _extraLatencyByNode.GetValueOrDefault(nodeId);
 
@@ -46,6 +64,7 @@ internal sealed class NetworkConditions
     internal void Heal()
     {
         _cuts.Clear();
+        _blocks.Clear();
         _isolated = null;
         _extraLatencyByNode.Clear();
         IsUnreliable = false;

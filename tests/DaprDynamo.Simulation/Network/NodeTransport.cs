@@ -25,7 +25,7 @@ internal sealed class NodeTransport(
             return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Unreachable, $"{nodeId} has no link to {receiver}."));
         }
 
-        if (network.ShouldRejectAsOverloaded())
+        if (network.Conditions.IsBlocked(nodeId, receiver, request) || network.ShouldRejectAsOverloaded())
         {
             return Task.FromResult<PeerResponse>(
                 new PeerFailure(PeerFailureKind.Overloaded, $"Too much waits for {receiver}.") { WasNeverSent = true });

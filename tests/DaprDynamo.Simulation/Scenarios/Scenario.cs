@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -30,6 +31,7 @@ internal sealed class Scenario : IDisposable
     private readonly SynchronizationContext? _callerSynchronizationContext = SynchronizationContext.Current;
     private readonly RunOptions _options;
     private readonly Simulator _simulator = new(RunTrace.None);
+    private readonly History _history = new();
     private readonly ClientTransport _transport;
 
     private Scenario(RunOptions options)
@@ -37,7 +39,7 @@ internal sealed class Scenario : IDisposable
         var streams = new SeedStreams(options.Seed);
         _options = options;
         Cluster = new SimulatedCluster(_simulator, options, streams);
-        _transport = new ClientTransport(_simulator, Cluster, new History(), streams.Open("client line"));
+        _transport = new ClientTransport(_simulator, Cluster, _history, streams.Open("client line"));
     }
 
     internal SimulatedCluster Cluster { get; }
@@ -155,6 +157,35 @@ internal sealed class Scenario : IDisposable
         leaver.Engine!.Admin.Leave();
         return Task.FromResult(true);
     });
+
+    /// <summary>Returns the view that a member's leave would start with, without starting it.</summary>
+    internal ClusterView PlanLeave(SimulatedNode node)
+    {
+        var (view, settings) = (Cluster.View, Cluster.Settings);
+        return view.With([RingPlans.Leave(settings.Space, settings.Quorum.Replicas, [.. view.Members.Values], view.Members[node.NodeId])]);
+    }
+
+    /// <summary>Runs a node's join or leave until reads use the new owners, and withholds the confirmations that would finish it.</summary>
+    /// <returns>An action that lets the ring change finish.</returns>
+    internal Action HoldRingChangeAtSwitch(SimulatedNode leader)
+    {
+        var release =
+            Cluster.Network.Conditions.Block((from, _, request) => from == leader.NodeId && request is Ping && SeesSwitch(leader));
+        RunUntil(() => Cluster.Nodes.All(SeesSwitch), "all nodes read from the new owners");
+        return release;
+
+        bool SeesSwitch(SimulatedNode node) =>
+            node.Engine?.Membership.Current.Members.GetValueOrDefault(leader.NodeId) is { RingChangePhase: ChangePhase.Switched };
+    }
+
+    /// <summary>Starts the monitor that seeded runs use to count the copies of each write.</summary>
+    internal CopyCountMonitor MonitorCopies()
+    {
+        var options = _options with { Changes = _options.Changes with { Kinds = [OperatorAction.Leave] } };
+        var monitor = new CopyCountMonitor(_simulator, Cluster, options, _history);
+        monitor.Start();
+        return monitor;
+    }
 
     /// <summary>Asks a node to start the removal of a member.</summary>
     internal RingChangeResult Remove(SimulatedNode at, string nodeId, bool isForced = false) =>
