@@ -103,6 +103,38 @@ public class IncompleteCopyTests
             node.Engine is { NotServingReason: null } engine && engine.Admin.GetStatus(node.NodeId)!.IncompletePartitionCount == 0;
     }
 
+    /// <summary>The next owner may still copy from the former one, and must not count that copy towards a majority.</summary>
+    [Fact]
+    public void Former_owner_still_reports_its_copy_as_incomplete()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var nodes = scenario.PreferenceList;
+        RemoveOwnerWhileAnotherIsDown(scenario, away: nodes[1], dead: nodes[2], at: nodes[0]);
+        var incomplete = (
+            from node in nodes
+            from partition in Enumerable.Range(0, scenario.Cluster.Settings.Space.Count)
+            where node.IsUp && IsOwned((node, partition)) && !node.Engine!.Admin.HasCompleteCopy(partition)
+            select (node, partition)).ToList();
+
+        // Grow the ring until one of those partitions moves to another owner.
+        for (var joins = 0; joins < 5 && incomplete.TrueForAll(IsOwned); joins++)
+        {
+            var joinerId = scenario.Join().NodeId;
+            scenario.RunUntil(
+                () => scenario.Cluster.View.Members.GetValueOrDefault(joinerId)
+                    is { State: MemberState.Ready, RingChangePhase: ChangePhase.None },
+                "a node has joined");
+        }
+
+        scenario.Run(TimeSpan.FromSeconds(3));
+        var (owner, lost) = incomplete.First(copy => !IsOwned(copy));
+        var pull = new PullRecords(lost, After: null) { RingEpoch = scenario.Cluster.View.RingEpoch };
+        var response = scenario.Invoke(owner, node => node.Engine!.HandleAsync(pull, Deadline.Never, CancellationToken.None));
+        Assert.True(Assert.IsType<RecordsPulled>(response).MayLackRecords);
+
+        bool IsOwned((SimulatedNode Node, int Partition) copy) => scenario.Cluster.View.IsReplica(copy.Node.NodeId, copy.Partition);
+    }
+
     [Fact]
     public void Join_without_failures_leaves_no_partition_marked_as_incomplete()
     {

@@ -57,6 +57,23 @@ public class MissedRingChangeTests
             moved, key => Assert.Equal(OperationStatus.Found, scenario.Execute(scenario.Cluster.Nodes[1], new ReadKey(key, 3)).Status));
     }
 
+    [Fact]
+    public void Orphaned_records_are_handed_off_even_if_that_takes_longer_than_the_message_lifetime()
+    {
+        // Without hints and anti-entropy, only the handoff can bring the records to their owners.
+        var engine = Engine with { MessageLifetimeMs = 500, SloppyQuorum = false, ExchangeIntervalMs = int.MaxValue };
+        using var scenario = Scenario.Start(engine, nodes: 4);
+        var away = scenario.Cluster.Nodes[0];
+        var (heal, moved) = WriteOnIsolatedMemberThenMoveKeys(scenario, away);
+
+        // One round trip fits into the message lifetime, but one for each of the three owners does not.
+        scenario.Cluster.Network.Conditions.AddLatency(away.NodeId, TimeSpan.FromMilliseconds(100));
+        heal();
+
+        scenario.RunUntil(
+            () => moved.All(key => StoredPages.RecordOf(away.Disk.DurableStore, key) is null), "the old owner drops the records");
+    }
+
     /// <summary>
     /// Isolates a member, writes keys that only it stores, and lets a new node join on the other side, so that some of those keys move to
     /// other owners.

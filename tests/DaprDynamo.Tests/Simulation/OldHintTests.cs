@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -50,6 +51,30 @@ public class OldHintTests
         owner.Start();
 
         scenario.RunUntil(() => Scenario.CountHintsAt(fallback) == 0, "the hint is delivered");
+        Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(owner)));
+    }
+
+    /// <summary>The other member already holds the write's first copy, so forwarding the hint to it would leave only one.</summary>
+    [Fact]
+    public void Old_hint_is_kept_until_its_owner_returns_if_the_other_replicas_are_fewer_than_a_write_quorum()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2);
+        var (other, owner) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        WriteWithout(scenario, owner, other, quorum: 1);
+
+        // Give the hint to a node outside the ring. It cannot join, because one of two members is no majority.
+        var holder = scenario.Cluster.Add();
+        var record = StoredPages.RecordOf(other.Disk.DurableStore, Scenario.SomeKey);
+        scenario.Invoke(
+            other,
+            _ => holder.Disk.DurableStore.ChangeHintAsync(owner.NodeId, Scenario.SomeKey, _ => record, CancellationToken.None).AsTask());
+        holder.Start();
+
+        scenario.Run(LongAfterItIsOld);
+        Assert.Equal(1, Scenario.CountHintsAt(holder));
+        owner.Start();
+
+        scenario.RunUntil(() => Scenario.CountHintsAt(holder) == 0, "the hint is delivered");
         Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(owner)));
     }
 
