@@ -10,6 +10,19 @@ namespace DaprDynamo.Tests.Simulation;
 [Trait("Speed", "Slow")]
 public class InjectedBugTests(ITestOutputHelper output)
 {
+    // Where to start the searches that are long from seed 1: at the seed that last revealed the bug, which the test prints. An outdated
+    // entry only costs time, because the search continues from it.
+    private static readonly Dictionary<InjectedBug, long> FirstSeeds = new()
+    {
+        [InjectedBug.RemovesNewerHints] = 35,
+        [InjectedBug.CutsComparisonsShort] = 4,
+        [InjectedBug.LeavesWithRecords] = 5,
+        [InjectedBug.IgnoresHintsForOthers] = 6,
+        [InjectedBug.ForgetsPromisesOnRestart] = 14,
+        [InjectedBug.AcceptsEveryProposal] = 28,
+        [InjectedBug.CountsWithoutItsDisk] = 26,
+    };
+
     public static TheoryData<string> Mistakes { get; } = [.. BugSearch.All.Select(hunt => hunt.Bug.ToString())];
 
     /// <summary>
@@ -22,7 +35,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     {
         var hunt = BugSearch.All.Single(hunt => hunt.Bug.ToString() == mistake);
         var before = Environment.CpuUsage.TotalTime;
-        var caught = hunt.FindRevealingSeed(first: 1, Environment.ProcessorCount);
+        var caught = hunt.FindRevealingSeed(FirstSeeds.GetValueOrDefault(hunt.Bug, 1), Environment.ProcessorCount);
         Assert.True(caught is not null, $"{mistake} went unnoticed for {BugSearch.MaxSeeds} seeds.");
 
         // The same seed must pass without the bug, or else the violation proves nothing.
