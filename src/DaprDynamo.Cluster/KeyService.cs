@@ -69,27 +69,36 @@ public sealed class KeyService
         return _batchExecutor.ExecuteAsync(operations, limits, deadline, cancellationToken);
     }
 
+    /// <summary>Lists one page of keys with the cluster's read quorum.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<KeyPage> ListKeysAsync(
+        Key? prefix, Key? after, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken) =>
+        ListKeysAsync(prefix, after, limit, effort, consistency: default, deadline, cancellationToken);
+
     /// <summary>Lists one page of the cluster's keys that have a value, in the order of their bytes.</summary>
     /// <param name="prefix">The keys' prefix; null for all keys.</param>
     /// <param name="after">The page starts after this key; null for the first page.</param>
     /// <param name="limit">The maximum number of keys, from 1 to <see cref="MaxKeysPerPage"/>.</param>
     /// <param name="effort">How thorough the scan is.</param>
+    /// <param name="consistency">How many replicas must list each partition.</param>
     /// <param name="deadline">When the scan ends. The page reports the partitions that were not read by then.</param>
     /// <param name="cancellationToken">Cancels the scan.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
-        Key? prefix, Key? after, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
+        Key? prefix, Key? after, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxKeysPerPage);
-        return _scan.ReadPageAsync(new ListKeys([], prefix, after, limit), effort, deadline, cancellationToken);
+        return _scan.ReadPageAsync(new ListKeys([], prefix, after, limit), effort, consistency, deadline, cancellationToken);
     }
 
     /// <summary>
     /// Reads a key returned by a listing. Unlike <see cref="ExecuteAsync"/>, it does not trust "not found" from a fallback replica.
     /// </summary>
-    public Task<OperationResult> ReadListedAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
-        _scan.ReadListedKeyAsync(key, deadline, cancellationToken);
+    public Task<OperationResult> ReadListedAsync(
+        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
+        _scan.ReadListedKeyAsync(key, consistency, deadline, cancellationToken);
 
     /// <summary>Reads a key from all of its replicas that respond, so that the result includes writes that only one of them has.</summary>
     /// <param name="key">The key.</param>
@@ -139,6 +148,7 @@ public sealed class KeyService
     /// <summary>
     /// Deletes a key returned by a listing. Unlike <see cref="ExecuteAsync"/>, it does not trust "not found" from a fallback replica.
     /// </summary>
-    public Task<OperationResult> DeleteListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
-        _scan.DeleteListedKeyAsync(key, deadline, cancellationToken);
+    public Task<OperationResult> DeleteListedKeyAsync(
+        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
+        _scan.DeleteListedKeyAsync(key, consistency, deadline, cancellationToken);
 }

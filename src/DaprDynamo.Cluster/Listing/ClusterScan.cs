@@ -20,15 +20,17 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     /// <summary>Reads one page of keys.</summary>
     /// <param name="request">The key range and the page size. Its partitions are ignored.</param>
     /// <param name="effort">How complete the page must be.</param>
+    /// <param name="consistency">Overrides R.</param>
     /// <param name="deadline">When to stop. Partitions that have not been read by then are reported as missing or uncertain.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    internal async Task<KeyPage> ReadPageAsync(ListKeys request, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
+    internal async Task<KeyPage> ReadPageAsync(
+        ListKeys request, ScanEffort effort, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
     {
         while (true)
         {
             // Pin the ring view: a ring change waits until no request uses the previous one.
             using var lease = epochs.AcquireViewLease();
-            var page = await ReadPageAsync(lease.View, request, effort, deadline, cancellationToken);
+            var page = await ReadPageAsync(lease.View, request, effort, consistency, deadline, cancellationToken);
 
             // Return the page, unless too few replicas listed some partitions and the ring changed during the listing. In that case,
             // members with the newer ring may have rejected the request, so retry with the new ring while time remains.
@@ -44,8 +46,9 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     /// Reads a key that a listing returned. Reports "not found" only if a read quorum of the key's replicas agrees; responses from fallback
     /// nodes do not count.
     /// </summary>
-    internal Task<OperationResult> ReadListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken) =>
-        ReadListedKeyAsync(node.Members.Current, key, deadline, cancellationToken);
+    internal Task<OperationResult> ReadListedKeyAsync(
+        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
+        ReadListedKeyAsync(node.Members.Current, key, consistency, deadline, cancellationToken);
 
     /// <summary>Reads a key from all of its replicas that respond.</summary>
     /// <param name="key">The key.</param>
@@ -91,19 +94,20 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         && node.Members.Current.PreferenceListOf(key).ReplicaIds.All(read.Responders.Contains);
 
     /// <summary>Deletes a key that a listing returned. "Not found" is reported only if R of the key's own replicas confirm it.</summary>
-    internal async Task<OperationResult> DeleteListedKeyAsync(Key key, Deadline deadline, CancellationToken cancellationToken)
+    internal async Task<OperationResult> DeleteListedKeyAsync(
+        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
     {
         while (true)
         {
-            var deleted = await execute(WriteKey.Delete(key, quorum: null, seen: null), deadline, cancellationToken);
-            if (deleted.Status != OperationStatus.NotFound || IsConfirmedByReplicas(node.Members.Current, key, deleted))
+            var deleted = await execute(WriteKey.Delete(key, consistency.Quorum, seen: null), deadline, cancellationToken);
+            if (deleted.Status != OperationStatus.NotFound || IsConfirmedByReplicas(node.Members.Current, key, consistency, deleted))
             {
                 return deleted;
             }
 
             // The delete found no value, but too few of the key's replicas (as opposed to fallbacks) responded to trust that. So read the
             // key. If it has a value, read repair copies it to the replicas that lack it, and the retried delete finds it.
-            var read = await ReadListedKeyAsync(key, deadline, cancellationToken);
+            var read = await ReadListedKeyAsync(key, consistency, deadline, cancellationToken);
             if (read.Status != OperationStatus.Found)
             {
                 return read;
@@ -117,10 +121,16 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     }
 
     private async Task<OperationResult> ReadListedKeyAsync(
-        ClusterView view, Key key, Deadline deadline, CancellationToken cancellationToken)
+        ClusterView view, Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
     {
-        var result = await execute(new ReadKey(key, Quorum: null), deadline, cancellationToken);
-        if (result.Status != OperationStatus.NotFound || IsConfirmedByReplicas(view, key, result))
+        if (consistency.IsStrong)
+        {
+            // Fallback nodes take no part in Paxos, so this read needs no confirmation.
+            return await execute(new ReadKey(key, consistency.Quorum) { IsLinearizable = true }, deadline, cancellationToken);
+        }
+
+        var result = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
+        if (result.Status != OperationStatus.NotFound || IsConfirmedByReplicas(view, key, consistency, result))
         {
             return result;
         }
@@ -128,14 +138,15 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         // Do not trust this "not found": it relies on a fallback node that responded in place of a slow replica, and that replica may have
         // the key. Read again, and require N responses.
         result = await execute(new ReadKey(key, view.Settings.Quorum.Replicas), deadline, cancellationToken);
-        var isUnconfirmed = result.Status == OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, result);
+        var isUnconfirmed = result.Status == OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, result);
         return isUnconfirmed ? result with { Status = OperationStatus.QuorumNotReached } : result;
     }
 
     private async Task<KeyPage> ReadPageAsync(
-        ClusterView view, ListKeys request, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
+        ClusterView view, ListKeys request, ScanEffort effort, ListConsistency consistency, Deadline deadline,
+        CancellationToken cancellationToken)
     {
-        var pages = await coverage.QueryAsync(view, request, effort, deadline, cancellationToken);
+        var pages = await coverage.QueryAsync(view, request, effort, consistency, deadline, cancellationToken);
         var found = pages.GetSortedKeys();
         var isTruncated = found.Count > request.Limit;
         if (isTruncated)
@@ -144,7 +155,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
 
         var uncertain = Enumerable.Range(0, view.Settings.Space.Count)
-            .Where(partition => pages.GetMembersThatListed(partition).Length < KeyCoverage.RequiredReplicas(view, partition))
+            .Where(partition => pages.GetMembersThatListed(partition).Length < KeyCoverage.RequiredReplicas(view, partition, consistency))
             .ToImmutableSortedSet();
         var keys = ImmutableArray.CreateBuilder<ListedKey>(found.Count);
         var isTimeUnknown = false;
@@ -154,7 +165,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
         else
         {
-            foreach (var (key, failure) in await RereadUnconfirmedKeysAsync(view, found, deadline, cancellationToken))
+            foreach (var (key, failure) in await RereadUnconfirmedKeysAsync(view, found, consistency, deadline, cancellationToken))
             {
                 if (key is { } live)
                 {
@@ -189,10 +200,10 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     ];
 
     /// <summary>Whether R of the key's own replicas responded, so that at least one of them has seen every acknowledged write.</summary>
-    private static bool IsConfirmedByReplicas(ClusterView view, Key key, OperationResult result)
+    private static bool IsConfirmedByReplicas(ClusterView view, Key key, ListConsistency consistency, OperationResult result)
     {
         var respondingReplicas = result.Responders.Count(view.PreferenceListOf(key).ReplicaIds.Contains);
-        return respondingReplicas >= KeyCoverage.RequiredReplicas(view, view.Settings.Space.PartitionOf(key));
+        return respondingReplicas >= KeyCoverage.RequiredReplicas(view, view.Settings.Space.PartitionOf(key), consistency);
     }
 
     /// <summary>
@@ -201,7 +212,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     /// </summary>
     /// <returns>The keys in order, with null for those without a value. A key that could not be read comes with the failure.</returns>
     private async Task<(ListedKey? Key, OperationResult? Failure)[]> RereadUnconfirmedKeysAsync(
-        ClusterView view, IReadOnlyList<(ListedKey Key, bool IsAgreed)> found, Deadline deadline, CancellationToken cancellationToken)
+        ClusterView view, IReadOnlyList<(ListedKey Key, bool IsAgreed)> found, ListConsistency consistency, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         var resolved = new (ListedKey? Key, OperationResult? Failure)[found.Count];
         var toRead = new Queue<int>();
@@ -230,7 +242,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
             while (Next() is { } next)
             {
                 var (key, _) = found[next];
-                var result = await ReadListedKeyAsync(view, key.Key, deadline, cancellationToken);
+                var result = await ReadListedKeyAsync(view, key.Key, consistency, deadline, cancellationToken);
                 resolved[next] = result.Status switch
                 {
                     OperationStatus.Found => (ListedKey.Of(key.Key, result.Versions, key.ChangedAtMs), null),

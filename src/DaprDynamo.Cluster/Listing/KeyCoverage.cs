@@ -25,11 +25,13 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// <param name="query">The key range and the page size. Its partitions are ignored.</param>
     /// <param name="effort">Determines how many replicas are needed. Members that are suspected to be down are asked for any partition
     /// with too few responses or, for <see cref="ScanEffort.Quick"/>, only for partitions with no response.</param>
+    /// <param name="consistency">Overrides R.</param>
     /// <param name="deadline">When to stop. Each round gets half of the remaining time, so that another member can be asked if one
     /// hangs.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     internal async Task<KeyPageMerger> QueryAsync(
-        ClusterView view, ListKeys query, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
+        ClusterView view, ListKeys query, ScanEffort effort, ListConsistency consistency, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         var pages = new KeyPageMerger(view.Settings.Space);
         var failed = new HashSet<string>(StringComparer.Ordinal);
@@ -37,7 +39,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         {
             // Choose the members to ask in this round. The loop terminates, because each chosen member either lists more partitions or is
             // excluded as failed.
-            var cover = ChooseNextMembersToAsk(view, pages, failed, effort);
+            var cover = ChooseNextMembersToAsk(view, pages, failed, effort, consistency);
             if (cover.Count == 0)
             {
                 break;
@@ -62,9 +64,16 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         return pages;
     }
 
-    /// <summary>How many replicas must list a partition: the read quorum R, or all of its replicas if it has fewer.</summary>
-    internal static int RequiredReplicas(ClusterView view, int partition) =>
-        Math.Max(1, Math.Min(view.Settings.Quorum.ReadQuorum, view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length));
+    /// <summary>How many replicas must list a partition: the requested quorum or R, or all of its replicas if it has fewer.</summary>
+    internal static int RequiredReplicas(ClusterView view, int partition, ListConsistency consistency)
+    {
+        var replicaCount = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length;
+        var quorum = Math.Min(consistency.Quorum ?? view.Settings.Quorum.ReadQuorum, replicaCount);
+
+        // Only a majority is certain to include a replica that has stored each completed linearizable write.
+        var minimum = consistency.IsStrong ? (replicaCount / 2) + 1 : 1;
+        return Math.Max(minimum, quorum);
+    }
 
     /// <summary>
     /// Creates the request for a member that lists some of the partitions. Keys are hashed, so those partitions hold a proportional share
@@ -83,7 +92,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// chosen only if no other member can help.
     /// </summary>
     private SortedDictionary<string, ImmutableArray<int>> ChooseNextMembersToAsk(
-        ClusterView view, KeyPageMerger pages, HashSet<string> failed, ScanEffort effort)
+        ClusterView view, KeyPageMerger pages, HashSet<string> failed, ScanEffort effort, ListConsistency consistency)
     {
         var candidates = replicas.OrderForRead(view.MemberIds.RemoveAll(failed.Contains));
         List<string> healthy = [.. candidates.Where(nodeId => !detector.IsSuspect(nodeId))];
@@ -97,7 +106,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
 
         int WantedReplicas(int partition) => effort == ScanEffort.AllReplicas
             ? view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length
-            : RequiredReplicas(view, partition);
+            : RequiredReplicas(view, partition, consistency);
     }
 
     /// <summary>Chooses which members to ask for their keys, for the partitions whose keys too few replicas have returned so far.</summary>

@@ -30,7 +30,7 @@ internal static class BatchApiDescription
         Responses =
         [
             new(200, "The result of each operation", ApiSchemas.BatchResults),
-            new(400, "The batch is invalid, has more than 1,000 operations, or has an option outside an operation; nothing was changed"),
+            new(400, "The batch is invalid, has more than 1,000 operations, or has a misplaced option; nothing was changed"),
             new(408, "The body did not arrive in time"),
             new(413, "The body exceeds 4 MiB; nothing was changed"),
             new(415, "The body is not JSON"),

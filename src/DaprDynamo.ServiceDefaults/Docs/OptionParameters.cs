@@ -16,12 +16,18 @@ internal static class OptionParameters
     /// <param name="endpoints">One endpoint, or several that share a method and a path.</param>
     internal static IEnumerable<ApiParameter> Of(KeyEndpoint endpoints)
     {
+        IEnumerable<KeyApiOption> options = KeyApiOptions.All;
         if ((endpoints & KeyEndpoint.SingleKey) != 0)
         {
             yield return Key;
         }
+        else
+        {
+            // The options of single keys come last, because generated clients pass the older parameters by position.
+            options = options.OrderBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
+        }
 
-        foreach (var option in KeyApiOptions.All)
+        foreach (var option in options)
         {
             if ((option.EndpointsAcceptingInQuery & endpoints) != 0)
             {
@@ -38,6 +44,16 @@ internal static class OptionParameters
 
     private static string Describe(string name, KeyEndpoint endpoint) => name switch
     {
+        KeyApi.QuorumParameter when endpoint == KeyEndpoint.Batch => "The `quorum` of every operation that does not set its own",
+        KeyApi.ConsistencyParameter when endpoint == KeyEndpoint.Batch => "'strong' makes every `get` linearizable. Writes are unaffected",
+        KeyApi.OverwriteParameter when endpoint == KeyEndpoint.Batch => "The `overwrite` of every `put` that does not set its own",
+        KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Batch =>
+            "The `ttl` of every `create` and `put` that does not set its own. The batch is rejected if it has a `get` without a `ttl`",
+        KeyApi.QuorumParameter when (endpoint & KeyEndpoint.SingleKey) == 0 =>
+            "Number of replicas that must respond for each partition and key, 1 or more. A value above the number of replicas means "
+            + "all replicas. Not valid on a watch",
+        KeyApi.ConsistencyParameter when endpoint.HasFlag(KeyEndpoint.List) =>
+            "Lists only: 'strong' to see every completed conditional write and overwrite. The list is still not a snapshot",
         KeyApi.QuorumParameter => "Number of nodes that must respond, 1 or more. A value above the number of replicas means all replicas",
         KeyApi.EncodingParameter => "'base64url' if the key in the path is base64url-encoded",
         KeyApi.ConsistencyParameter => "'strong' for a linearizable read, which sees every completed conditional write and overwrite",

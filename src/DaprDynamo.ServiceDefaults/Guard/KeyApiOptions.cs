@@ -30,20 +30,30 @@ public static class KeyApiOptions
     public static IReadOnlyList<KeyApiOption> All { get; } =
     [
         new(Value) { EndpointsAcceptingInJson = Create | Put | BatchCreate | BatchPut },
-        new(KeyApi.QuorumParameter) { EndpointsAcceptingInQuery = SingleKey, EndpointsAcceptingInJson = BatchOperation },
-        new(KeyApi.EncodingParameter) { EndpointsAcceptingInQuery = SingleKey, SharesNameWithUnrelatedHeader = true },
-        new(KeyApi.ConsistencyParameter) { EndpointsAcceptingInQuery = Get, EndpointsAcceptingInJson = BatchGet },
-        new(KeyApi.OverwriteParameter) { EndpointsAcceptingInQuery = Put, EndpointsAcceptingInJson = BatchPut, IsFlag = true },
-        new(KeyApi.TimeToLiveParameter) { EndpointsAcceptingInQuery =
-            Get | Create | Put, EndpointsAcceptingInJson = BatchGet | BatchCreate | BatchPut },
+        new(KeyApi.QuorumParameter)
+        {
+            EndpointsAcceptingInQuery = SingleKey | List | DeletePrefix | Batch, EndpointsAcceptingInJson = BatchOperation,
+        },
+
+        // The encoding describes only the key in the path. Lists and batches have none, and clients add the option to every request.
+        new(KeyApi.EncodingParameter)
+        {
+            EndpointsAcceptingInQuery = SingleKey, EndpointsIgnoringInQuery = List | Batch, SharesNameWithUnrelatedHeader = true,
+        },
+        new(KeyApi.ConsistencyParameter) { EndpointsAcceptingInQuery = Get | List | Batch, EndpointsAcceptingInJson = BatchGet },
+        new(KeyApi.OverwriteParameter) { EndpointsAcceptingInQuery = Put | Batch, EndpointsAcceptingInJson = BatchPut, IsFlag = true },
+        new(KeyApi.TimeToLiveParameter)
+        {
+            EndpointsAcceptingInQuery = Get | Create | Put | Batch, EndpointsAcceptingInJson = BatchGet | BatchCreate | BatchPut,
+        },
         new(KeyApi.WaitParameter) { EndpointsAcceptingInQuery = Get },
 
-        // A create ignores the vector clock instead of rejecting it, because a create replaces no values. A client can therefore copy a key
-        // by posting the body of a GET response, which includes a clock, to another key.
+        // Reads and creates ignore the vector clock instead of rejecting it, because they replace no values. A client can therefore copy a
+        // key by posting the body of a GET response, which includes a clock, to another key.
         new(KeyApi.ClockParameter)
         {
             EndpointsAcceptingInQuery = Delete, EndpointsAcceptingInJson = Put | BatchPut | BatchDelete,
-            EndpointsIgnoringInJson = Create | BatchCreate,
+            EndpointsIgnoringInQuery = Get | Create, EndpointsIgnoringInJson = Create | BatchGet | BatchCreate,
         },
         new(IfMatch) { HeaderName = HeaderNames.IfMatch, EndpointsAcceptingInHeader =
             Get | Put | Delete, EndpointsAcceptingInJson = BatchGet | BatchPut | BatchDelete },
@@ -70,8 +80,16 @@ public static class KeyApiOptions
         // rather than rejected: it has no meaning for one key, so it is probably the caller's own data, and every release has ignored it.
         new(KeyApi.PrefixParameter) { EndpointsAcceptingInQuery = List | Watch | DeletePrefix, EndpointsIgnoringInJson = Create | Put },
         new(KeyApi.AfterParameter) { EndpointsAcceptingInQuery = List | DeletePrefix, EndpointsIgnoringInJson = Create | Put },
-        new(KeyApi.LimitParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put },
-        new(KeyApi.ValuesParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
+
+        // A read of one key already satisfies any limit, and returns the values.
+        new(KeyApi.LimitParameter)
+        {
+            EndpointsAcceptingInQuery = List, EndpointsIgnoringInQuery = Get, EndpointsIgnoringInJson = Create | Put,
+        },
+        new(KeyApi.ValuesParameter)
+        {
+            EndpointsAcceptingInQuery = List, EndpointsIgnoringInQuery = Get, EndpointsIgnoringInJson = Create | Put, IsFlag = true,
+        },
         new(KeyApi.FromParameter)
         {
             HeaderName = KeyApi.LastEventIdHeader,

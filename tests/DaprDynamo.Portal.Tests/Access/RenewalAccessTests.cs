@@ -51,6 +51,22 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
         Assert.Equal(before, await fixture.ReadKeyStateAsync(key));
     }
 
+    [Theory]
+    [InlineData("quorum=3&consistency=strong&overwrite=true", "null", HttpStatusCode.OK)]
+    [InlineData("ttl=90000", "null", HttpStatusCode.BadRequest)]
+    [InlineData("ttl=90000", "90000", HttpStatusCode.BadRequest)]
+    public async Task Defaults_in_the_query_of_a_viewers_batch_change_no_key(string query, string ownTtl, HttpStatusCode status)
+    {
+        var key = await fixture.CreateKeyAsync();
+        var before = await fixture.ReadKeyStateAsync(key);
+        var batch = $$"""{"operations":[{"get":"{{key}}","ttl":{{ownTtl}}}]}""";
+
+        using var response = await fixture.SendAsync(fixture["viewer"], "POST", $"/v1?{query}", batch);
+
+        Assert.Equal(status, response.StatusCode);
+        Assert.Equal(before, await fixture.ReadKeyStateAsync(key));
+    }
+
     [Fact]
     public async Task Batch_read_by_a_viewer_returns_values_without_extending_their_TTL()
     {

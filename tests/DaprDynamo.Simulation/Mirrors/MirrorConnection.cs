@@ -49,7 +49,7 @@ internal sealed class MirrorConnection(Simulator simulator, SimulatedNode node, 
         {
             var deadline = Deadline.After(RequestTimeout, _clock);
             var page = await _engine.Keys.ListKeysAsync(prefix, after, PageLimit, ScanEffort.Candidates, deadline, closed);
-            var reads = await Task.WhenAll(page.Keys.Select(key => _engine.Keys.ReadListedAsync(key.Key, deadline, closed)));
+            var reads = await Task.WhenAll(page.Keys.Select(key => _engine.Keys.ReadListedAsync(key.Key, default, deadline, closed)));
             var areAllRead = reads.All(static read => read.Status is OperationStatus.Found or OperationStatus.NotFound);
             if (!page.PartitionsBelowReadQuorum.IsEmpty || !areAllRead)
             {

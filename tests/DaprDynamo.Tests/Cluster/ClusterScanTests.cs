@@ -17,7 +17,7 @@ public class ClusterScanTests
     {
         var (scan, operations) = await CreateScanAsync(keyExists: true);
 
-        Assert.Equal(OperationStatus.Found, (await scan.ReadListedKeyAsync(SomeKey, LongDeadline, CancellationToken.None)).Status);
+        Assert.Equal(OperationStatus.Found, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
         Assert.Equal([null, 3], operations.Select(operation => operation.Quorum));
     }
 
@@ -26,7 +26,8 @@ public class ClusterScanTests
     {
         var (scan, operations) = await CreateScanAsync(keyExists: true);
 
-        Assert.Equal(OperationStatus.Deleted, (await scan.DeleteListedKeyAsync(SomeKey, LongDeadline, CancellationToken.None)).Status);
+        Assert.Equal(
+            OperationStatus.Deleted, (await scan.DeleteListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
         Assert.Equal(2, operations.Count(operation => operation is WriteKey));
     }
 
@@ -36,9 +37,11 @@ public class ClusterScanTests
         var (scan, _) = await CreateScanAsync(keyExists: false);
 
         Assert.Equal(
-            OperationStatus.QuorumNotReached, (await scan.ReadListedKeyAsync(SomeKey, LongDeadline, CancellationToken.None)).Status);
+            OperationStatus.QuorumNotReached,
+            (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
         Assert.Equal(
-            OperationStatus.QuorumNotReached, (await scan.DeleteListedKeyAsync(SomeKey, LongDeadline, CancellationToken.None)).Status);
+            OperationStatus.QuorumNotReached,
+            (await scan.DeleteListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
     }
 
     /// <summary>

@@ -73,7 +73,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         writer.WriteStartArray("keys");
         if (request.IncludesValues)
         {
-            (next, var problem) = await WriteValuesAsync(writer, page, request.After, cancellationToken);
+            (next, var problem) = await WriteValuesAsync(writer, page, request, cancellationToken);
             if (problem is not null)
             {
                 return (default, problem);
@@ -119,18 +119,18 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
     /// </summary>
     /// <returns>The key after which the next page starts (null after the last page), or the problem.</returns>
     private async Task<(Key? Next, Problem? Problem)> WriteValuesAsync(
-        Utf8JsonWriter writer, ScannedPage page, Key? after, CancellationToken cancellationToken)
+        Utf8JsonWriter writer, ScannedPage page, ListRequest request, CancellationToken cancellationToken)
     {
         var (keys, end, _, deadline) = page;
         var entry = new ArrayBufferWriter<byte>(1024);
         using var entryWriter = new Utf8JsonWriter(entry, WriterOptions);
         var written = 0;
-        var last = after;
+        var last = request.After;
         var maxReads = page.Coverage is null ? MaxConcurrentReads : MaxReadsPerBatch;
         for (var i = 0; i < keys.Count;)
         {
             var fitting = CountKeysThatFit(keys, i, maxReads, KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - SizeOf(writer));
-            foreach (var result in await ReadAsync(page, keys.Skip(i).Take(fitting), cancellationToken))
+            foreach (var result in await ReadAsync(page, keys.Skip(i).Take(fitting), request.Consistency, cancellationToken))
             {
                 var key = keys[i++].Key;
                 if (result.Status == OperationStatus.Found)
@@ -193,12 +193,13 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
 
     /// <summary>Reads keys concurrently. A listing of all replicas records those that did not contribute to a successful read.</summary>
     private async Task<IEnumerable<OperationResult>> ReadAsync(
-        ScannedPage page, IEnumerable<ListedKey> keys, CancellationToken cancellationToken)
+        ScannedPage page, IEnumerable<ListedKey> keys, ListConsistency consistency, CancellationToken cancellationToken)
     {
         var service = running.Node.Keys;
         if (page.Coverage is not { } coverage)
         {
-            return await Task.WhenAll(keys.Select(listed => service.ReadListedAsync(listed.Key, page.Deadline, cancellationToken)));
+            return await Task.WhenAll(
+                keys.Select(listed => service.ReadListedAsync(listed.Key, consistency, page.Deadline, cancellationToken)));
         }
 
         var reads = await service.ReadManyFromAllReplicasAsync(

@@ -46,8 +46,9 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
         var next = range.After;
         do
         {
+            var remaining = Math.Min(limit - keys.Count, KeyService.MaxKeysPerPage);
             var page = await running.Node.Keys.ListKeysAsync(
-                range.Prefix, next, Math.Min(limit - keys.Count, KeyService.MaxKeysPerPage), effort, deadline, cancellationToken);
+                range.Prefix, next, remaining, effort, range.Consistency, deadline, cancellationToken);
             if (!page.PartitionsBelowReadQuorum.IsEmpty)
             {
                 // Return the keys so far as a short page. If the failure persists, the request for the next page reports it.

@@ -81,7 +81,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
             }
             else
             {
-                var (deleted, failedAt, failure) = await DeleteAsync(keys, onDeleted, deadline, cancellationToken);
+                var (deleted, failedAt, failure) = await DeleteAsync(keys, request.Consistency, onDeleted, deadline, cancellationToken);
                 count += deleted;
                 if (failure is not null)
                 {
@@ -103,7 +103,8 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
     /// <summary>Deletes keys concurrently. Deletes start in key order, and none starts after a failure.</summary>
     /// <returns>The number of keys that had a value, the index of the first failure (-1 if none), and the problem to report.</returns>
     private async Task<(long Deleted, int FailedAt, Problem? Failure)> DeleteAsync(
-        IReadOnlyList<ListedKey> keys, Action onDeleted, Deadline deadline, CancellationToken cancellationToken)
+        IReadOnlyList<ListedKey> keys, ListConsistency consistency, Action onDeleted, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         var results = new OperationResult?[keys.Count];
         var taken = -1;
@@ -122,7 +123,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
                     return;
                 }
 
-                var result = await running.Node.Keys.DeleteListedKeyAsync(keys[i].Key, deadline, cancellationToken);
+                var result = await running.Node.Keys.DeleteListedKeyAsync(keys[i].Key, consistency, deadline, cancellationToken);
                 results[i] = result;
                 if (result.Status == OperationStatus.Deleted)
                 {

@@ -13,6 +13,10 @@ internal readonly record struct BatchPart(ParsedOperation? Parsed, Problem? Prob
 /// <summary>Parses a batch request, and validates each operation with the same rules as a single-key request.</summary>
 internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRules rules)
 {
+    private static readonly Problem DefaultTtlForGet = Problem.BadRequest(
+        "'ttl' is not valid as a query parameter of a batch that has a 'get' without its own 'ttl'. "
+        + "Set the JSON property 'ttl' on each operation that needs it. Nothing was changed.");
+
     /// <summary>Reads and validates the body of a batch request.</summary>
     /// <returns>Either the operations, or the problem that makes the whole batch invalid.</returns>
     internal async Task<(IReadOnlyList<BatchPart>? Parts, Problem? Problem)> ReadAsync(HttpContext context)
@@ -20,6 +24,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         if (OptionValidator.CheckQueryAndHeaders(context.Request, KeyEndpoint.Batch) is { } misplaced)
         {
             return (null, misplaced);
+        }
+
+        if (!QueryOptions.TryRead(context.Request, KeyEndpoint.Batch, out var defaults, out var invalid))
+        {
+            return (null, invalid);
         }
 
         var idempotencyKey = context.Request.Headers[KeyApi.IdempotencyKeyHeader];
@@ -31,7 +40,16 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         try
         {
             var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies);
-            return body is null ? (null, problem) : (ValidateOperations(BatchBody.Parse(body), idempotencyKey), null);
+            if (body is null)
+            {
+                return (null, problem);
+            }
+
+            // A get must not inherit the TTL. Portals authorize a batch by its body, so a caller who may only read could renew keys.
+            var items = BatchBody.Parse(body);
+            return defaults.TimeToLive is not null && items.Any(IsGetWithoutTimeToLive)
+                ? (null, DefaultTtlForGet)
+                : (ValidateOperations(items, defaults, idempotencyKey), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -43,9 +61,28 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         }
     }
 
-    private BatchPart[] ValidateOperations(IReadOnlyList<BatchItem> items, StringValues idempotencyKey)
+    private static bool IsGetWithoutTimeToLive(BatchItem item) => HttpMethods.IsGet(item.Method) && item.Options.TimeToLive is null;
+
+    /// <summary>Fills in the options that an operation takes, but does not set, from the batch's query.</summary>
+    private static OperationOptions ApplyDefaults(BatchItem item, OperationOptions defaults)
     {
-        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, idempotencyKey))];
+        var own = item.Options;
+        var isPut = HttpMethods.IsPut(item.Method);
+        var writesValue = isPut || HttpMethods.IsPost(item.Method);
+        var defaultOverwrite = isPut ? defaults.OverwritesAllSiblings : null;
+        var defaultTtl = writesValue ? defaults.TimeToLive : null;
+        return own with
+        {
+            Quorum = own.Quorum ?? defaults.Quorum,
+            IsStrong = own.IsStrong || defaults.IsStrong,
+            OverwritesAllSiblings = own.OverwritesAllSiblings ?? defaultOverwrite,
+            TimeToLive = own.TimeToLive ?? defaultTtl,
+        };
+    }
+
+    private BatchPart[] ValidateOperations(IReadOnlyList<BatchItem> items, OperationOptions defaults, StringValues idempotencyKey)
+    {
+        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, ApplyDefaults(item, defaults), idempotencyKey))];
 
         // Find the writes that use the batch's idempotency key instead of their own. Identical writes among them are given distinct request
         // IDs below, because they would otherwise be mistaken for retries of each other.
@@ -74,10 +111,10 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
     /// <summary>
     /// Validates one operation of a batch, and converts it for the engine. A write without its own idempotency key uses that of the batch.
     /// </summary>
-    private BatchPart ValidateOperation(BatchItem item, StringValues idempotencyKey)
+    private BatchPart ValidateOperation(BatchItem item, OperationOptions options, StringValues idempotencyKey)
     {
-        var hasOwnKey = item.Options.IdempotencyKey.Count > 0;
-        var options = hasOwnKey ? item.Options : item.Options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyBatchWide = true };
+        var hasOwnKey = options.IdempotencyKey.Count > 0;
+        options = hasOwnKey ? options : options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyBatchWide = true };
         if (item.Problem is { } problem
             || !OperationRules.TryCreateOperation(item.Method, item.Key!, options, out var operation, out problem))
         {

@@ -5,7 +5,6 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.ServiceDefaults.Guard;
-using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -27,7 +26,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             ? await OptionValidator.CheckRequestThatTakesNoBodyAsync(request, endpoint, bodies)
             : OptionValidator.CheckQueryAndHeaders(request, endpoint);
         if (problem is not null
-            || !TryReadOptions(request, out var options, out problem)
+            || !TryReadOptions(request, endpoint, out var options, out problem)
             || !OperationRules.TryCreateOperation(request.Method, key, options, out var operation, out problem))
         {
             return (null, problem);
@@ -80,7 +79,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             // because routing ignores case and decodes paths, as with /V1/cart.
             problem = Problem.NoSuchPath;
         }
-        else if (!TryReadSingleValueOption(encoding, KeyApi.Base64UrlEncoding, out var isBase64Url))
+        else if (!QueryOptions.TryReadChoice(encoding, KeyApi.Base64UrlEncoding, out var isBase64Url))
         {
             problem = Problem.BadEncoding;
         }
@@ -140,50 +139,21 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     };
 
     /// <summary>Parses the options in the query string and the headers.</summary>
-    private static bool TryReadOptions(HttpRequest request, out OperationOptions options, [NotNullWhen(false)] out Problem? problem)
+    private static bool TryReadOptions(
+        HttpRequest request, KeyEndpoint endpoint, out OperationOptions options, [NotNullWhen(false)] out Problem? problem)
     {
-        options = default;
-        problem = null;
-        var quorumText = request.QueryValues(KeyApi.QuorumParameter);
-        var quorum = quorumText is [var only] ? WholeNumber.ParsePositive(only) : null;
-        if (quorumText.Count > 0 && quorum is null)
+        if (!QueryOptions.TryRead(request, endpoint, out options, out problem))
         {
-            problem = Problem.BadQuorum;
+            return false;
         }
-        else if (!TryReadSingleValueOption(request.QueryValues(KeyApi.ConsistencyParameter), KeyApi.StrongConsistency, out var isStrong))
-        {
-            problem = Problem.BadConsistency;
-        }
-        else if (!TryReadSingleValueOption(request.QueryValues(KeyApi.OverwriteParameter), "true", out var overwrites))
-        {
-            problem = Problem.BadOverwrite;
-        }
-        else if (!Preconditions.TryRead(request.Headers.IfMatch, request.Headers.IfNoneMatch, out var conditions))
+
+        if (!Preconditions.TryRead(request.Headers.IfMatch, request.Headers.IfNoneMatch, out var conditions))
         {
             problem = Problem.BadCondition;
-        }
-        else
-        {
-            var ttl = request.QueryValues(KeyApi.TimeToLiveParameter);
-            options = new()
-            {
-                Quorum = quorum,
-                IsStrong = isStrong,
-                OverwritesAllSiblings = overwrites,
-                Conditions = conditions,
-                IdempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader],
-                TimeToLive = ttl.Count > 0 ? WholeNumber.Normalize(ttl.ToString()) : null,
-            };
+            return false;
         }
 
-        return problem is null;
-    }
-
-    /// <summary>Parses an optional parameter that has only one valid value.</summary>
-    /// <returns>False if the parameter has another value, or is repeated.</returns>
-    private static bool TryReadSingleValueOption(StringValues text, string choice, out bool isChosen)
-    {
-        isChosen = text.Count > 0;
-        return !isChosen || (text is [var only] && only == choice);
+        options = options with { Conditions = conditions, IdempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader] };
+        return true;
     }
 }

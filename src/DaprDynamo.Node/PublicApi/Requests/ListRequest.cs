@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -26,6 +27,9 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     /// <summary>Whether the list reads every replica instead of a quorum, and reports what it could not read.</summary>
     internal bool ReadsAllReplicas { get; private init; }
 
+    /// <summary>The requested quorum and consistency.</summary>
+    internal ListConsistency Consistency { get; private init; }
+
     /// <summary>Whether a delete only counts the keys.</summary>
     internal bool IsDryRun { get; private init; }
 
@@ -44,10 +48,18 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, Problem.BadRequest($"{OptionProblems.Quote(repeated)} must not be specified more than once."));
         }
 
-        return FindUnknownParameter(parameters, endpoint) is { } unknown ? (null, unknown) : Parse(parameters, endpoint);
+        if (FindUnknownParameter(parameters, endpoint) is { } unknown)
+        {
+            return (null, unknown);
+        }
+
+        return QueryOptions.TryRead(request, endpoint, out var options, out var problem)
+            ? Parse(parameters, endpoint, new(options.Quorum, options.IsStrong))
+            : (null, problem);
     }
 
-    private static (ListRequest? Request, Problem? Problem) Parse(Dictionary<string, string> parameters, KeyEndpoint endpoint)
+    private static (ListRequest? Request, Problem? Problem) Parse(
+        Dictionary<string, string> parameters, KeyEndpoint endpoint, ListConsistency consistency)
     {
         if (!TryReadKey(parameters, KeyApi.PrefixParameter, out var prefix))
         {
@@ -84,8 +96,14 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, Problem.BadRequest("'allReplicas' is not valid without 'values=true'."));
         }
 
+        if (readsAll && consistency != default)
+        {
+            return (null, Problem.BadRequest("'allReplicas' is not valid with 'quorum' or 'consistency'. Check 'coverage' instead."));
+        }
+
+        var range = new ListRequest(prefix, after) { Limit = limit, Consistency = consistency };
         return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
-            ? (new(prefix, after) { Limit = limit, IncludesValues = hasValues, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
+            ? (range with { IncludesValues = hasValues, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
             : (null, BadFlag(KeyApi.DryRunParameter));
     }
 
@@ -108,7 +126,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             _ when endpoint == KeyEndpoint.Watch => UnknownWatchParameter,
             var name => Problem.BadRequest(
                 $"Unknown parameter {OptionProblems.Quote(name)}. Nothing was deleted. "
-                + "The valid parameters are 'prefix', 'after' and 'dryRun'."),
+                + "The valid parameters are 'prefix', 'after', 'dryRun' and 'quorum'."),
         };
     }
 

@@ -45,7 +45,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         {
             operation = new WriteKey(key, options.Quorum, Value: null, Seen: null, expected)
             {
-                IsLinearizable = options.OverwritesAllSiblings || options.Conditions.HasAnyCondition,
+                IsLinearizable = options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition,
             };
         }
         else

@@ -103,7 +103,7 @@ internal static class OptionValidator
     /// <summary>
     /// Returns whether a query parameter's value is <c>false</c>. Case is ignored, because Python and .NET format it as <c>False</c>.
     /// </summary>
-    private static bool IsFalse(StringValues text) => string.Equals(text, bool.FalseString, StringComparison.OrdinalIgnoreCase);
+    internal static bool IsFalse(StringValues text) => string.Equals(text, bool.FalseString, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
     /// Returns whether an endpoint accepts a header whose name resembles an option. The option takes effect only under its real header

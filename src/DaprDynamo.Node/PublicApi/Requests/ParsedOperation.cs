@@ -28,8 +28,8 @@ internal readonly record struct OperationOptions
     /// <summary>Whether a read must be linearizable.</summary>
     internal bool IsStrong { get; init; }
 
-    /// <summary>Whether a put replaces all existing values without needing a clock.</summary>
-    internal bool OverwritesAllSiblings { get; init; }
+    /// <summary>Whether a put replaces all existing values without needing a clock; null if the client did not say.</summary>
+    internal bool? OverwritesAllSiblings { get; init; }
 
     /// <summary>The <c>If-Match</c> and <c>If-None-Match</c> conditions.</summary>
     internal Preconditions Conditions { get; init; }

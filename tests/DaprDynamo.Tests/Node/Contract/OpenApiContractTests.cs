@@ -152,9 +152,9 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key")]
     [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key")]
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key")]
-    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas")]
-    [InlineData("deleteKeys", "prefix after dryRun")]
-    [InlineData("sendBatch", "Idempotency-Key")]
+    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas quorum consistency")]
+    [InlineData("deleteKeys", "prefix after dryRun quorum")]
+    [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(
         parameters.Split(' '),
         _strict.Operations.Single(each => each.Operation.OperationId == id).Operation.Parameters

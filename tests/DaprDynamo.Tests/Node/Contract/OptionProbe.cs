@@ -32,6 +32,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
 
     private string Verb => endpoint switch
     {
+        KeyEndpoint.Batch when option.Name == "consistency" => "get",
         KeyEndpoint.Create or KeyEndpoint.BatchCreate => "create",
         KeyEndpoint.Put or KeyEndpoint.BatchPut or KeyEndpoint.Batch => "put",
         KeyEndpoint.Delete or KeyEndpoint.BatchDelete or KeyEndpoint.DeletePrefix => "delete",
@@ -76,6 +77,9 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "encoding" => "base64url",
         "consistency" => "strong",
         "overwrite" or "values" or "allReplicas" or "dryRun" or "atomic" => true,
+
+        // A batch's put has no expiry by default, which is indistinguishable from a long one in the state of the keys.
+        "ttl" when endpoint == KeyEndpoint.Batch => 900,
         "ttl" or "expiresIn" => 90_000,
         "expiresAt" => "2099-01-02T03:04:05Z",
         "wait" => 50,

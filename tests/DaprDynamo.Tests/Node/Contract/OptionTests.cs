@@ -21,19 +21,27 @@ public sealed class OptionTests(ContractNodes nodes)
     /// parameter, <c>.a</c> is a JSON property, and any other name is a header.
     /// </summary>
     [Theory]
-    [InlineData(KeyEndpoint.Get, "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match", "Idempotency-Key " + ExpiryAnywhere)]
     [InlineData(
-        KeyEndpoint.Create, ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key", ".clock " + ListOptions + ExpiryProperties)]
+        KeyEndpoint.Get,
+        "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
+        "?clock Idempotency-Key ?limit ?values " + ExpiryAnywhere)]
+    [InlineData(
+        KeyEndpoint.Create,
+        ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key",
+        "?clock .clock " + ListOptions + ExpiryProperties)]
     [InlineData(
         KeyEndpoint.Put,
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key",
         ListOptions + ExpiryProperties)]
     [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", ExpiryAnywhere)]
-    [InlineData(KeyEndpoint.List, "?prefix ?after ?limit ?values ?allReplicas", "If-None-Match Idempotency-Key " + ExpiryAnywhere)]
+    [InlineData(
+        KeyEndpoint.List,
+        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas",
+        "?encoding If-None-Match Idempotency-Key " + ExpiryAnywhere)]
     [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.DeletePrefix, "?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.Batch, "Idempotency-Key", "")]
-    [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", "")]
+    [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]
+    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key", "?encoding")]
+    [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
     [InlineData(KeyEndpoint.BatchDelete, ".quorum .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
@@ -83,10 +91,11 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("DELETE /v1/KEY", "dryRun=true", "GET and DELETE take no body.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"TTL":60}""", "Send it as the query parameter 'ttl'.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"IfMatch":"x","value":2}""", "Send it as the header 'If-Match'.")]
-    [InlineData("POST /v1?TTL=60", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'ttl' on each operation.")]
+    [InlineData("POST /v1?TTL=60", """{"operations":[{"delete":"KEY"},{"get":"KEY"}]}""", "Set the JSON property 'ttl' on each operation")]
+    [InlineData("POST /v1?clock=x", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'clock' on each operation.")]
     [InlineData("PUT /v1/KEY?overwrite=true&expiresAt=x", """{"value":2}""", "requests use 'ttl'. Send it as the query parameter 'ttl'.")]
     [InlineData("POST /v1/KEY?expires_in=60", """{"value":2}""", "Send it as the query parameter 'ttl'.")]
-    [InlineData("POST /v1?expiresAt=x", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'ttl' on each operation.")]
+    [InlineData("POST /v1?expiresAt=x", """{"operations":[{"delete":"KEY"}]}""", "Send it as the query parameter 'ttl'.")]
     public async Task Option_sent_in_the_wrong_part_of_a_request_gets_400_naming_the_right_part(string line, string? body, string advice)
     {
         var created = await nodes.Healthy.CallAsync($"POST /v1/{_key}", """{"value":1}""");
@@ -138,6 +147,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("DELETE /v1/KEY", "{}")]
     [InlineData("DELETE /v1/KEY", "null")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"clock":null,"ttl":null,"dryRun":false,"other":{"ttl":1}}""")]
+    [InlineData("POST /v1?overwrite=False", """{"operations":[{"delete":"KEY"}]}""")]
     [InlineData("POST /v1?dryRun=false", """{"operations":[{"delete":"KEY","ttl":null,"quorum":null,"overwrite":false}]}""")]
     public async Task Write_succeeds_despite_unknown_parameters_or_unset_options(string line, string? body)
     {
