@@ -85,5 +85,5 @@ internal sealed class SnapshotArchive(HistoryDatabase database)
         return !ReferenceEquals(last, snapshot) && at - lastAt >= StatisticsInterval ? StatisticsRank : null;
     }
 
-    private sealed record StoredSnapshot(PortalSnapshot Snapshot, long RingHash);
+    internal sealed record StoredSnapshot(PortalSnapshot Snapshot, long RingHash);
 }

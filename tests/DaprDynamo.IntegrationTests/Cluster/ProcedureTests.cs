@@ -29,12 +29,21 @@ public sealed class ProcedureTests(ITestOutputHelper output)
             cluster, new DocumentedProcedure(heading) { ReliesOnReadinessAlone = reliesOnReadinessAlone }, cluster.Nodes);
     }
 
-    [Fact]
-    public async Task Rolling_upgrade_from_the_last_release_loses_no_write()
+    [Theory]
+    [InlineData("0.2.0", "Upgrade from a release before 0.3.0")]
+    [InlineData("0.3.0", "Restart a node")]
+    public async Task Rolling_upgrade_from_an_earlier_release_loses_no_write(string version, string heading)
     {
-        await using var cluster = await NodeCluster.StartAsync(ThreeNodes with { Program = await ReleasedNode.GetAsync(Release.Latest) });
+        var program = await ReleasedNode.GetAsync(Release.Of(version));
+        await using var cluster = await NodeCluster.StartAsync(ThreeNodes with { Program = program });
 
-        await RunUnderLoadAsync(cluster, new DocumentedProcedure("Upgrade from a release before 0.3.0"), cluster.Nodes);
+        // Install the current release, which each node runs from its next start.
+        foreach (var node in cluster.Nodes)
+        {
+            node.Program = NodeClusterOptions.CurrentNodeProgram;
+        }
+
+        await RunUnderLoadAsync(cluster, new DocumentedProcedure(heading), cluster.Nodes);
 
         Assert.All((await cluster.Nodes[0].MembersAsync()).Members, member => Assert.NotNull(member.Disk));
     }

@@ -46,6 +46,12 @@ public sealed class MixedClusterTests
                 Assert.Equal("2 siblings, then eggs jam milk tea", await program.RunAsync("MergeSiblings", node.Address));
                 Assert.Equal(
                     $"3 Ready Up, N=3, {node.Id}, 1 key, stored True, 4 planned", await program.RunAsync("ReadAdminApi", node.Address));
+                if (Release.Since("0.3.0").Contains(Release.Of(version)))
+                {
+                    Assert.Equal("held True, rival False, successor True", await program.RunAsync("LeaseLock", node.Address));
+                    Assert.Equal("coverage True, 1 expiring, sum 3", await program.RunAsync("CopySiblings", node.Address));
+                    Assert.Equal("created True, sum 3, watched /a, deleted 2", await program.RunAsync("BatchListWatch", node.Address));
+                }
             }
         }
     }

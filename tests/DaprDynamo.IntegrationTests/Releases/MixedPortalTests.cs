@@ -22,17 +22,22 @@ public sealed class MixedPortalTests
 
     private static readonly Release Oldest = Release.All[0];
 
-    [Fact]
-    public async Task Oldest_released_portal_shows_request_traces_of_current_nodes()
+    [Theory]
+    [InlineData("0.1.0", RequestStatus.AlreadyExists)]
+    [InlineData("0.3.0", RequestStatus.ConditionFailed)]
+    public async Task Released_portal_shows_request_traces_of_current_nodes(string version, RequestStatus expected)
     {
-        var trace = await TraceRejectedCreateAsync(NodeClusterOptions.CurrentNodeProgram, await ReleasedBuilds.PortalAsync(Oldest));
+        var portal = await ReleasedBuilds.PortalAsync(Release.Of(version));
 
-        Assert.Equal(RequestStatus.AlreadyExists, StatusOf(trace));
+        var trace = await TraceRejectedCreateAsync(NodeClusterOptions.CurrentNodeProgram, portal);
+
+        Assert.Equal(expected, StatusOf(trace));
     }
 
     [Theory]
     [InlineData("0.1.0", RequestStatus.AlreadyExists)]
     [InlineData("0.2.0", RequestStatus.ConditionFailed)]
+    [InlineData("0.3.0", RequestStatus.ConditionFailed)]
     public async Task Current_portal_shows_request_traces_of_nodes_of_an_earlier_release(string version, RequestStatus expected)
     {
         var trace = await TraceRejectedCreateAsync(await ReleasedNode.GetAsync(Release.Of(version)), "DaprDynamo.Portal.dll");

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
@@ -10,7 +11,29 @@ namespace DaprDynamo.IntegrationTests.Releases;
 public sealed class OldNodeJoinTests
 {
     [Theory]
-    [MemberData(nameof(MixedClusterTests.Versions), MemberType = typeof(MixedClusterTests))]
+    [InlineData("0.3.0")]
+    public async Task Old_node_that_supports_every_feature_joins_and_serves_a_strong_list(string version)
+    {
+        var oldProgram = await ReleasedNode.GetAsync(Release.Of(version));
+        await using var cluster = await NodeCluster.StartAsync(
+            new NodeClusterOptions { Nodes = 1, MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
+        var address = cluster.Nodes[0].Address;
+        using var created = await cluster.Http.PostAsJsonAsync(new Uri(address, "/v1/key"), new { value = 7 });
+        var oldNode = cluster.Add("node-2");
+        oldNode.Program = oldProgram;
+
+        oldNode.Start();
+        await oldNode.WaitUntilReadyAsync();
+        await cluster.WaitForStableRingAsync();
+
+        Assert.Equal([MemberState.Ready, MemberState.Ready], await StatesAsync(cluster));
+        var list = await cluster.Http.GetStringAsync(new Uri(address, "/v1?values=true&quorum=2&consistency=strong"));
+        Assert.Contains("\"value\":[7]", list, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
     public async Task Old_nodes_wait_without_blocking_other_joins_and_join_once_they_are_upgraded(string version)
     {
         var oldProgram = await ReleasedNode.GetAsync(Release.Of(version));

@@ -11,22 +11,21 @@ namespace DaprDynamo.IntegrationTests.Releases;
 /// </summary>
 public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFixture<OldProgramTests.ThreeNodes>
 {
-    public static TheoryData<string, ClientBuild> Programs
-    {
-        get
-        {
-            var programs = new TheoryData<string, ClientBuild>();
-            foreach (var release in Release.All)
-            {
-                programs.Add(release.Version, ClientBuild.Released);
-                programs.Add(release.Version, ClientBuild.Current);
-            }
-
-            return programs;
-        }
-    }
+    public static TheoryData<string, ClientBuild> Programs => ProgramsSince("0.1.0");
 
     private Uri Node => nodes.Cluster[1].Address;
+
+    public static TheoryData<string, ClientBuild> ProgramsSince(string version)
+    {
+        var programs = new TheoryData<string, ClientBuild>();
+        foreach (var release in Release.Since(version))
+        {
+            programs.Add(release.Version, ClientBuild.Released);
+            programs.Add(release.Version, ClientBuild.Current);
+        }
+
+        return programs;
+    }
 
     [Theory]
     [MemberData(nameof(Programs))]
@@ -67,27 +66,41 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
             },
             () => nodes.Cluster.Output(20));
 
-        Assert.Equal(client == ClientBuild.Current ? "ConditionFailed" : "AlreadyExists", statuses);
+        var readsDetailedStatus = client == ClientBuild.Current || version is not ("0.1.0" or "0.2.0");
+        Assert.Equal(readsDetailedStatus ? "ConditionFailed" : "AlreadyExists", statuses);
     }
 
-    // Only the program for 0.1.0 is tested, because the 0.2.0 client throws if it is registered twice for dependency injection.
+    // The program for 0.2.0 is not tested, because its client throws if it is registered twice for dependency injection.
     [Theory]
-    [InlineData(ClientBuild.Released)]
-    [InlineData(ClientBuild.Current)]
-    public async Task Second_AddDaprDynamoClient_call_replaces_the_address(ClientBuild client) =>
-        Assert.Equal("created True", await new OldProgram("0.1.0", client).RunAsync("RegisterTwice", Node));
+    [InlineData("0.1.0", ClientBuild.Released)]
+    [InlineData("0.1.0", ClientBuild.Current)]
+    [MemberData(nameof(ProgramsSince), "0.3.0")]
+    public async Task Second_AddDaprDynamoClient_call_replaces_the_address(string version, ClientBuild client) =>
+        Assert.Equal("created True", await new OldProgram(version, client).RunAsync("RegisterTwice", Node));
 
     [Theory]
-    [InlineData(ClientBuild.Released)]
-    [InlineData(ClientBuild.Current)]
-    public async Task Program_built_for_release_0_2_0_can_use_locks_updates_batches_watches_and_cache(ClientBuild client)
+    [MemberData(nameof(ProgramsSince), "0.2.0")]
+    public async Task Old_program_can_use_locks_updates_batches_watches_and_cache(string version, ClientBuild client)
     {
-        var program = new OldProgram("0.2.0", client);
+        var program = new OldProgram(version, client);
 
         Assert.Equal("rival False, mine, expires True, stale False, released True", await program.RunAsync("HoldLock", Node));
         Assert.Equal("counted 5", await program.RunAsync("CountConcurrently", Node));
         Assert.Equal("created True, sum 3, watched /a, deleted 2", await program.RunAsync("BatchListWatch", Node));
         Assert.Equal("cached page", await program.RunAsync("Cache", Node));
+    }
+
+    [Theory]
+    [MemberData(nameof(ProgramsSince), "0.3.0")]
+    public async Task Old_program_can_use_leases_siblings_expiries_and_diagnostics(string version, ClientBuild client)
+    {
+        var program = new OldProgram(version, client);
+
+        Assert.Equal("held True, rival False, successor True", await program.RunAsync("LeaseLock", Node));
+        Assert.Equal("coverage True, 1 expiring, sum 3", await program.RunAsync("CopySiblings", Node));
+        Assert.Equal("read 2, kept True", await program.RunAsync("KeepExpiry", Node));
+        Assert.Equal("NotApplied", await program.RunAsync("ReadOutcome", Node));
+        Assert.Equal("diagnosed node-1, checked node-1", await program.RunAsync("ReadDiagnostics", Node));
     }
 
     /// <summary>A cluster of current nodes that the tests share.</summary>

@@ -30,11 +30,15 @@ public sealed class ReleasedFolderTests
     /// <summary>The commits that were released, oldest first.</summary>
     public static TheoryData<string> Releases => ["80e1483", .. Release.All.Select(release => release.Commit)];
 
+    private static int LargeKeyCountOf(string release) => Release.Since("0.3.0").Any(each => each.Commit == release) ? 6 : 0;
+
     // The values of each key as JSON text. A deleted key has no values.
-    private static Dictionary<string, string[]> Expected => new(
+    private static Dictionary<string, string[]> ExpectedOf(string release) => new(
         Numbered("plain", 20)
             .Concat(Numbered("hinted", 20))
             .Concat(Numbered("deleted", 5).Select(pair => KeyValuePair.Create<string, string[]>(pair.Key, [])))
+            .Concat(Enumerable.Range(0, LargeKeyCountOf(release))
+                .Select(number => KeyValuePair.Create<string, string[]>($"large/{number}", [$"\"{number:D100000}\""])))
             .Append(new("siblings", ["\"one\"", "\"other\""])));
 
     [Theory]
@@ -45,6 +49,7 @@ public sealed class ReleasedFolderTests
         folder.Unpack(PathOf(release));
         var copies = new List<(string Key, string Values)>();
         var hints = 0;
+        var receipts = 0;
         var registerKeys = new List<string>();
         var expiringKeys = new List<string>();
         foreach (var node in Nodes)
@@ -76,10 +81,11 @@ public sealed class ReleasedFolderTests
             var storedHints = await store.ReadHintsAsync("node-3", 0, 100, CancellationToken.None);
             copies.AddRange(storedHints.Select(hint => Copy(hint.Key, hint.Record.Versions)));
             hints += storedHints.Count;
+            receipts += (await store.Receipts.ReadPageAsync(default, ulong.MaxValue, 100, CancellationToken.None)).Count;
         }
 
         Assert.Equal(
-            Expected.SelectMany(pair => Enumerable.Repeat((pair.Key, string.Join(',', pair.Value)), 2))
+            ExpectedOf(release).SelectMany(pair => Enumerable.Repeat((pair.Key, string.Join(',', pair.Value)), 2))
                 .OrderBy(copy => copy.Key, StringComparer.Ordinal),
             copies.Where(copy => !copy.Key.StartsWith(NewerKeys, StringComparison.Ordinal))
                 .OrderBy(copy => copy.Key, StringComparer.Ordinal));
@@ -87,6 +93,10 @@ public sealed class ReleasedFolderTests
         var newerCopyCount = release is "80e1483" or "1b46091" ? 0 : 2;
         Assert.Equal(newerCopyCount, registerKeys.Count(key => key == NewerKeys + "conditional"));
         Assert.Equal(Enumerable.Repeat(NewerKeys + "expiring", newerCopyCount), expiringKeys);
+
+        // Each large key has two replicas, and was written twice with an idempotency key.
+        Assert.Equal(2 * LargeKeyCountOf(release), registerKeys.Count(key => key.StartsWith("large/", StringComparison.Ordinal)));
+        Assert.Equal(4 * LargeKeyCountOf(release), receipts);
 
         static (string Key, string Values) Copy(Key key, DottedVersionVectorSet versions) =>
             (
@@ -111,7 +121,7 @@ public sealed class ReleasedFolderTests
         });
 
         var api = new KeyApi(cluster.Http, cluster.Nodes[0].Address);
-        foreach (var (key, values) in Expected)
+        foreach (var (key, values) in ExpectedOf(release))
         {
             var response = await api.GetAsync(key);
             if (values.Length == 0)

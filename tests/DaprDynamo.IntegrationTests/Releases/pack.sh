@@ -1,19 +1,33 @@
 #!/usr/bin/env bash
-# Usage: pack.sh COMMIT. Runs three nodes of that commit, and packs their data folders into COMMIT.tar.gz next to this script.
-# ReleasedFolderTests.cs defines the expected contents.
+# Usage: pack.sh COMMIT [BUILDS]. Runs the programs of that commit, and stores the files that they write:
+# - the data folders of three nodes in COMMIT.tar.gz next to this script, for ReleasedFolderTests;
+# - the portal's history and the state store's settings in the test kit, for ReleasedHistoryTests and ReleasedSettingsTests.
+# BUILDS is a folder with existing builds of the commit: node, portal and state-store. The script needs curl and sqlite3.
 set -euo pipefail
 commit=$(git rev-parse --short=7 "$1")
 target=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/$commit.tar.gz
 work=$(mktemp -d)
+root=$(git rev-parse --show-toplevel)
+fixtures=$root/tests/DaprDynamo.TestKit/Releases/$commit
+builds=$(realpath "${2:-$work}")
 declare -A nodes
-trap 'kill -9 "${nodes[@]}" 2>/dev/null || true; git worktree remove --force "$work/source"; rm -rf "$work"' EXIT
-git worktree add --detach --force "$work/source" "$commit"
-dotnet build "$work/source/src/DaprDynamo.Node" -c Release -o "$work/program" -p:TreatWarningsAsErrors=false -v quiet
+trap '[ $? = 0 ] || tail "$work"/*.log || true; kill -9 $(jobs -p) 2>/dev/null || true; rm -rf "$work"' EXIT
+
+since() { git merge-base --is-ancestor "$1" "$commit"; }
+build() { dotnet publish "$work/source/src/$1" -o "$builds/$2" -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -v quiet; }
+if [ $# -lt 2 ]; then
+    git -C "$root" archive --prefix=source/ "$commit" | tar -x -C "$work"
+    build DaprDynamo.Node node
+    if since 8ed23d1; then
+        build DaprDynamo.Portal portal
+        build DaprDynamo.StateStore state-store
+    fi
+fi
 
 port=17410
 start() { # ID NUMBER ZONE
     # With two replicas and three nodes, the third node stores hints for a replica that is down.
-    dotnet "$work/program/DaprDynamo.Node.dll" --urls "http://127.0.0.1:$((port + $2))" \
+    dotnet "$builds/node/DaprDynamo.Node.dll" --urls "http://127.0.0.1:$((port + $2))" \
         --Dynamo:NodeId="$1" --Dynamo:Zone="$3" --Dynamo:DataDirectory="$work/data/$1" \
         --Dynamo:Partitions=16 --Dynamo:Replicas=2 --Dynamo:Seeds:0="http://127.0.0.1:$((port + 1))" >"$work/$1.log" 2>&1 &
     nodes[$1]=$!
@@ -22,6 +36,42 @@ start() { # ID NUMBER ZONE
 call() { # METHOD KEY [BODY [HEADER]]
     curl -fsS -X "$1" "http://127.0.0.1:$((port + 1))/v1/$2" -H 'Content-Type: application/json' ${3:+-d "$3"} ${4:+-H "$4"}
     echo
+}
+start_portal() {
+    dotnet "$builds/portal/DaprDynamo.Portal.dll" --urls "http://127.0.0.1:$port" \
+        --Portal:DataDirectory="$work/history" --Portal:Nodes:0="http://127.0.0.1:$((port + 1))" >"$work/portal.log" 2>&1 &
+    portal=$!
+    until curl -fs -o "$work/answer" "http://127.0.0.1:$port/healthz/ready"; do kill -0 "$portal"; sleep 0.2; done
+    wait_for_history 5
+}
+wait_for_history() { # NUMBER OF AN EntryKind
+    # Query a copy, because the portal locks the database.
+    until cp "$work"/history/history.db* "$work" && [ -n "$(sqlite3 "$work/history.db" "SELECT 1 FROM entries WHERE kind = $1")" ]; do
+        kill -0 "$portal"
+        sleep 1
+    done
+}
+pack_history() {
+    # A rejected request, and reads that fail because a replica is down.
+    curl -sS -X DELETE "http://127.0.0.1:$((port + 1))/v1/rejected" -H 'Sec-Fetch-Site: cross-site'
+    curl -sS "http://127.0.0.1:$((port + 1))/v1/plain/[0-4]?consistency=strong"
+    for kind in {1..11}; do wait_for_history "$kind"; done
+    kill -TERM "$portal"
+    wait "$portal"
+    tar -C "$work/history" -cf - history.db | gzip -9 >"$fixtures/history.tar.gz"
+}
+pack_settings() {
+    dotnet "$builds/state-store/DaprDynamo.StateStore.dll" --StateStore:SocketsFolder="$work/sockets" >"$work/state-store.log" 2>&1 &
+    until [ -S "$work/sockets/daprdynamo.sock" ]; do kill -0 $!; sleep 0.2; done
+    # gRPC frames of InitRequest, in which each part is preceded by its length.
+    local entry="\x0a\x1f\x0a\x05nodes\x12\x16http://127.0.0.1:$((port + 1))"
+    init_component anonymous "\x00\x00\x00\x00\x23\x0a\x21$entry"
+    init_component statestore "\x00\x00\x00\x00\x38\x0a\x36$entry\x0a\x13\x0a\x08apiToken\x12\x07example"
+    cp "$work/sockets/.daprdynamo/components.json" "$fixtures"
+}
+init_component() { # NAME FRAME
+    printf %b "$2" | curl -fsS --http2-prior-knowledge --unix-socket "$work/sockets/daprdynamo.sock" --data-binary @- -o "$work/answer" \
+        -H 'Content-Type: application/grpc' -H "x-component-instance: $1" http://localhost/dapr.proto.components.v1.StateStore/Init
 }
 start node-1 1 east
 start node-2 2 west
@@ -34,13 +84,26 @@ call PUT siblings "{\"value\":\"one\",\"clock\":\"$clock\"}"
 call PUT siblings "{\"value\":\"other\",\"clock\":\"$clock\"}"
 
 # Paxos registers and expiry times exist since 0.2.0.
-if git merge-base --is-ancestor 60a1892 "$commit"; then
+if since 60a1892; then
     call POST since-0.2.0/conditional '{"value":"first"}' 'If-None-Match: *'
     call POST 'since-0.2.0/expiring?ttl=60' '{"value":"gone"}'
 fi
 
+# The tables of receipts and large values, the portal's history and the state store exist since 0.3.0.
+if since 8ed23d1; then
+    mkdir -p "$fixtures"
+    pack_settings
+    start_portal
+    for i in {0..5}; do
+        call PUT "large/$i?overwrite=true" '{"value":"small"}' 'Idempotency-Key: first'
+        call PUT "large/$i?overwrite=true" "$(printf '{"value":"%0100000d"}' "$i")" 'Idempotency-Key: second' >"$work/answer"
+    done
+    wait_for_history 8
+fi
+
 kill -TERM "${nodes[node-3]}"
 wait "${nodes[node-3]}" || true
+if since 8ed23d1; then pack_history; fi
 for i in {0..19}; do call POST "hinted/$i" "{\"value\":$i}"; done
 # Kill the nodes, so that their write-ahead logs still contain records.
 kill -9 "${nodes[node-1]}" "${nodes[node-2]}"

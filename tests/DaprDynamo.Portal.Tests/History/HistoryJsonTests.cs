@@ -90,7 +90,7 @@ public sealed class HistoryJsonTests
         }
     }
 
-    private static IEnumerable<string> ValuesOf(JsonNode? node) => node switch
+    internal static IEnumerable<string> ValuesOf(JsonNode? node) => node switch
     {
         JsonObject properties => properties.SelectMany(property => ValuesOf(property.Value)),
         JsonArray items => items.SelectMany(ValuesOf),

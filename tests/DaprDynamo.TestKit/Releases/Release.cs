@@ -1,3 +1,5 @@
+using DaprDynamo.TestKit.Processes;
+
 namespace DaprDynamo.TestKit.Releases;
 
 /// <summary>A published release of DaprDynamo. Its programs, clients and stored data must keep working with the current version.</summary>
@@ -6,11 +8,15 @@ namespace DaprDynamo.TestKit.Releases;
 public sealed record Release(string Version, string Commit)
 {
     /// <summary>All releases with packages, oldest first.</summary>
-    public static IReadOnlyList<Release> All { get; } = [new("0.1.0", "1b46091"), new("0.2.0", "60a1892")];
-
-    /// <summary>The release before the one that is being built.</summary>
-    public static Release Latest => All[^1];
+    public static IReadOnlyList<Release> All { get; } = [new("0.1.0", "1b46091"), new("0.2.0", "60a1892"), new("0.3.0", "8ed23d1")];
 
     /// <summary>The release with this version.</summary>
     public static Release Of(string version) => All.Single(release => release.Version == version);
+
+    /// <summary>Returns the release with this version and all later ones, oldest first.</summary>
+    public static IEnumerable<Release> Since(string version) => All.SkipWhile(release => release != Of(version));
+
+    /// <summary>Returns the path of a stored file that this release's portal or state store wrote.</summary>
+    public string PathOfFixture(string name) =>
+        Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.TestKit", "Releases", Commit, name);
 }

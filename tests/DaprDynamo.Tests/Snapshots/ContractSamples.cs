@@ -31,6 +31,7 @@ internal static class ContractSamples
         { IsPrimitive: true } => Convert.ChangeType(1, type, CultureInfo.InvariantCulture),
         _ when type == typeof(string) => "text",
         _ when type == typeof(JsonElement) => JsonElement.Parse("[1]"),
+        { Name: "RawJson" } => JsonSerializer.Deserialize("[1]", type),
         { IsValueType: true } => Activator.CreateInstance(type),
         { GenericTypeArguments: [var item] } => CreateList(item, variant),
         { GenericTypeArguments: [var key, var value] } => CreateDictionary(key, value, variant),

@@ -76,7 +76,7 @@ public class ReleasedContractTests
     }
 
     private static JsonSerializerOptions AdminOptionsOf(Assembly client) => (JsonSerializerOptions)client
-        .GetType("DaprDynamo.Client.AdminJson", throwOnError: true)!
+        .GetTypes().Single(type => type.Name == "AdminJson")
         .GetProperty("Options", BindingFlags.Static | BindingFlags.NonPublic)!
         .GetValue(null)!;
 }
