@@ -33,7 +33,7 @@ internal static class ContractSamples
         _ when type == typeof(JsonElement) => JsonElement.Parse("[1]"),
         { Name: "RawJson" } => JsonSerializer.Deserialize("[1]", type),
         { IsValueType: true } => Activator.CreateInstance(type),
-        { GenericTypeArguments: [var item] } => CreateList(item, variant),
+        { IsInterface: true, GenericTypeArguments: [var item] } => CreateList(item, variant),
         { GenericTypeArguments: [var key, var value] } => CreateDictionary(key, value, variant),
         _ => CreateRecord(type, variant),
     };

@@ -59,11 +59,12 @@ public class ReleasedContractTests
 
             // Deserialize hub messages with the default web options, because a SignalR client does not use the admin client's options.
             var options = read.Namespace == typeof(TraceMessage).Namespace ? JsonSerializerOptions.Web : adminOptions;
-            foreach (var json in ContractSamples.Of(written).Select(sample => JsonSerializer.Serialize(sample, JsonSerializerOptions.Web)))
+            var samples = ContractSamples.Of(CloseGenericType(written));
+            foreach (var json in samples.Select(sample => JsonSerializer.Serialize(sample, JsonSerializerOptions.Web)))
             {
                 try
                 {
-                    JsonSerializer.Deserialize(json, read, options);
+                    JsonSerializer.Deserialize(json, CloseGenericType(read), options);
                 }
                 catch (JsonException error)
                 {
@@ -74,6 +75,8 @@ public class ReleasedContractTests
 
         return errors;
     }
+
+    private static Type CloseGenericType(Type type) => type.IsGenericTypeDefinition ? type.MakeGenericType(typeof(string)) : type;
 
     private static JsonSerializerOptions AdminOptionsOf(Assembly client) => (JsonSerializerOptions)client
         .GetTypes().Single(type => type.Name == "AdminJson")
