@@ -2,7 +2,7 @@ using System.Security.Claims;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

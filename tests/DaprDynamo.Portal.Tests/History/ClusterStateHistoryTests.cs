@@ -2,6 +2,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 using DaprDynamo.Portal.Tests.Live;
 using Xunit;
 

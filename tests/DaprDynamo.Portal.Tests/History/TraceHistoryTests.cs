@@ -1,5 +1,6 @@
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.History;

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Hubs;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace DaprDynamo.Portal.Tests.Live;

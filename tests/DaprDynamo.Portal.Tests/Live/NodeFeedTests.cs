@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

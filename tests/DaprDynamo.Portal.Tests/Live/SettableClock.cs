@@ -1,3 +1,5 @@
+using DaprDynamo.TestKit.Traces;
+
 namespace DaprDynamo.Portal.Tests.Live;
 
 /// <summary>A time provider whose wall clock can be set independently of its monotonic clock.</summary>

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

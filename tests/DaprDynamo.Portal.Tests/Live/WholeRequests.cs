@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.TestKit.Traces;
 
 namespace DaprDynamo.Portal.Tests.Live;
 

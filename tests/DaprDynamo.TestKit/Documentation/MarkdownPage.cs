@@ -77,6 +77,6 @@ public sealed class MarkdownPage
 
     private static IEnumerable<string> FindFiles(string folder) => Directory.EnumerateFiles(folder, "*.md").Concat(
         new DirectoryInfo(folder).EnumerateDirectories()
-            .Where(child => !child.Name.StartsWith('.') && !GeneratedFolders.Contains(child.Name))
+            .Where(child => (child.Name == ".github" || !child.Name.StartsWith('.')) && !GeneratedFolders.Contains(child.Name))
             .SelectMany(child => FindFiles(child.FullName)));
 }

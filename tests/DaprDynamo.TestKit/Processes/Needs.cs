@@ -129,7 +129,7 @@ public static class Needs
         if (!Directory.Exists(folder))
         {
             throw Missing(
-                $"The npm package {name} is not installed: run 'npm install --no-package-lock' in tests/DaprDynamo.Portal.Tests.");
+                $"The npm package {name} is not installed: run 'npm install --no-package-lock' in tests/ci/DaprDynamo.BrowserTests.");
         }
     }
 

@@ -6,8 +6,8 @@ public static class Programs
     /// <summary>The path of Consul; null if it is not installed.</summary>
     public static string? Consul { get; } = Find("consul");
 
-    /// <summary>The path of Chromium; null if it is not installed.</summary>
-    public static string? Chromium { get; } = Find("chromium") ?? Find("chromium-browser");
+    /// <summary>The path of Chromium, preferably of its lighter headless shell; null if it is not installed.</summary>
+    public static string? Chromium { get; } = Find("chromium-headless-shell") ?? Find("chromium") ?? Find("chromium-browser");
 
     /// <summary>The path of promtool, which tests Prometheus queries and alert rules; null if it is not installed.</summary>
     public static string? Promtool { get; } = Find("promtool");

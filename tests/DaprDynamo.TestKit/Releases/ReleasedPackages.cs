@@ -37,7 +37,7 @@ public sealed class ReleasedPackages : AssemblyLoadContext
 
     private Assembly LoadPackage(string name, Release release)
     {
-        var folder = Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.Tests", "Snapshots", "Released");
+        var folder = Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.UnitTests", "Snapshots", "Released");
         using var package = ZipFile.OpenRead(Path.Combine(folder, $"{name}.{release.Version}.nupkg"));
         using var entry = package.GetEntry($"lib/net10.0/{name}.dll")!.Open();
         using var seekable = new MemoryStream();

@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Layout;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Layout;

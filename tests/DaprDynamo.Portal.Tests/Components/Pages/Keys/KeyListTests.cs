@@ -5,6 +5,7 @@ using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;

@@ -6,7 +6,7 @@ using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;

@@ -2,6 +2,7 @@ using Bunit;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;

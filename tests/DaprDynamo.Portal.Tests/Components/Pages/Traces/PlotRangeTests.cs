@@ -1,5 +1,5 @@
 using DaprDynamo.Portal.Components.Pages.Traces;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;

@@ -3,7 +3,7 @@ using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using Xunit;
-using static DaprDynamo.Portal.Tests.Live.TestRequests;
+using static DaprDynamo.TestKit.Traces.TestRequests;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;
 

@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Traces;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;

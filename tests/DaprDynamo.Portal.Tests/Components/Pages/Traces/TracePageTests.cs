@@ -5,6 +5,7 @@ using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

@@ -2,7 +2,7 @@ using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Live;
 using Microsoft.AspNetCore.WebUtilities;
 using Xunit;
-using static DaprDynamo.Portal.Tests.Live.TestRequests;
+using static DaprDynamo.TestKit.Traces.TestRequests;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;
 

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;

@@ -1,0 +1,57 @@
+using System.Xml.Linq;
+using DaprDynamo.Client;
+using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Client.Caching;
+
+/// <summary>Data-protection keys that several instances of an application share.</summary>
+public sealed class DataProtectionTests(CacheStore store) : IClassFixture<CacheStore>
+{
+    [Fact]
+    public void Data_protected_by_one_application_instance_can_be_unprotected_by_another()
+    {
+        var cookie = Protector().Protect("ann");
+
+        Assert.Equal("ann", Protector().Unprotect(cookie));
+
+        IDataProtector Protector() => Instance("cookies").GetRequiredService<IDataProtectionProvider>().CreateProtector("test");
+    }
+
+    [Fact]
+    public async Task Keys_that_instances_add_concurrently_are_all_kept()
+    {
+        var added = Enumerable.Range(0, 8).Select(number => $"<key id=\"{number}\">ä &lt; 😀</key>").ToList();
+
+        // Add the keys on dedicated threads, because blocking thread pool threads would starve the node that runs in this process.
+        await Task.WhenAll(added.Select(key => Task.Factory.StartNew(
+            () => Repository("at-once").StoreElement(XElement.Parse(key), "name"),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default)));
+
+        Assert.Equal(added, Repository("at-once").GetAllElements().Select(key => key.ToString()).Order(StringComparer.Ordinal));
+        Assert.Null((await store.Client().GetAsync<string[]>("at-once")).ExpiresAt);
+    }
+
+    [Fact]
+    public async Task Saving_a_data_protection_key_throws_instead_of_overwriting_an_unrelated_value()
+    {
+        var client = store.Client();
+        await client.OverwriteAsync("taken", 5);
+
+        Assert.Throws<DaprDynamoException>(() => Repository("taken").StoreElement(new XElement("key"), "name"));
+
+        Assert.Equal(5, (await client.GetAsync<int>("taken")).Value);
+    }
+
+    private IXmlRepository Repository(string storeKey) =>
+        Instance(storeKey).GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!;
+
+    private IServiceProvider Instance(string storeKey) =>
+        store.Application(services => services.AddDataProtection().SetApplicationName("shop").PersistKeysToDaprDynamo(storeKey));
+}

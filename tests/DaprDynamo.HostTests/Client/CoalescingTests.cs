@@ -1,0 +1,277 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text;
+using System.Text.Json.Nodes;
+using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Client;
+
+/// <summary>
+/// A client that combines concurrent requests into batches, with a real node. Its clock stands still, so each test decides which requests
+/// share a batch.
+/// </summary>
+public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
+{
+    private const string BlockerKey = "blocker";
+
+    private readonly FakeTimeProvider _time = new();
+    private TaskCompletionSource _unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<int> _batchSizes = new();
+    private readonly string _key = Guid.NewGuid().ToString("N");
+    private readonly HttpClient _http;
+    private readonly DaprDynamoClient _client;
+    private readonly DaprDynamoClient _other;
+
+    // Receives the node's response to each batch, and returns the one that the client gets.
+    private Func<HttpResponseMessage, CancellationToken, Task<HttpResponseMessage>> _alterResponse = (sent, _) => Task.FromResult(sent);
+    private bool _rejectsSingleRequests;
+
+    public CoalescingTests(RunningStore store)
+    {
+        _http = new(new Interceptor(this)) { Timeout = Timeout.InfiniteTimeSpan };
+        _client = new(_http, new() { BaseAddress = store.Address, TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds }, _time);
+        _client.EnableCoalescing();
+        _other = store.Client();
+    }
+
+    [Fact]
+    public async Task Requests_that_do_not_overlap_are_sent_alone_without_waiting()
+    {
+        await _client.OverwriteAsync(_key, 1);
+        await _client.OverwriteAsync(_key, 2);
+
+        Assert.Equal(2, (await _client.GetAsync<int>(_key, ReadConsistency.Strong)).Value);
+        Assert.Empty(_batchSizes);
+    }
+
+    [Fact]
+    public async Task Queued_writes_share_a_batch_and_only_one_of_identical_ones_succeeds()
+    {
+        var etag = (await _other.OverwriteAsync(_key, 0)).ETag!;
+        var blocker = BlockWritesAsync();
+        Task<ReplaceResult<int>>[] writes = [_client.TryReplaceAsync(_key, 1, etag), _client.TryReplaceAsync(_key, 1, etag)];
+        var delete = _client.TryDeleteAsync(_key + "-absent", "*");
+
+        // Reads do not queue behind writes.
+        Assert.Equal(0, (await _client.GetAsync<int>(_key, ReadConsistency.Strong)).Value);
+        await UnblockAsync(blocker);
+
+        Assert.Equal([(false, 1), (true, 1)], (await Task.WhenAll(writes)).Select(write => (write.Replaced, write.Current.Value)).Order());
+        Assert.False(await delete);
+        Assert.Equal([3], _batchSizes);
+    }
+
+    [Fact]
+    public async Task Queued_reads_share_a_batch_and_get_their_own_values()
+    {
+        var written = await _other.OverwriteAsync(_key, 7, ttl: TimeSpan.FromHours(1));
+        var blocker = _client.GetAsync<int>(BlockerKey);
+        var found = _client.GetAsync<int>(_key, ReadConsistency.Strong);
+        var absent = _client.GetAsync<int>(_key + "-absent");
+
+        await UnblockAsync(blocker);
+
+        Assert.Equal((7, written.ETag, written.ExpiresAt), ((await found).Value, (await found).ETag, (await found).ExpiresAt));
+        Assert.False((await absent).Exists);
+        Assert.Equal([2], _batchSizes);
+    }
+
+    [Fact]
+    public async Task Unusual_keys_and_values_are_the_same_in_a_batch_as_alone()
+    {
+        var deepest = new string('[', KeyApi.MaxValueDepth) + new string(']', KeyApi.MaxValueDepth);
+        (string Key, string Json)[] entries =
+        [
+            (_key + "||a/../b c?d#e%2F+", "null"), (_key + "\0\n\"\\", deepest), (_key + "é\uFFFD\U0001F600", "1.50E+400"),
+            (_key.PadRight(1024, '\u0001'), "\"\\u0041\\/\\u00e9é<\u2028\""), (_key + "/", """{"a":1,"a":-0,"value":null}"""),
+        ];
+        var blocker = BlockWritesAsync();
+        var writes = Task.WhenAll(
+            entries.Select(entry => _client.OverwriteAsync(entry.Key, new RawJson(Encoding.UTF8.GetBytes(entry.Json)))));
+        await UnblockAsync(blocker);
+        await writes;
+
+        var readBlocker = _client.GetAsync<int>(BlockerKey);
+        var batched = ReadAllAsync(_client);
+        await UnblockAsync(readBlocker);
+
+        Assert.Equal(entries.Select(entry => entry.Json), await batched);
+        Assert.Equal(entries.Select(entry => entry.Json), await ReadAllAsync(_other));
+        Assert.Equal([entries.Length, entries.Length], _batchSizes);
+
+        Task<string[]> ReadAllAsync(DaprDynamoClient client) => Task.WhenAll(entries.Select(async entry =>
+            Encoding.UTF8.GetString((await client.GetAsync<RawJson>(entry.Key, ReadConsistency.Strong)).Siblings.Single().Utf8.Span)));
+    }
+
+    [Fact]
+    public async Task Slow_request_holds_up_neither_a_full_group_nor_one_that_has_waited()
+    {
+        var blocker = BlockWritesAsync();
+
+        await _client.OverwriteAsync(_key, new string('v', RequestCoalescer.MaxValueSizeBytes));
+        var writes = Enumerable.Range(0, RequestCoalescer.MaxGroupSize).Select(index => _client.OverwriteAsync($"{_key}-{index}", 1));
+        await Task.WhenAll(writes);
+        var secondBlocker = BlockWritesAsync();
+        var queued = Task.WhenAll(_client.OverwriteAsync(_key, 1), _client.OverwriteAsync(_key, 2));
+        _time.Advance(RequestCoalescer.MaxQueueTime);
+        await queued;
+
+        Assert.Equal([RequestCoalescer.MaxGroupSize, 2], _batchSizes);
+        await UnblockAsync(Task.WhenAll(blocker, secondBlocker));
+    }
+
+    [Fact]
+    public async Task Cancelled_request_is_not_sent_and_does_not_affect_its_group()
+    {
+        using var cancellation = new CancellationTokenSource();
+        var blocker = BlockWritesAsync();
+        var cancelled = _client.OverwriteAsync(_key, 1, cancellationToken: cancellation.Token);
+        var others = Task.WhenAll(_client.OverwriteAsync(_key + "-a", 1), _client.OverwriteAsync(_key + "-b", 1));
+
+        await cancellation.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        await UnblockAsync(blocker);
+        await others;
+        Assert.Equal([2], _batchSizes);
+        Assert.False((await _other.GetAsync<int>(_key, ReadConsistency.Strong)).Exists);
+    }
+
+    [Fact]
+    public async Task Writes_of_a_stalled_batch_continue_alone_and_are_not_applied_twice()
+    {
+        var executed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _alterResponse = async (response, cancellationToken) =>
+        {
+            executed.SetResult();
+            await Task.Delay(Timeout.Infinite, cancellationToken);
+            return response;
+        };
+        var blocker = BlockWritesAsync();
+        var overwrite = _client.OverwriteAsync(_key, "first");
+        var create = _client.TryCreateAsync(_key + "-new", 1);
+        await UnblockAsync(blocker);
+        await executed.Task;
+        await _other.OverwriteAsync(_key, "later");
+
+        _time.Advance(CoalescedBatchSender.Timeout);
+
+        await overwrite;
+        Assert.True((await create).Created);
+        Assert.Equal("later", (await _other.GetAsync<string>(_key, ReadConsistency.Strong)).Value);
+    }
+
+    [Theory]
+    [InlineData("""{"status":503,"type":"urn:daprdynamo:problem:no-majority"}""", OperationOutcome.NotApplied)]
+    [InlineData("""{"status":412,"type":"urn:daprdynamo:problem:condition-failed"}""", OperationOutcome.NotApplied)]
+    [InlineData("""{"status":504,"type":"urn:daprdynamo:problem:outcome-unknown"}""", OperationOutcome.Unknown)]
+    public async Task Write_without_a_complete_result_fails_alone_with_the_outcome_of_all_attempts(string result, OperationOutcome outcome)
+    {
+        _alterResponse = async (response, cancellationToken) =>
+        {
+            var body = JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellationToken))!;
+            body["results"]![0] = JsonNode.Parse(result);
+            response.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
+            return response;
+        };
+
+        var (failing, other) = await SendTwoWritesWhileSingleRequestsFailAsync();
+
+        Assert.Equal(outcome, (await Assert.ThrowsAnyAsync<DaprDynamoException>(() => failing)).Outcome);
+        await other;
+    }
+
+    [Theory]
+    [InlineData(HttpRequestError.ConnectionError, OperationOutcome.NotApplied)]
+    [InlineData(HttpRequestError.ResponseEnded, OperationOutcome.Unknown)]
+    public async Task Failed_batch_is_not_applied_only_if_it_cannot_have_arrived(HttpRequestError error, OperationOutcome outcome)
+    {
+        _alterResponse = (_, _) => throw new HttpRequestException(error);
+
+        var (first, second) = await SendTwoWritesWhileSingleRequestsFailAsync();
+
+        Assert.Equal(outcome, (await Assert.ThrowsAnyAsync<DaprDynamoException>(() => first)).Outcome);
+        Assert.Equal(outcome, (await Assert.ThrowsAnyAsync<DaprDynamoException>(() => second)).Outcome);
+    }
+
+    [Fact]
+    public async Task Failed_batch_pauses_the_coalescing()
+    {
+        _alterResponse = (_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.BadRequest));
+        var blocker = BlockWritesAsync();
+        var writes = Task.WhenAll(_client.OverwriteAsync(_key, 1), _client.OverwriteAsync(_key, 2));
+        await UnblockAsync(blocker);
+        await writes;
+
+        await ReadConcurrentlyAsync();
+        Assert.Equal([2], _batchSizes);
+
+        _time.Advance(RequestCoalescer.PauseAfterFailure);
+        await ReadConcurrentlyAsync();
+        Assert.Equal([2, 3], _batchSizes);
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    /// <summary>Starts a write that stays in flight until <see cref="UnblockAsync"/>, so that later writes queue up.</summary>
+    private Task<Versioned<int>> BlockWritesAsync() => _client.OverwriteAsync(BlockerKey, 0);
+
+    private Task UnblockAsync(Task blocker)
+    {
+        Interlocked.Exchange(ref _unblocked, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        return blocker;
+    }
+
+    private async Task ReadConcurrentlyAsync()
+    {
+        var blocker = _client.GetAsync<int>(BlockerKey);
+        var reads = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => _client.GetAsync<int>(_key)));
+        await UnblockAsync(blocker);
+        await reads;
+    }
+
+    private async Task<(Task First, Task Second)> SendTwoWritesWhileSingleRequestsFailAsync()
+    {
+        var blocker = BlockWritesAsync();
+        _rejectsSingleRequests = true;
+        (Task, Task) writes = (_client.TryCreateAsync(_key, 1), _client.TryCreateAsync(_key + "-other", 1));
+        await UnblockAsync(blocker);
+        return writes;
+    }
+
+    private sealed class Interceptor(CoalescingTests test) : DelegatingHandler(new SocketsHttpHandler())
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var path = request.RequestUri!.AbsolutePath;
+            if (path == KeyApi.Path)
+            {
+                var body = await request.Content!.ReadAsStringAsync(cancellationToken);
+                var batch = JsonNode.Parse(body, documentOptions: ApiJson.DocumentOptions)!;
+                test._batchSizes.Enqueue(batch["operations"]!.AsArray().Count);
+                return await test._alterResponse(await base.SendAsync(request, cancellationToken), cancellationToken);
+            }
+
+            if (path == KeyApi.PathPrefix + BlockerKey)
+            {
+                await test._unblocked.Task;
+            }
+            else if (test._rejectsSingleRequests)
+            {
+                // The delay exceeds the client's timeout, so the client gives up without waiting.
+                var problem = $$"""{"status":503,"type":"{{ProblemTypes.Overloaded}}"}""";
+                return new(HttpStatusCode.ServiceUnavailable)
+                {
+                    Headers = { RetryAfter = new(TimeSpan.FromDays(1)) },
+                    Content = new StringContent(problem, Encoding.UTF8, "application/problem+json"),
+                };
+            }
+
+            return await base.SendAsync(request, cancellationToken);
+        }
+    }
+}

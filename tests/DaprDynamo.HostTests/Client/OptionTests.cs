@@ -1,0 +1,65 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using DaprDynamo.Client;
+using DaprDynamo.TestKit.Client;
+using DaprDynamo.TestKit.Fakes;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Client;
+
+/// <summary>
+/// Calls every single-key method and every batch operation with all of its options. Each option must appear in the request, and a real
+/// node, which rejects options that an endpoint does not take, must accept the request.
+/// </summary>
+public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore>
+{
+    [Fact]
+    public async Task Every_option_of_every_method_is_sent_and_accepted()
+    {
+        var methods = typeof(IDaprDynamoClient).GetMethods().Concat(typeof(KeyBatch).GetMethods())
+            .Where(method => method.GetParameters() is [{ Name: "key" }, ..])
+            .Select(method => method.IsGenericMethod ? method.MakeGenericMethod(typeof(int)) : method)
+            .ToList();
+
+        Assert.NotEmpty(methods);
+        await Assert.AllAsync(methods, AssertOptionsAreSentAsync);
+    }
+
+    private async Task AssertOptionsAreSentAsync(MethodInfo method)
+    {
+        var key = Guid.NewGuid().ToString("N");
+        var clock = (await store.Client().OverwriteAsync(key, 0)).Clock!;
+        var sent = new List<string>();
+        var client = store.Client(new InterceptingHandler(async (request, forward) =>
+        {
+            var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync();
+            sent.Add($"{Uri.UnescapeDataString(request.RequestUri!.PathAndQuery)} {request.Headers} {body}");
+            return await forward();
+        }));
+
+        // For each parameter name, a sample argument and a pattern that finds it in the request's query, headers or body. A parameter that
+        // is missing here fails the test.
+        var options = new Dictionary<string, (object Argument, string Pattern)>
+        {
+            ["key"] = (key, key),
+            ["value"] = (4711, "\"value\":4711"),
+            ["siblings"] = (new SiblingValue<int>[] { new(4711) }, "\"value\":4711"),
+            ["clock"] = (clock, $"clock\\W+{Regex.Escape(clock)}"),
+            ["etag"] = ("\"other\"", @"Match\W+other"),
+            ["ttl"] = (TimeSpan.FromSeconds(599.5), @"ttl\W+600"),
+            ["expiry"] = (ValueExpiry.At(DateTimeOffset.UtcNow.AddDays(1)), @"ttl\W+\d{4}-\d\d-\d\dT"),
+            ["quorum"] = (7, @"quorum\W+7"),
+            ["consistency"] = (ReadConsistency.Strong, @"consistency\W+strong"),
+            ["resolve"] = ((Func<IReadOnlyList<int>, int>)(_ => 1), ""),
+            ["merge"] = ((Func<IReadOnlyList<int>, int>)(_ => 1), ""),
+            ["maxTries"] = (1, ""),
+            ["cancellationToken"] = (CancellationToken.None, ""),
+        };
+        var used = method.GetParameters().Select(parameter => options[parameter.Name!]).ToList();
+
+        await ClientCalls.InvokeAsync(client, method, [.. used.Select(option => option.Argument)]);
+
+        Assert.NotEmpty(sent);
+        Assert.All(sent, request => Assert.All(used, option => Assert.Matches(option.Pattern, request)));
+    }
+}

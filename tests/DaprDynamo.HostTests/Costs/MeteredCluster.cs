@@ -1,0 +1,101 @@
+using DaprDynamo.Client;
+using DaprDynamo.Cluster;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Storage;
+using DaprDynamo.TestKit.InProcess;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Costs;
+
+/// <summary>
+/// Three complete nodes with SQLite, TCP links and the default quorums, connected to a <see cref="CostMeter"/>. They start from a
+/// predefined ring, so every run places each key on the same nodes. They run until the process exits.
+/// </summary>
+internal sealed class MeteredCluster
+{
+    internal const int NodeCount = 3;
+
+    private const int ClientTimeoutMs = 600_000;
+
+    private static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(10);
+
+    private readonly CostMeter _meter;
+    private readonly TestCluster _cluster;
+
+    internal MeteredCluster(CostMeter meter)
+    {
+        _meter = meter;
+        var starting = TestCluster.FormRingAsync(NodeCount, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" }, AddMeters);
+        meter.Complete(starting);
+        _cluster = starting.Result;
+        meter.Advance(StartupTime);
+        Assert.All(Engines, engine => Assert.Null(engine.NotReadyReason));
+        Client = CreateClient(1, isRingAware: true);
+    }
+
+    /// <summary>The typed client with its default routing, which sends each request to the primary of its key.</summary>
+    internal DaprDynamoClient Client { get; }
+
+    internal IEnumerable<StorageNode> Engines =>
+        _cluster.Nodes.Values.Select(node => node.Host.Services.GetRequiredService<RunningNode>().Node);
+
+    /// <summary>Creates a typed client that knows one node.</summary>
+    /// <param name="nodeNumber">The node's number, from 1.</param>
+    /// <param name="isRingAware">Whether the client discovers the other nodes. If not, it sends all requests to that node.</param>
+    internal DaprDynamoClient CreateClient(int nodeNumber, bool isRingAware) => new(
+        _cluster.Http,
+        new DaprDynamoClientOptions
+        {
+            Nodes = [_cluster[nodeNumber].Address.ToString()],
+            ConfiguredNodesOnly = !isRingAware,
+            TimeoutMs = ClientTimeoutMs,
+        },
+        _meter.Clock);
+
+    internal string PrimaryOf(string key) => Engines.First().Membership.Current.PreferenceListOf(Key.FromText(key)).ReplicaIds[0];
+
+    private static void Decorate<T>(IServiceCollection services, Func<IServiceProvider, T, T> decorate)
+        where T : class
+    {
+        var create = services.Last(service => service.ServiceType == typeof(T)).ImplementationFactory!;
+        services.AddSingleton(provider => decorate(provider, (T)create(provider)));
+    }
+
+    private static MembershipOptions WithSeedsAsMembers(IServiceProvider provider, MembershipOptions membership)
+    {
+        var members = provider.GetRequiredService<NodeOptions>().Seeds
+            .Select(text => Seed.TryParse(text, out var seed) ? seed : throw new FormatException(text))
+            .Select(seed => (seed.Name, seed.Address, membership.Zone));
+        return membership with { InitialMembers = InitialRing.Of(membership.Settings, members) };
+    }
+
+    private void AddMeters(IServiceCollection services)
+    {
+        services.AddSingleton(_meter);
+        services.AddSingleton<TimeProvider>(_meter.Clock);
+        services.AddSingleton<RecordStoreFactory, MeteredStoreFactory>();
+        Decorate<IReplicaTransport>(services, (_, transport) => _meter.Peers.Wrap(transport));
+        Decorate<IPeerRequestHandler>(services, (_, handler) => _meter.Peers.Wrap(handler));
+        Decorate<MembershipOptions>(services, WithSeedsAsMembers);
+    }
+
+    private sealed class MeteredStoreFactory(
+        CostMeter meter, NodeOptions options, ClusterSettings settings, ILogger<SqliteRecordStore> logger)
+        : RecordStoreFactory(options, settings, meter.Clock, logger)
+    {
+        private readonly PartitionSpace _space = settings.Space;
+        private readonly CostMeter _meter = meter;
+
+        internal override Task<IRecordStore> OpenAsync(CancellationToken cancellationToken) =>
+            Task.FromResult<IRecordStore>(_meter.OpenStore(CreateSqliteOptions(), _space));
+    }
+}

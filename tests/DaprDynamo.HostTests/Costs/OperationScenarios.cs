@@ -1,0 +1,271 @@
+using System.Text;
+using DaprDynamo.Client;
+using DaprDynamo.Cluster;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Costs;
+
+/// <summary>
+/// Measures each kind of operation as the typed client sends it. Each <c>Prepare</c> method sets up one execution and returns the operation
+/// to measure. The operation asserts its result, because a failed request would be cheap.
+/// </summary>
+internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter)
+{
+    /// <summary>A value that is 128 bytes of JSON.</summary>
+    internal static readonly string Value = new('v', 126);
+
+    private const int SampleCount = 15;
+    private const int BulkSampleCount = 9;
+    private const int BatchSize = 100;
+    private const int ListedKeyCount = 100;
+    private const int PrefixDeleteKeyCount = 10;
+    private const int HotKeyOverwriteCount = 5_000;
+    private const int WarmUpReadsPerNode = 4_000;
+    private const int WarmUpBatchesPerNode = 150;
+    private const int SetupConcurrency = 128;
+
+    /// <summary>How long a node with a watch pauses between two polls of a member's change log.</summary>
+    private static readonly TimeSpan WatchPollPause = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>How long a watch waits before it reads a changed key.</summary>
+    private static readonly TimeSpan WatchReadDelay = TimeSpan.FromMilliseconds(2);
+
+    private readonly DaprDynamoClient _client = cluster.Client;
+    private int _keyCount;
+
+    internal IEnumerable<CostRow> Measure()
+    {
+        yield return new("Idle cluster, one minute", meter.Measure(() => meter.Advance(TimeSpan.FromMinutes(1))));
+
+        meter.Complete(WarmUpAsync());
+        yield return Row("Get", PrepareGetAsync);
+        yield return Row("Get of an absent key", PrepareAbsentGetAsync);
+        yield return Row("Create", PrepareCreateAsync);
+        yield return Row("Put", PreparePutAsync);
+        yield return Row("Delete", PrepareDeleteAsync);
+        yield return Row("Conditional create", PrepareConditionalCreateAsync);
+        yield return Row("Conditional write", PrepareConditionalWriteAsync);
+        yield return Row("Overwrite of a new key", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 0));
+        yield return Row("Overwrite", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 2));
+        var clientOfOneNode = cluster.CreateClient(1, isRingAware: false);
+        yield return Row("Overwrite, forwarded", () => PrepareOverwriteAsync(clientOfOneNode, NewKeyOf("node-2"), earlierCount: 2));
+        yield return Row("Strong read", PrepareStrongReadAsync);
+        yield return Row("Renewal", PrepareRenewalAsync);
+
+        var listedKeys = CreateKeys("listed/", ListedKeyCount);
+        yield return Row("List of 100 keys", () => Task.FromResult(() => ListAsync("listed/", listedKeys)), BulkSampleCount);
+        yield return Row("Delete of a prefix with 10 keys", PreparePrefixDeleteAsync, BulkSampleCount);
+        var batchKeys = CreateKeys("batch/", BatchSize);
+        yield return Row("Batch of 100 gets", () => Task.FromResult<Func<Task>>(() => GetAllAsync(_client, batchKeys)), BulkSampleCount);
+        yield return Row("Batch of 100 puts", () => PrepareBatchOfPutsAsync(batchKeys), BulkSampleCount);
+
+        var hotKey = NewKeyOf("node-1");
+        meter.Complete(OverwriteRepeatedlyAsync(hotKey));
+        yield return Row("Overwrite after 5,000 of the same key", () => PrepareOverwriteAsync(_client, hotKey, earlierCount: 1));
+
+        // Measure the watch last, because it advances the clock, which would undo the warm-up.
+        yield return new("Watch event, without its write", MeasureWatchEvent());
+    }
+
+    /// <summary>Executes many operations for a setup. It calls a node's engine directly, which is much faster than HTTP.</summary>
+    private Task RepeatAsync(StorageNode engine, int count, Func<int, KeyOperation> operationOf, Func<OperationResult, bool> isSuccess) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = SetupConcurrency }, async (number, cancellationToken) =>
+        {
+            var deadline = Deadline.After(TimeSpan.FromSeconds(5), meter.Clock);
+            var result = await engine.Keys.ExecuteAsync(operationOf(number), deadline, cancellationToken);
+            Assert.True(isSuccess(result), "An operation of the setup failed.");
+        });
+
+    /// <summary>Overwrites a key with a new idempotency key each time, so that its replicas store the outcome of each write.</summary>
+    private Task OverwriteRepeatedlyAsync(string key)
+    {
+        var write = WriteKey.Linearizable(Key.FromText(key), quorum: null, Encoding.UTF8.GetBytes($"\"{Value}\""), Condition.None);
+        return RepeatAsync(cluster.Engines.First(), HotKeyOverwriteCount, WithOwnIdentity, result => result.HasWritten);
+
+        KeyOperation WithOwnIdentity(int number) =>
+            write with { IdempotencyIdentity = new RequestIdentity(Id: (ulong)number + 1, Fingerprint: 1, LegacyId: (ulong)number + 1) };
+    }
+
+    private CostRow Row(string operation, Func<Task<Func<Task>>> prepareAsync, int sampleCount = SampleCount) =>
+        new(operation, meter.MeasureTypical(sampleCount, prepareAsync));
+
+    private string NewKey()
+    {
+        _keyCount++;
+        return $"key/{_keyCount:00000}";
+    }
+
+    private string NewKeyOf(string primaryId) =>
+        Enumerable.Range(0, 100).Select(_ => NewKey()).First(key => cluster.PrimaryOf(key) == primaryId);
+
+    private List<string> CreateKeys(string prefix, int count)
+    {
+        List<string> keys = [.. Enumerable.Range(0, count).Select(number => $"{prefix}{number:000}")];
+        meter.Complete(Task.WhenAll(keys.Select(key => _client.CreateAsync(key, Value))));
+        return keys;
+    }
+
+    /// <summary>
+    /// Puts the nodes into the state that they have under load, and waits until the client has discovered the ring. A node traces every
+    /// request at first, and only a small sample once it has had many requests within the same second.
+    /// </summary>
+    private async Task WarmUpAsync()
+    {
+        var key = NewKeyOf("node-2");
+        await _client.CreateAsync(key, Value, quorum: MeteredCluster.NodeCount);
+        var read = new ReadKey(Key.FromText(key), Quorum: 1);
+        foreach (var engine in cluster.Engines)
+        {
+            await RepeatAsync(engine, WarmUpReadsPerNode, _ => read, result => result.Status == OperationStatus.Found);
+        }
+
+        // Requests for many keys are sampled separately, in the HTTP layer.
+        for (var number = 1; number <= MeteredCluster.NodeCount; number++)
+        {
+            var client = cluster.CreateClient(number, isRingAware: false);
+            await Parallel.ForAsync(0, WarmUpBatchesPerNode, async (_, _) => await GetAllAsync(client, [key]));
+        }
+
+        await Poll.ForValueAsync(
+            async () => (await _client.GetAsync<string>(key)).Coordinator,
+            coordinator => coordinator == "node-2",
+            "The client does not discover the ring.");
+    }
+
+    private async Task<Func<Task>> PrepareGetAsync()
+    {
+        var key = NewKey();
+        await _client.CreateAsync(key, Value);
+        return async () => Assert.True((await _client.GetAsync<string>(key)).Exists);
+    }
+
+    private Task<Func<Task>> PrepareAbsentGetAsync()
+    {
+        var key = NewKey();
+        return Task.FromResult<Func<Task>>(async () => Assert.False((await _client.GetAsync<string>(key)).Exists));
+    }
+
+    private Task<Func<Task>> PrepareCreateAsync()
+    {
+        var key = NewKey();
+        return Task.FromResult<Func<Task>>(async () => Assert.True((await _client.CreateAsync(key, Value)).Created));
+    }
+
+    private async Task<Func<Task>> PreparePutAsync()
+    {
+        var key = NewKey();
+        var clock = (await _client.CreateAsync(key, Value)).Current.Clock!;
+        return async () => Assert.False(await _client.PutAsync(key, Value, clock) == clock, "The put did not advance the clock.");
+    }
+
+    private async Task<Func<Task>> PrepareDeleteAsync()
+    {
+        var key = NewKey();
+        await _client.CreateAsync(key, Value);
+        return async () => Assert.True(await _client.DeleteAsync(key));
+    }
+
+    private Task<Func<Task>> PrepareConditionalCreateAsync()
+    {
+        var key = NewKey();
+        return Task.FromResult<Func<Task>>(async () => Assert.True((await _client.TryCreateAsync(key, Value)).Created));
+    }
+
+    private async Task<Func<Task>> PrepareConditionalWriteAsync()
+    {
+        var key = NewKey();
+        var etag = (await _client.TryCreateAsync(key, Value)).Current.ETag!;
+        return async () => Assert.True((await _client.TryReplaceAsync(key, Value, etag)).Replaced);
+    }
+
+    private static async Task<Func<Task>> PrepareOverwriteAsync(DaprDynamoClient client, string key, int earlierCount)
+    {
+        for (var count = 0; count < earlierCount; count++)
+        {
+            await client.OverwriteAsync(key, Value);
+        }
+
+        return async () => Assert.True((await client.OverwriteAsync(key, Value)).Exists);
+    }
+
+    private async Task<Func<Task>> PrepareStrongReadAsync()
+    {
+        var key = NewKey();
+        await _client.OverwriteAsync(key, Value);
+        return async () => Assert.True((await _client.GetAsync<string>(key, ReadConsistency.Strong)).Exists);
+    }
+
+    private async Task<Func<Task>> PrepareRenewalAsync()
+    {
+        var key = NewKey();
+        var expiresAt = (await _client.OverwriteAsync(key, Value, ttl: TimeSpan.FromMinutes(10))).ExpiresAt;
+        return async () => Assert.True((await _client.RenewAsync<string>(key, TimeSpan.FromMinutes(20))).ExpiresAt > expiresAt);
+    }
+
+    private async Task ListAsync(string prefix, List<string> expectedKeys) =>
+        Assert.Equal(expectedKeys.Count, await _client.ListAsync(prefix).CountAsync());
+
+    private Task<Func<Task>> PreparePrefixDeleteAsync()
+    {
+        var prefix = $"{NewKey()}/";
+        CreateKeys(prefix, PrefixDeleteKeyCount);
+        return Task.FromResult<Func<Task>>(async () => Assert.Equal(PrefixDeleteKeyCount, await _client.DeleteAllAsync(prefix)));
+    }
+
+    private static async Task<List<BatchOperation<Versioned<string>>>> GetAllAsync(DaprDynamoClient client, List<string> keys)
+    {
+        var batch = new KeyBatch();
+        var gets = keys.ConvertAll(key => batch.Get<string>(key));
+        await client.BatchAsync(batch);
+        Assert.True(gets.TrueForAll(get => get.Result.Exists));
+        return gets;
+    }
+
+    private async Task<Func<Task>> PrepareBatchOfPutsAsync(List<string> keys)
+    {
+        var gets = await GetAllAsync(_client, keys);
+        return async () =>
+        {
+            var batch = new KeyBatch();
+            var puts = keys.Zip(gets, (key, get) => batch.Put(key, Value, get.Result.Clock!)).ToList();
+            await _client.BatchAsync(batch);
+            Assert.True(puts.TrueForAll(put => put.Succeeded));
+        };
+    }
+
+    /// <summary>
+    /// Measures what one open stream costs for one changed key. The write happens while the stream's node pauses between two polls of the
+    /// change logs, and the measurement starts by ending that pause.
+    /// </summary>
+    private Cost MeasureWatchEvent()
+    {
+        var events = _client.WatchAsync("key/").GetAsyncEnumerator();
+        var nextEvent = events.MoveNextAsync().AsTask();
+
+        // Wait until the stream's node polls both other nodes. The first write ends those polls, and so begins the first pause.
+        Assert.True(SpinWait.SpinUntil(() => meter.Peers.LongPollCount == MeteredCluster.NodeCount - 1, TestTimeout.Max));
+        meter.WaitUntilQuiet();
+        meter.Complete(_client.CreateAsync(NewKey(), Value));
+        meter.Advance(WatchReadDelay);
+        meter.Complete(nextEvent);
+        return Cost.TypicalOf(SampleCount, () =>
+        {
+            var key = NewKey();
+            meter.Complete(_client.CreateAsync(key, Value));
+            var cost = meter.Measure(() =>
+            {
+                nextEvent = events.MoveNextAsync().AsTask();
+                meter.Advance(WatchPollPause);
+                meter.Advance(WatchReadDelay);
+                meter.Complete(nextEvent);
+            });
+            Assert.Equal(key, events.Current.Key);
+            return cost;
+        });
+    }
+}

@@ -1,0 +1,222 @@
+using System.Buffers.Text;
+using System.Net.ServerSentEvents;
+using System.Text;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.TestKit.Wire;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Node.Contract;
+
+/// <summary>A request's response and the state of the keys before and after it, without the parts that differ between runs.</summary>
+internal sealed record Observation(int Status, string Body, string Before, string After);
+
+/// <summary>
+/// Sends one key API request, with or without an option, to new keys: <c>a</c> (written twice, with a TTL), <c>b</c>, and the absent key
+/// <c>new</c>. The request and the option's value are chosen so that the option, if it takes effect, changes the response or the keys.
+/// </summary>
+internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint, KeyApiOption option)
+{
+    private readonly string _prefix = ContractNodes.NewPrefix();
+    private readonly Dictionary<string, string> _query = [];
+    private readonly Dictionary<string, string> _headers = [];
+    private readonly JsonObject _properties = [];
+    private string _staleClock = "";
+    private Reply _current = null!;
+    private string _beforeCreate = "";
+    private string _beforeUpdate = "";
+
+    private bool IsOperation => KeyEndpoint.BatchOperation.HasFlag(endpoint);
+
+    private string Verb => endpoint switch
+    {
+        KeyEndpoint.Batch when option.Name == "consistency" => "get",
+        KeyEndpoint.Create or KeyEndpoint.BatchCreate => "create",
+        KeyEndpoint.Put or KeyEndpoint.BatchPut or KeyEndpoint.Batch => "put",
+        KeyEndpoint.Delete or KeyEndpoint.BatchDelete or KeyEndpoint.DeletePrefix => "delete",
+        _ => "get",
+    };
+
+    private bool IsLongPoll => endpoint == KeyEndpoint.Get && option.Name == "wait";
+
+    private string Key => _prefix + (IsLongPoll || (Verb == "create" && option.Name != "ifNoneMatch") ? "new" : "a");
+
+    /// <summary>
+    /// Creates the test keys, sends the request, and returns the response with the state of the keys before and after it.
+    /// </summary>
+    /// <param name="location">Where to send the option; null to omit it.</param>
+    internal async Task<Observation> RunAsync(OptionLocation? location)
+    {
+        await CreateKeysAsync();
+        var before = await ReadKeysAsync();
+        var (line, body) = BuildRequest(location);
+        if (option.Name == "idempotencyKey")
+        {
+            await SendAsync(line, body);
+        }
+
+        var sending = SendAsync(line, body);
+        if (IsLongPoll && location == OptionLocation.Query)
+        {
+            // Pause for one second, by sending another long poll that times out. The long poll under test thus has time to find the key
+            // absent before the key is created.
+            await http.CallAsync($"GET /v1/{Key}?wait=1");
+            await http.CallAsync($"POST /v1/{Key}", """{"value":3}""");
+        }
+
+        var (status, text) = await sending;
+        return new(status, Volatile().Replace(text, "").Replace(_prefix, "", StringComparison.Ordinal), before, await ReadKeysAsync());
+    }
+
+    private JsonNode Sample() => option.Name switch
+    {
+        "value" => 6,
+        "quorum" => 2,
+        "encoding" => "base64url",
+        "consistency" => "strong",
+        "overwrite" or "values" or "allReplicas" or "dryRun" or "atomic" => true,
+
+        // A batch's put has no expiry by default, which is indistinguishable from a long one in the state of the keys.
+        "ttl" when endpoint == KeyEndpoint.Batch => 900,
+        "ttl" or "expiresIn" => 90_000,
+        "expiresAt" => "2099-01-02T03:04:05Z",
+        "wait" => 50,
+        "clock" => Verb == "delete" ? _staleClock : _current["clock"],
+        "ifMatch" => "\"another\"",
+        "ifNoneMatch" => Verb == "create" ? "*" : _current["etag"],
+        "idempotencyKey" => _prefix,
+        "prefix" => _prefix + "b",
+        "after" => _prefix + "a",
+        "limit" => 1,
+        "from" => _beforeUpdate,
+        _ => throw new NotSupportedException($"Add a sample value for the new option '{option.Name}'."),
+    };
+
+    private (string Line, byte[]? Body) BuildRequest(OptionLocation? location)
+    {
+        var isSingle = KeyEndpoint.SingleKey.HasFlag(endpoint);
+        var operation = endpoint == KeyEndpoint.Batch ? [] : _properties;
+        if (IsOperation || endpoint == KeyEndpoint.Batch)
+        {
+            operation[Verb] = Key;
+        }
+        else if (!isSingle)
+        {
+            _query["prefix"] = _prefix;
+        }
+
+        AddRequiredOptions(operation, isSingle);
+        switch (location)
+        {
+            case OptionLocation.Query:
+                _query[option.Name] = Sample().ToString();
+                break;
+            case OptionLocation.Header:
+                _headers[option.HeaderName ?? option.Name] = Sample().ToString();
+                break;
+            case OptionLocation.Property:
+                _properties[option.Name] = Sample();
+                break;
+        }
+
+        var body = IsOperation ? [] : _properties;
+        var method = Verb == "create" ? "POST" : Verb.ToUpperInvariant();
+        if (IsOperation || endpoint == KeyEndpoint.Batch)
+        {
+            body["operations"] = new JsonArray(operation);
+            method = "POST";
+        }
+
+        var key = option.Name == "encoding" ? Base64Url.EncodeToString(Encoding.UTF8.GetBytes(Key)) : Key;
+        var query = string.Join('&', _query.Select(parameter => $"{parameter.Key}={Uri.EscapeDataString(parameter.Value)}"));
+        return ($"{method} /v1{(isSingle ? "/" + key : "")}?{query}", body.Count == 0 ? null : Encoding.UTF8.GetBytes(body.ToJsonString()));
+    }
+
+    private void AddRequiredOptions(JsonObject operation, bool isSingle)
+    {
+        if (Verb is "create" or "put")
+        {
+            operation["value"] = 5;
+        }
+
+        if (Verb == "put")
+        {
+            operation["clock"] = _staleClock;
+        }
+
+        if (endpoint == KeyEndpoint.List && option.Name == "allReplicas")
+        {
+            _query["values"] = "true";
+        }
+
+        if (endpoint == KeyEndpoint.Watch)
+        {
+            _headers["Accept"] = WatchResponse.CurrentClientRequestHeaders.Split(": ")[1];
+            _query["from"] = _beforeCreate;
+
+            // Watch a single key, because the changes of several keys arrive in no particular order.
+            _query["prefix"] = _prefix + "a";
+        }
+
+        // Add a condition when testing the idempotency key, because that key has an effect only when a conditional write is repeated.
+        if (option.Name == "idempotencyKey" && Verb != "get" && endpoint != KeyEndpoint.DeletePrefix)
+        {
+            var condition = KeyApiOptions.Find(Verb == "create" ? "ifNoneMatch" : "ifMatch")!;
+            var value = Verb == "create" ? "*" : _current["etag"];
+            if (isSingle)
+            {
+                _headers[condition.HeaderName!] = value;
+            }
+            else
+            {
+                operation[condition.Name] = value;
+            }
+        }
+    }
+
+    /// <summary>Sends the request under test.</summary>
+    /// <returns>The status and body of the response, of the batch's only operation, or of the watch's first change.</returns>
+    private async Task<(int Status, string Text)> SendAsync(string line, byte[]? body)
+    {
+        using var response = await http.OpenAsync(line, body, [.. _headers.Select(header => $"{header.Key}: {header.Value}")]);
+        if (endpoint == KeyEndpoint.Watch && response.IsSuccessStatusCode)
+        {
+            var events = SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync();
+            var change = await events.FirstAsync(item => item.EventType != "position").AsTask().WaitAsync(TestTimeout.Max);
+            return (200, $"{change.EventType} {change.Data}");
+        }
+
+        var reply = await Reply.ReadAsync(response);
+        return reply.Status == 200 && reply.Json["results"] is JsonArray and [{ } result]
+            ? ((int)result["status"]!, result.ToJsonString(ApiJson.Options))
+            : (reply.Status, reply.Text);
+    }
+
+    private async Task CreateKeysAsync()
+    {
+        _beforeCreate = await ReadPositionAsync();
+        _staleClock = (await http.CallAsync($"POST /v1/{_prefix}a", """{"value":0}"""))["clock"];
+        _beforeUpdate = await ReadPositionAsync();
+        _current = await http.CallAsync($"PUT /v1/{_prefix}a?ttl=1000", $$"""{"value":1,"clock":"{{_staleClock}}"}""");
+        Assert.True(_current.Status == 200, _current.Text);
+        Assert.Equal(201, (await http.CallAsync($"POST /v1/{_prefix}b", """{"value":2}""")).Status);
+    }
+
+    private async Task<string> ReadPositionAsync() =>
+        endpoint == KeyEndpoint.Watch ? (await http.CallAsync($"GET /v1?prefix={_prefix}"))["changesFrom"] : "position";
+
+    private async Task<string> ReadKeysAsync()
+    {
+        var reply = await http.CallAsync(
+            "POST /v1", $$"""{"operations":[{"get":"{{_prefix}}a"},{"get":"{{_prefix}}b"},{"get":"{{_prefix}}new"}]}""");
+        return string.Join("; ", reply.Json["results"]!.AsArray().Select(result =>
+            $"{result!["status"]} {result["value"]?.ToJsonString()} lasts long: {(long?)result["expiresIn"] is null or > 1000}"));
+    }
+
+    [GeneratedRegex("""
+        "(clock|etag|expiresAt|expiresIn|traceId|changesFrom)":("(\\.|[^"\\])*"|\d+)
+        """)]
+    private static partial Regex Volatile();
+}

@@ -1,0 +1,176 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json;
+using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Node.Telemetry;
+
+/// <summary>Sends real requests, and checks their events in both views of <c>/telemetry/events</c>.</summary>
+public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClassFixture<RequestViewTests.ThreeNodes>
+{
+    private const string Value = """{"value":1}""";
+
+    private TestNode Node => nodes.Cluster[1];
+
+    [Theory]
+    [InlineData("GET", "/v1/absent", null, "get", "absent", 404)]
+    [InlineData("GET", "/v1/absent?consistency=strong", null, "strongGet", "absent", 404)]
+    [InlineData("PUT", "/v1/over%2Fwritten?overwrite=true", Value, "overwrite", "over/written", 200)]
+    [InlineData("GET", "/v1?prefix=a%2Bb", null, "list", "a+b", 200)]
+    [InlineData("DELETE", "/v1?prefix=none", null, "deletePrefix", "none", 200)]
+    [InlineData("GET", "/v1/YS9i?encoding=base64url", null, "get", "a/b", 404)]
+    [InlineData("GET", "/v1/cart?quorum=x", null, "get", "cart", 400)]
+    [InlineData("PATCH", "/v1/cart", Value, "other", "cart", 405)]
+    public async Task Request_is_one_event_with_its_operation_and_caller(
+        string method, string path, string? body, string operation, string key, int status)
+    {
+        var traceId = await SendAsync(method, path, body, ("User-Agent", "shop/2"));
+
+        var request = Assert.Single(await WaitForEventsAsync(Node, traceId));
+
+        Assert.Equal((operation, key, status), (request.Operation, request.Key, request.HttpStatus));
+        Assert.StartsWith("shop/2 at ", request.Caller, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Batch_is_one_event_with_rows_and_stays_separate_events_by_default()
+    {
+        var traceId = await SendAsync("POST", "/v1", BatchOfReads(5));
+
+        var batch = Assert.Single(await WaitForEventsAsync(Node, traceId));
+        Assert.Equal(("batch", 0), (batch.Operation, batch.OmittedRows));
+        Assert.Equal(["k0", "k1", "k2", "k3", "k4"], batch.Rows!.Select(row => row.Key).Order(StringComparer.Ordinal));
+        var operations = await WaitForEventsAsync(Node, traceId, count: 5, query: "");
+        Assert.Equal(["get", "get", "get", "get", "get"], operations.Select(operation => operation.Verb));
+    }
+
+    [Fact]
+    public async Task Large_batch_on_an_idle_node_has_a_row_per_key()
+    {
+        var batch = Assert.Single(await WaitForEventsAsync(Node, await SendAsync("POST", "/v1", BatchOfReads(30))));
+
+        Assert.Equal((30, 0), (batch.Rows!.Count, batch.OmittedRows));
+    }
+
+    [Fact]
+    public async Task Batch_reports_its_invalid_operations()
+    {
+        var traceId = await SendAsync("POST", "/v1", """{"operations":[{"get":"a"},{"put":"without-clock","value":1}]}""");
+
+        var batch = Assert.Single(await WaitForEventsAsync(Node, traceId));
+
+        Assert.Equal((1, 1), (batch.Rows!.Count, batch.InvalidOperations));
+    }
+
+    [Fact]
+    public async Task Default_view_has_only_key_operations_and_no_request_properties()
+    {
+        await WaitForEventsAsync(Node, await SendAsync("GET", "/v1?prefix=x", body: null));
+        await WaitForEventsAsync(Node, await SendAsync("GET", "/v1/x", body: null), query: "");
+
+        var page = await Node.Http.GetFromJsonAsync<JsonElement>("/telemetry/events");
+
+        Assert.False(page.TryGetProperty("untracedErrors", out _));
+        Assert.All(page.GetProperty("events").EnumerateArray().Where(one => one.GetProperty("kind").GetString() == "request"), request =>
+        {
+            Assert.Contains(request.GetProperty("verb").GetString(), RequestVerbs.All);
+            Assert.DoesNotContain(request.EnumerateObject(), property => property.Name is "operation" or "rows" or "httpStatus");
+        });
+    }
+
+    [Fact]
+    public async Task Conditional_write_names_its_Paxos_phases()
+    {
+        var traceId = await SendAsync("POST", "/v1/lock", Value, ("If-None-Match", "*"));
+
+        var received = Assert.Single(await WaitForEventsAsync(Node, traceId));
+        var coordinated = Assert.Single(await WaitForEventsAsync(nodes.Cluster.Nodes[received.Coordinator], traceId));
+
+        Assert.Equal("conditionalWrite", received.Operation);
+        Assert.Equal(["prepare", "accept", "commit"], coordinated.Calls.Select(call => call.Phase).Distinct());
+        Assert.True(coordinated.QuorumMs >= coordinated.Calls.First(call => call.Phase == "commit").StartMs);
+    }
+
+    [Fact]
+    public async Task Every_operation_of_a_contended_key_has_its_Paxos_calls()
+    {
+        var first = await WaitForEventsAsync(Node, await SendAsync("PUT", "/v1/hot?overwrite=true", Value));
+        var coordinator = nodes.Cluster.Nodes[first[0].Coordinator];
+
+        var traceIds = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => SendAsync("PUT", "/v1/hot?overwrite=true", Value)));
+
+        foreach (var traceId in traceIds)
+        {
+            Assert.Contains(Assert.Single(await WaitForEventsAsync(coordinator, traceId)).Calls, call => call.Phase == "commit");
+        }
+    }
+
+    [Fact]
+    public async Task Watch_is_traced_as_long_lived_when_it_ends()
+    {
+        var traceId = ActivityTraceId.CreateRandom().ToHexString();
+        using (var request = new HttpRequestMessage(HttpMethod.Get, "/v1?prefix=watched"))
+        {
+            request.Headers.Add("Accept", "text/event-stream");
+            request.Headers.Add("traceparent", $"00-{traceId}-00f067aa0ba902b7-01");
+            using var response = await Node.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        }
+
+        var watch = Assert.Single(await WaitForEventsAsync(Node, traceId));
+
+        Assert.Equal(("watch", "watched", true, false), (watch.Operation, watch.Key, watch.IsLongLived, watch.IsFailure));
+    }
+
+    [Fact]
+    public async Task Rejected_request_is_found_by_the_trace_ID_in_its_response()
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/secret");
+        request.Headers.Host = "other.example";
+        using var response = await Node.Http.SendAsync(request);
+        var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
+
+        var rejected = Assert.Single(await WaitForEventsAsync(Node, problem.GetProperty("traceId").GetString()!));
+
+        Assert.Equal((403, "secret", problem.GetProperty("detail").GetString()), (rejected.HttpStatus, rejected.Key, rejected.Error));
+    }
+
+    private static string BatchOfReads(int count) =>
+        JsonSerializer.Serialize(new { operations = Enumerable.Range(0, count).Select(number => new { get = $"k{number}" }) });
+
+    private static async Task<List<RequestEvent>> WaitForEventsAsync(
+        TestNode node, string traceId, int count = 1, string query = "?requests=true")
+    {
+        List<RequestEvent> found = [];
+        await Poll.UntilAsync(
+            async () =>
+            {
+                var page = await node.Http.GetFromJsonAsync<TelemetryResponse>($"/telemetry/events{query}");
+                found = [.. page!.Events.OfType<RequestEvent>().Where(request => request.TraceId == traceId)];
+                return found.Count >= count;
+            },
+            () => $"Only {found.Count} events have the trace ID.");
+        return found;
+    }
+
+    private async Task<string> SendAsync(string method, string path, string? body, params (string Name, string Value)[] headers)
+    {
+        var traceId = ActivityTraceId.CreateRandom().ToHexString();
+        using var request = new HttpRequestMessage(new HttpMethod(method), path);
+        request.Content = body is null ? null : new StringContent(body, null, "application/json");
+        request.Headers.Add("traceparent", $"00-{traceId}-00f067aa0ba902b7-01");
+        Array.ForEach(headers, header => request.Headers.Add(header.Name, header.Value));
+        using var response = await Node.Http.SendAsync(request);
+        return traceId;
+    }
+
+    public sealed class ThreeNodes : IAsyncLifetime
+    {
+        internal TestCluster Cluster { get; private set; } = default!;
+
+        public async Task InitializeAsync() => Cluster = await TestCluster.StartAsync(3);
+
+        public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    }
+}

@@ -1,0 +1,180 @@
+using System.Globalization;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Portal.Access;
+
+/// <summary>
+/// Compares the callers that each endpoint admits with an expected table, also for alternative spellings of the path. When you add an
+/// endpoint, list it under the callers that may use it. Each endpoint checks finer permissions itself; <see cref="OptionAccessTests"/>
+/// covers those of the key API's options.
+/// </summary>
+public sealed class EndpointAccessTests
+{
+    private static readonly (string, string) CrossOriginHeader = ("Origin", "http://127.0.0.1:1");
+
+    [Fact]
+    public async Task Each_endpoint_of_a_portal_with_tokens_admits_only_the_expected_callers()
+    {
+        var port = LoopbackPorts.FindFreeRange(1);
+        await using var portal = await PortalUnderTest.StartAsync(
+            EndpointProbe.SkipEndpointExecution,
+            "--Portal:Token=operators-secret",
+            "--Portal:ViewerToken=viewers-secret",
+            "--DAPR_HTTP_PORT=1",
+            string.Create(CultureInfo.InvariantCulture, $"--APP_PORT={port}"));
+        var viewer = ("Cookie", await SignInAndGetCookieAsync(portal, "viewers-secret"));
+        var user = ("Cookie", await SignInAndGetCookieAsync(portal, "operators-secret"));
+        var address = portal.Http.BaseAddress!;
+        using var probe = new EndpointProbe();
+
+        AssertTable(
+            """
+            operator
+                POST /v1, POST /v1/{key}
+            stranger, viewer, operator
+                POST /connection-check, POST /not-found, POST /sign-in
+            stranger, viewer, operator, other page
+                GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
+                GET /sign-in, GET /{**path:file}, HEAD /{**path:file}, files
+            stranger, viewer, operator, other page, sidecar
+                GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
+            viewer, operator
+                POST /, POST /_blazor/disconnect, POST /_blazor/initializers, POST /_blazor/negotiate
+                POST /api, POST /charts, POST /cluster, POST /cluster/actions/restart
+                POST /cluster/{NodeId}, POST /events, POST /hubs/cluster/negotiate, POST /keys
+                POST /keys/import-export, POST /metrics, POST /sign-out, POST /traces
+                POST /traces/{TraceId}, socket /_blazor, socket /hubs/cluster
+            viewer, operator, other page
+                GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
+                GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /charts
+                GET /cluster, GET /cluster/actions/restart, GET /cluster/{NodeId}, GET /docs/{documentName?}
+                GET /downloads/{id}, GET /events, GET /hubs/cluster/negotiate, GET /keys
+                GET /keys/import-export, GET /metrics, GET /openapi/{documentName}.json, GET /traces
+                GET /traces/{TraceId}, GET /v1, GET /v1/{key}
+            """,
+            await probe.ReadTableAsync(
+                portal.Host,
+                new Caller("stranger", address),
+                new Caller("viewer", address, viewer),
+                new Caller("operator", address, user),
+                new Caller("other page", address, user, CrossOriginHeader),
+                new Caller("sidecar", new UriBuilder(address) { Port = port }.Uri, user)));
+    }
+
+    [Fact]
+    public async Task Each_endpoint_of_a_portal_without_tokens_admits_only_the_expected_callers()
+    {
+        var port = LoopbackPorts.FindFreeRange(1);
+        await using var portal = await PortalUnderTest.StartAsync(
+            EndpointProbe.SkipEndpointExecution, "--DAPR_HTTP_PORT=1", string.Create(CultureInfo.InvariantCulture, $"--APP_PORT={port}"));
+        var address = portal.Http.BaseAddress!;
+        using var probe = new EndpointProbe();
+
+        AssertTable(
+            """
+            user
+                POST /, POST /_blazor/disconnect, POST /_blazor/initializers, POST /_blazor/negotiate
+                POST /api, POST /charts, POST /cluster, POST /cluster/actions/restart
+                POST /cluster/{NodeId}, POST /connection-check, POST /events, POST /hubs/cluster/negotiate
+                POST /keys, POST /keys/import-export, POST /metrics, POST /not-found
+                POST /sign-in, POST /sign-out, POST /traces, POST /traces/{TraceId}
+                socket /_blazor, socket /hubs/cluster
+            user, other page
+                GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
+                GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /charts
+                GET /cluster, GET /cluster/actions/restart, GET /cluster/{NodeId}, GET /downloads/{id}
+                GET /events, GET /hubs/cluster/negotiate, GET /keys, GET /keys/import-export
+                GET /metrics, GET /not-found, GET /sign-in, GET /traces
+                GET /traces/{TraceId}, GET /{**path:file}, HEAD /{**path:file}, files
+            user, other page, other name, sidecar
+                GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
+            user, other page, sidecar
+                GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
+                GET /openapi/{documentName}.json, GET /v1, GET /v1/{key}
+            user, sidecar
+                POST /v1, POST /v1/{key}
+            """,
+            await probe.ReadTableAsync(
+                portal.Host,
+                new Caller("user", address),
+                new Caller("other page", address, CrossOriginHeader),
+                new Caller("other name", address, ("Host", "evil.example")),
+                new Caller("sidecar", new UriBuilder(address) { Port = port }.Uri)));
+    }
+
+    [Fact]
+    public async Task Each_endpoint_of_a_node_with_tokens_admits_only_the_expected_callers()
+    {
+        await using var node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:ClusterToken"] = "members-secret", ["Dynamo:ApiToken"] = "clients-secret" });
+        using var probe = new EndpointProbe();
+
+        AssertTable(
+            """
+            client
+                DELETE /v1, DELETE /v1/{key}, GET /nodes, GET /v1
+                GET /v1/{key}, POST /v1, POST /v1/{key}, PUT /v1/{key}
+            member
+                GET /admin/diagnostics, GET /admin/keys, GET /admin/members, GET /admin/ok-to-stop
+                GET /admin/plan, GET /admin/replica, GET /admin/ring, GET /admin/stats
+                GET /metrics, GET /telemetry/events, POST /admin/leave, POST /admin/members/{id}/remove
+                POST /admin/rebalance, POST /metrics
+            stranger, client, member
+                GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
+                GET /healthz/live, GET /healthz/ready, GET /openapi/{documentName}.json, GET /peer
+                POST /healthz/live, POST /healthz/ready
+            """,
+            await probe.ReadTableAsync(
+                node.Host,
+                new Caller("stranger", node.Address),
+                new Caller("client", node.Address, ("Authorization", "Bearer clients-secret")),
+                new Caller("member", node.Address, ("Authorization", "Bearer members-secret"))));
+    }
+
+    [Fact]
+    public async Task Node_without_tokens_allows_each_kind_of_caller_only_the_expected_endpoints()
+    {
+        await using var node = await TestNode.StartAsync();
+        using var probe = new EndpointProbe();
+
+        AssertTable(
+            """
+            user, other page, other name, sidecar
+                GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
+            user, other page, sidecar
+                GET /admin/diagnostics, GET /admin/keys, GET /admin/members, GET /admin/ok-to-stop
+                GET /admin/plan, GET /admin/replica, GET /admin/ring, GET /admin/stats
+                GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
+                GET /metrics, GET /nodes, GET /openapi/{documentName}.json, GET /peer
+                GET /telemetry/events, GET /v1, GET /v1/{key}
+            user, sidecar
+                DELETE /v1, DELETE /v1/{key}, POST /admin/leave, POST /admin/members/{id}/remove
+                POST /admin/rebalance, POST /metrics, POST /v1, POST /v1/{key}
+                PUT /v1/{key}
+            """,
+            await probe.ReadTableAsync(
+                node.Host,
+                new Caller("user", node.Address),
+                new Caller("other page", node.Address, CrossOriginHeader),
+                new Caller("other name", node.Address, ("Host", "evil.example")),
+                new Caller("sidecar", node.Address, ("dapr-caller-app-id", "shop"))));
+    }
+
+    private static void AssertTable(string table, string actual) => Assert.True(table == actual, $"The table is now:\n{actual}");
+
+    private static async Task<string> SignInAndGetCookieAsync(PortalUnderTest portal, string token)
+    {
+        using var signedIn = await portal.SignInAsync(token);
+        var cookie = signedIn.Headers.GetValues("Set-Cookie")
+            .Single(cookie => !cookie.Contains("forms", StringComparison.Ordinal))
+            .Split(';')[0];
+        foreach (System.Net.Cookie old in portal.Cookies.GetAllCookies())
+        {
+            old.Expired = true;
+        }
+
+        return cookie;
+    }
+}

@@ -1,0 +1,45 @@
+using DaprDynamo.Client;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.HostTests.StateStore;
+
+/// <summary>Three nodes, and a state store whose component is initialized for them. Each test uses keys of its own.</summary>
+public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
+{
+    internal const string Collection = "state store";
+
+    private readonly TempFolder _folder = new();
+    private TestCluster? _cluster;
+    private TestStateStore? _store;
+    private FakeSidecar? _sidecar;
+
+    internal FakeSidecar Sidecar => _sidecar!;
+
+    internal Uri NodeAddress => _cluster![1].Address;
+
+    /// <summary>Returns a client that bypasses the state store.</summary>
+    internal DaprDynamoClient ClientOfNode(int number) => new(_cluster!.Http, new() { BaseAddress = _cluster[number].Address });
+
+    public async Task InitializeAsync()
+    {
+        _store = await TestStateStore.StartAsync(_folder.Path);
+        _cluster = await TestCluster.StartAsync(3);
+        _sidecar = _store.Connect();
+        await _sidecar.InitAsync(NodeAddress);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _sidecar?.Dispose();
+        await (_store?.DisposeAsync() ?? default);
+        await (_cluster?.DisposeAsync() ?? default);
+    }
+
+    public void Dispose() => _folder.Dispose();
+}
+
+/// <summary>Lets the test classes of the state store share one cluster.</summary>
+[CollectionDefinition(StateStoreFixture.Collection)]
+public sealed class StateStoreCollection : ICollectionFixture<StateStoreFixture>;

@@ -1,0 +1,78 @@
+using OptionTable = System.Collections.Generic.Dictionary<string, DaprDynamo.HostTests.Tool.Options.OptionSpec>;
+
+namespace DaprDynamo.HostTests.Tool.Options;
+
+// The commands that read and write JSON and CSV files.
+internal static partial class CommandSpecs
+{
+    private static CommandSpec Export() => new(
+        ForKeys(new()
+        {
+            ["--prefix"] = new(t => t.Has("--columns") ? $"{t.Prefix}none" : t.Prefix, t => t.Prints(t.Prefix)),
+            ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).StartsWith("key,", StringComparison.Ordinal)),
+            ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "key,name\r\n"),
+            ["--overwrite"] = Flag(t => File.ReadAllText(ExportFileOf(t)) != Trial.FileValue),
+            ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
+            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+        }),
+        new CommandForm(t => [ExportFileOf(t)], t => File.ReadAllText(ExportFileOf(t)).Contains(t.Key) != t.Has("--columns"))
+        {
+            Always = ["--prefix"],
+        })
+    {
+        Combinations =
+        [
+            ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
+            ["--format", "--columns", "--overwrite"], ["--address", "--port"],
+        ],
+    };
+
+    /// <summary>Returns a file that exists if the command may overwrite it, and otherwise a new one.</summary>
+    private static string ExportFileOf(Trial trial) => trial.Has("--overwrite") ? trial.File : Path.Combine(trial.Tool.Folder, "new.json");
+
+    /// <summary>Specifies the <c>import</c> command, with a file that needs every option for reading.</summary>
+    private static CommandSpec Import()
+    {
+        const string Imported = """{"N":1.5,"text":"да"}""";
+        var reading = new OptionTable
+        {
+            ["--key"] = Reads(_ => "id"),
+            ["--prefix"] = Reads(t => t.Prefix),
+            ["--format"] = Reads(_ => "csv"),
+            ["--delimiter"] = Reads(_ => ":"),
+            ["--encoding"] = Reads(_ => "windows-1251"),
+            ["--type"] = Reads(_ => "n=number"),
+            ["--decimal"] = Reads(_ => "comma"),
+            ["--columns"] = Reads(_ => "N,text"),
+            ["--skip-invalid"] = FaultFlag,
+        };
+        return new(
+            ForKeys(new(reading)
+            {
+                ["--overwrite"] = Flag(t => t.After.ETag != t.Before.ETag),
+                ["--dry-run"] = Flag(t => t.Keys.Count == 3),
+                ["--rate"] = new(_ => "19", t => t.KeyRequests.Count() == 2),
+                ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+            }),
+            new CommandForm(t => [WriteTable(t)], t => t.Keys.Contains($"{t.Prefix}z") != t.Has("--dry-run"))
+            {
+                Always = [.. reading.Keys],
+            })
+        {
+            Combinations =
+            [
+                ["--overwrite", "--rate", "--address", "--api-token", "--json"], ["--dry-run", "--timeout", "--port", "--no-color"],
+                ["--address", "--port"],
+            ],
+        };
+
+        static OptionSpec Reads(Func<Trial, string> value) =>
+            new(value, t => t.Has("--dry-run") ? t.Prints($"{t.Key}\t{Imported}") : t.After.Value.GetRawText() == Imported);
+
+        static string WriteTable(Trial trial)
+        {
+            File.WriteAllBytes(trial.File, [.. "id:n:text\na:1,5:"u8, 0xE4, 0xE0, .. "\nz:2:b\n:3:c\n"u8]);
+            return trial.File;
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.SimulationTests.Cluster;
+using DaprDynamo.TestKit.Storage;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+public class ProposalPlanTests
+{
+    [Theory]
+    [InlineData(false, OperationStatus.Found)]
+    [InlineData(true, OperationStatus.QuorumNotReached)]
+    public async Task TTL_renewal_has_an_unknown_outcome_if_the_ETag_changes_after_its_proposal(
+        bool wasProposed, OperationStatus expected)
+    {
+        var node = await IdleNode.CreateAsync();
+        var own = Condition.AnyValue with { IfMatchTags = [RecordTag.Of(StoreSamples.RecordWithExpiries(5_000).Versions)!.Value] };
+        var renewal = new ReadKey(Key.FromText("lock"), null) { IsLinearizable = true, ExtendExpiryToMs = 9_000, RenewalCondition = own };
+        var queued = new QueuedOperation(new(node.Members.Current, renewal, Deadline.Never, Trace: null));
+        Assert.True(!wasProposed || queued.TryMarkProposed(write: null));
+        var withSibling = StoreSamples.RecordWithExpiries(5_000, 7_000).Versions;
+
+        var plan = ProposalPlan.Of([queued], new(withSibling, new TimeReading(1_000, IsKnown: true), default, _ => null));
+
+        Assert.Equal((expected, false), (Assert.Single(plan.Results).Status, plan.NeedsProposal));
+    }
+}

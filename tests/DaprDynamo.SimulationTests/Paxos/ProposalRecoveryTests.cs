@@ -1,0 +1,59 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+/// <summary>Tests that the background recovery of proposals does not preempt a healthy proposer.</summary>
+public sealed class ProposalRecoveryTests : IDisposable
+{
+    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+
+    private SimulatedNode First => _scenario.PreferenceList[0];
+
+    private SimulatedNode Second => _scenario.PreferenceList[1];
+
+    public void Dispose() => _scenario.Dispose();
+
+    [Fact]
+    public void Proposer_of_a_busy_key_keeps_its_ballot()
+    {
+        _scenario.Cluster.Network.Conditions.AddLatency(First.NodeId, TimeSpan.FromMilliseconds(10));
+        WriteLinearizable(_scenario, First, Scenario.SomeKey, "first", Condition.NoValue);
+        var ballot = RegisterAt(First, Scenario.SomeKey)!.PromisedBallot;
+        var endsAt = _scenario.Now + TimeSpan.FromMinutes(2);
+
+        while (_scenario.Now < endsAt)
+        {
+            Assert.Equal(OperationStatus.Written, WriteLinearizable(_scenario, First, Scenario.SomeKey, "next", Condition.AnyValue).Status);
+        }
+
+        Assert.Equal(ballot, RegisterAt(First, Scenario.SomeKey)!.PromisedBallot);
+    }
+
+    [Fact]
+    public void Committed_proposal_that_is_still_tracked_is_not_recovered()
+    {
+        var ballot = new Ballot(1, 1);
+        var proposal = ProposalOf(ballot, "value");
+        SendPrepare(_scenario, Second, ballot);
+        var clock = Assert.IsType<Pong>(SendToSecond(Ping.Instance)).Clock;
+        var accepted = SendToSecond(new AcceptRequest(Scenario.SomeKey, proposal, Basis: null, ReceiverClockReading: clock));
+        Assert.True(Assert.IsType<AcceptorResponse>(accepted).IsGranted);
+
+        // Commit directly on the disk. The node is then in the same state as after an accept that completes later than its commit.
+        Put(Second, Scenario.SomeKey, RegisterAt(Second, Scenario.SomeKey)!.Commit(proposal.Id, []));
+        _scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(ballot, RegisterAt(Second, Scenario.SomeKey)!.PromisedBallot);
+    }
+
+    private PeerResponse SendToSecond(PeerRequest request) => _scenario.Invoke(Second, node =>
+        node.Engine!.HandleAsync(request with { RingEpoch = _scenario.Cluster.View.RingEpoch }, Deadline.Never, CancellationToken.None));
+}

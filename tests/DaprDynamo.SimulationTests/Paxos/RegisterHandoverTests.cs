@@ -1,0 +1,159 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+/// <summary>
+/// Tests ring partitions that move to new owners in the middle of a Paxos round. A new owner must learn what the former owners promised and
+/// accepted.
+/// </summary>
+public class RegisterHandoverTests
+{
+    private static readonly StorageNodeOptions Engine = new()
+    {
+        HeartbeatIntervalMs = 200,
+        HeartbeatTimeoutMs = 300,
+        DownAfterMs = 2_000,
+        ExchangeIntervalMs = 5_000,
+        Capacity = new() { MaxRecordsPerPage = 4 },
+    };
+
+    private static readonly Proposal Accepted = ProposalOf(new Ballot(3, 1), "decided");
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Write_accepted_by_a_majority_survives_a_move_of_its_partition(bool isCorrupt)
+    {
+        using var scenario = Scenario.Start(Engine);
+        var leaver = scenario.PreferenceList[0];
+        var acceptor = scenario.PreferenceList[1];
+        var other = scenario.PreferenceList[2];
+        Accept(leaver);
+        Accept(acceptor);
+        if (isCorrupt)
+        {
+            Put(leaver, Scenario.SomeKey, StoredRegister.Corrupt);
+        }
+
+        Leave(scenario, leaver);
+        var newOwner = scenario.PreferenceList.Take(3).Except([acceptor, other]).Single();
+        acceptor.Crash();
+
+        Assert.Equal(["decided"], ReadLinearizable(scenario, newOwner, Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Joining_node_receives_its_Paxos_state_and_the_former_owners_delete_theirs()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        var keys = ManyKeys.Of(300);
+        foreach (var key in keys)
+        {
+            foreach (var nodeId in scenario.Cluster.View.PreferenceListOf(key).ReplicaIds)
+            {
+                Put(scenario.NodeOf(nodeId), key, Register.Empty.Promise(new Ballot(3, 1))!);
+            }
+        }
+
+        // Give some keys a stored value too, so that the pages of the partition transfer mix them with keys that have only a Paxos
+        // register.
+        ManyKeys.WriteAll(scenario, [.. keys.Where((_, i) => i % 50 == 0)]);
+        var newcomer = scenario.Join();
+        scenario.RunUntil(
+            () => scenario.Cluster.IsRingStable && scenario.Cluster.View.Members[newcomer.NodeId].State == MemberState.Ready,
+            "the node has joined");
+
+        Assert.All(
+            keys.Where(key => scenario.Cluster.View.IsReplica(newcomer.NodeId, key)),
+            key => Assert.Equal(new Ballot(3, 1), RegisterAt(newcomer, key)!.PromisedBallot));
+        scenario.RunUntil(
+            () => scenario.Cluster.Nodes.All(node => keys.All(
+                key => RegisterAt(node, key) is not null == scenario.Cluster.View.IsReplica(node.NodeId, key))),
+            "only a key's replicas store its register");
+    }
+
+    [Fact]
+    public void Joining_node_rejects_old_ballots_even_after_their_Paxos_state_was_deleted()
+    {
+        using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 2_000 }, nodes: 3);
+        foreach (var node in scenario.PreferenceList)
+        {
+            Put(node, Scenario.SomeKey, Register.Empty.Promise(new Ballot(9, 1))!);
+        }
+
+        scenario.RunUntil(
+            () => scenario.PreferenceList.All(node => RegisterAt(node, Scenario.SomeKey) is null), "the registers are dropped");
+        var leaver = scenario.PreferenceList[0];
+        var newcomer = scenario.Join();
+        scenario.RunUntil(
+            () => scenario.Cluster.IsRingStable && scenario.Cluster.View.Members[newcomer.NodeId].State == MemberState.Ready,
+            "the node has joined");
+        Leave(scenario, leaver);
+
+        var response = Assert.IsType<AcceptorResponse>(SendPrepare(scenario, newcomer, new Ballot(9, 1)));
+        Assert.Equal((false, Ballot.HighestWithNumber(9)), (response.IsGranted, response.Promised));
+    }
+
+    [Fact]
+    public void Leaving_member_hands_over_an_accepted_write_that_only_it_still_holds()
+    {
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 3_600_000 });
+        var survivor = scenario.PreferenceList[0];
+        var offline = scenario.PreferenceList[1];
+        var dead = scenario.PreferenceList[2];
+        Accept(offline);
+        Accept(dead);
+        offline.Crash();
+        scenario.Destroy(dead);
+        scenario.Run(TimeSpan.FromSeconds(5));
+        Assert.IsType<RingChangeStarted>(scenario.Remove(survivor, dead.NodeId));
+        scenario.RunUntil(
+            () => scenario.Cluster.View is { Ring.IsChanging: false } view && view.Members[dead.NodeId].State == MemberState.Left,
+            "the removal is done");
+
+        offline.Start();
+        scenario.RunUntil(() => offline.Engine is not null, "the node has started");
+        Leave(scenario, offline);
+
+        Assert.Equal(["decided"], ReadLinearizable(scenario, survivor, Scenario.SomeKey));
+    }
+
+    [Theory]
+    [InlineData(Feature.ValueFields, true)]
+    [InlineData(MemberRecord.NewestFeatureOfThisRelease, false)]
+    public void Node_of_a_release_without_Paxos_support_may_not_join(Feature supportedFeature, bool isOlder)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var newcomer = new MemberRecord(
+            "node-9", new Uri("http://node-9"), "", MemberState.Pending, 0, 1, [])
+        { NewestSupportedFeature = supportedFeature };
+
+        var response = scenario.Invoke(scenario.PreferenceList[0], target => target.Engine!.HandleAsync(
+            new PrepareChange(newcomer, "", IsForced: false) { RingEpoch = scenario.Cluster.View.RingEpoch },
+            Deadline.Never,
+            CancellationToken.None));
+
+        Assert.Equal(isOlder, Assert.IsType<ChangePrepared>(response).Reason!.Contains("older release", StringComparison.Ordinal));
+    }
+
+    private static void Accept(SimulatedNode node) =>
+        Put(node, Scenario.SomeKey, Register.Empty.Promise(Accepted.Id.Ballot)!.Accept(Accepted)!);
+
+    private static void Leave(Scenario scenario, SimulatedNode leaver)
+    {
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the node has left");
+        scenario.Destroy(leaver);
+    }
+}

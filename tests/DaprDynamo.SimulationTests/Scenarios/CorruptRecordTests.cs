@@ -1,0 +1,131 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>A record becomes corrupt on one disk while the other replicas still hold it.</summary>
+public class CorruptRecordTests
+{
+    private static readonly StorageNodeOptions Engine = new()
+    {
+        HeartbeatIntervalMs = 200,
+        HeartbeatTimeoutMs = 300,
+        ExchangeIntervalMs = 3_600_000,
+        SloppyQuorum = false,
+    };
+
+    [Fact]
+    public void Scrub_finds_and_repairs_a_corrupt_record()
+    {
+        using var scenario = Scenario.Start(Engine with { ScrubIntervalMs = 60_000 }, nodes: 3);
+        var replica = WriteToAllReplicas(scenario, "kept");
+
+        replica.Disk.Corrupt(null, Scenario.SomeKey);
+
+        scenario.RunUntil(() => !replica.Disk.IsCorrupt(null, Scenario.SomeKey), "the record is repaired");
+        Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(replica)));
+        Assert.InRange(scenario.Now.TotalSeconds, 0, 120);
+    }
+
+    [Fact]
+    public void Read_of_a_corrupt_record_uses_the_other_replicas()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var replica = WriteToAllReplicas(scenario, "kept");
+
+        replica.Disk.Corrupt(null, Scenario.SomeKey);
+
+        Assert.Equal(["kept"], Scenario.ValuesOf(scenario.Get(replica).Versions));
+        scenario.RunUntil(() => !replica.Disk.IsCorrupt(null, Scenario.SomeKey), "the record is repaired");
+        Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(replica)));
+    }
+
+    [Fact]
+    public void Write_to_a_corrupt_record_does_not_reuse_a_dot()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var coordinator = WriteToAllReplicas(scenario, "first");
+
+        coordinator.Disk.Corrupt(null, Scenario.SomeKey);
+        var second = scenario.Put(coordinator, "second", VersionVector.Empty);
+
+        Assert.Equal(OperationStatus.Written, second.Status);
+        scenario.RunUntil(() => scenario.IsConverged(Scenario.SomeKey), "the replicas agree");
+        Assert.All(scenario.PreferenceList, node => Assert.Equal(["first", "second"], Scenario.ValuesOf(Scenario.StoredAt(node))));
+    }
+
+    [Fact]
+    public void Corrupt_record_is_not_repaired_from_a_stale_replica_alone()
+    {
+        using var scenario = Scenario.Start(Engine with { DownAfterMs = 2_000 }, nodes: 3);
+        var coordinator = scenario.PreferenceList[0];
+        var keeper = scenario.PreferenceList[1];
+        var behind = scenario.PreferenceList[2];
+        behind.Crash();
+        Assert.Equal(OperationStatus.Written, scenario.Put(coordinator, "kept", VersionVector.Empty).Status);
+        keeper.Crash();
+        behind.Start();
+        scenario.RunUntil(() => behind.IsUp && behind.Engine!.NotServingReason is null, "the replica that missed the write is back");
+
+        coordinator.Disk.Corrupt(null, Scenario.SomeKey);
+        scenario.Run(TimeSpan.FromSeconds(10));
+        Assert.Equal(OperationStatus.QuorumNotReached, scenario.Get(behind).Status);
+
+        keeper.Start();
+        scenario.RunUntil(() => !coordinator.Disk.IsCorrupt(null, Scenario.SomeKey), "the record is repaired");
+        Assert.Equal(["kept"], Scenario.ValuesOf(Scenario.StoredAt(coordinator)));
+    }
+
+    [Fact]
+    public void Write_to_a_key_whose_only_copy_is_corrupt_succeeds_and_counts_a_lost_record()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var only = WriteToAllReplicas(scenario, "lost");
+
+        only.Disk.Corrupt(null, Scenario.SomeKey);
+
+        Assert.Equal(OperationStatus.Written, scenario.Put(only, "new", VersionVector.Empty).Status);
+        Assert.Equal(["new"], Scenario.ValuesOf(scenario.Get(only).Versions));
+        Assert.Equal(1, only.Engine!.Admin.Statistics.RecordsLost);
+    }
+
+    [Fact]
+    public void Join_completes_while_the_replica_needed_to_repair_a_corrupt_record_is_down()
+    {
+        using var scenario = Scenario.Start(Engine with { DownAfterMs = 2_000, ScrubIntervalMs = 60_000 }, nodes: 3, quorum: new(2, 1, 1));
+        var keys = ManyKeys.Of(40);
+        ManyKeys.WriteAll(scenario, keys, quorum: 2);
+        var away = scenario.Cluster.Nodes[0];
+        var damaged = scenario.Cluster.Nodes[1];
+        var waiting = keys.Where(
+            key => scenario.Cluster.View.PreferenceListOf(key).ReplicaIds.Order().SequenceEqual([away.NodeId, damaged.NodeId]))
+            .ToList();
+        away.Crash();
+        scenario.Run(TimeSpan.FromSeconds(4));
+        waiting.ForEach(key => damaged.Disk.Corrupt(null, key));
+
+        var newcomer = scenario.Join();
+        scenario.RunUntil(
+            () => damaged.Engine!.Membership.Current.Members.GetValueOrDefault(newcomer.NodeId) is { State: MemberState.Ready },
+            "the newcomer has joined");
+        Assert.Equal(0, damaged.Engine!.Admin.Statistics.RecordsLost);
+
+        away.Start();
+        scenario.RunUntil(() => keys.All(key => !damaged.Disk.IsCorrupt(null, key)), "the records are repaired");
+        Assert.All(keys, key => Assert.Equal(OperationStatus.Found, scenario.Execute(damaged, new ReadKey(key, 2)).Status));
+    }
+
+    /// <summary>Writes a value, waits until all replicas hold it, and returns the coordinator.</summary>
+    private static SimulatedNode WriteToAllReplicas(Scenario scenario, string value)
+    {
+        var coordinator = scenario.PreferenceList[0];
+        Assert.Equal(OperationStatus.Written, scenario.Put(coordinator, value, VersionVector.Empty).Status);
+        scenario.RunUntil(() => scenario.IsConverged(Scenario.SomeKey), "all replicas have the value");
+        return coordinator;
+    }
+}

@@ -1,0 +1,195 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>
+/// Tests conditional writes and strong reads under the failures that have made other systems lose or repeat such operations.
+/// </summary>
+public class LinearizableFailoverTests
+{
+    private static readonly StorageNodeOptions Engine = new()
+    {
+        HeartbeatIntervalMs = 200,
+        HeartbeatTimeoutMs = 300,
+        DownAfterMs = 60_000,
+        ExchangeIntervalMs = 3_600_000,
+        SloppyQuorum = false,
+    };
+
+    [Fact]
+    public void Conditional_write_first_recovers_an_in_progress_proposal()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.PreferenceList[0];
+        var other = scenario.PreferenceList[1];
+        var first = Write(scenario, leader, "first", Condition.NoValue);
+        var heal = IsolateBeforeCommit(scenario, leader);
+        Assert.Equal(OperationStatus.QuorumNotReached, Write(scenario, leader, "second", IfMatch(first)).Status);
+
+        var refused = WriteWithRetries(scenario, other, "third", IfMatch(first));
+
+        Assert.Equal((OperationStatus.ConditionFailed, "second"), (refused.Status, Scenario.ValuesOf(refused.Versions).Single()));
+        Assert.Equal(OperationStatus.Written, Write(scenario, other, "third", IfMatch(refused)).Status);
+        heal();
+        scenario.RunUntil(
+            () => scenario.Cluster.Nodes.All(node => Scenario.ValuesOf(Scenario.StoredAt(node)) is ["third"]),
+            "all replicas hold only the last write");
+    }
+
+    [Fact]
+    public void In_progress_proposal_is_recovered_without_a_client_request()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.PreferenceList[0];
+        var other = scenario.PreferenceList[1];
+        IsolateBeforeCommit(scenario, leader);
+        Write(scenario, leader, "only", Condition.NoValue);
+
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(["only"], Scenario.ValuesOf(Scenario.StoredAt(other)));
+    }
+
+    [Fact]
+    public void Strong_read_never_reports_a_key_as_missing_while_its_only_holder_is_down()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var remembers = scenario.PreferenceList[0];
+        var forgets = scenario.PreferenceList[1];
+        var missed = scenario.PreferenceList[2];
+        missed.Crash();
+        Assert.Equal(OperationStatus.Created, WriteWithRetries(scenario, remembers, "kept", Condition.NoValue).Status);
+        remembers.Crash();
+        forgets.LoseDisk();
+        forgets.Start();
+        missed.Start();
+        scenario.Run(TimeSpan.FromSeconds(5));
+        forgets.Crash();
+        forgets.Start();
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        Assert.All([forgets, missed], node => Assert.NotEqual(OperationStatus.NotFound, Read(scenario, node).Status));
+        remembers.Start();
+        scenario.RunUntil(() => remembers.IsUp, "the replica with the last copy is up");
+        scenario.RunUntil(() => Read(scenario, missed).Status == OperationStatus.Found, "the write is read again");
+    }
+
+    [Fact]
+    public void In_progress_create_survives_the_reaping_of_an_earlier_tombstone()
+    {
+        using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 1_000 }, nodes: 3);
+        var leader = scenario.PreferenceList[0];
+        var other = scenario.PreferenceList[1];
+        scenario.Put(leader, "old", VersionVector.Empty, quorum: 3);
+        scenario.Delete(leader);
+        var heal = IsolateBeforeCommit(scenario, leader);
+        Write(scenario, leader, "new", Condition.NoValue);
+        scenario.Run(TimeSpan.FromMilliseconds(500));
+        heal();
+
+        scenario.Run(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(["new"], Scenario.ValuesOf(Read(scenario, other).Versions));
+    }
+
+    [Fact]
+    public void Overwrite_by_a_partitioned_proposer_creates_no_sibling()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var leader = scenario.PreferenceList[0];
+        var other = scenario.PreferenceList[1];
+        var third = scenario.PreferenceList[2];
+        var first = Write(scenario, leader, "first", Condition.NoValue);
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
+        scenario.Run(TimeSpan.FromSeconds(2));
+        Assert.Equal(OperationStatus.Written, scenario.Put(other, "plain", first.CausalContext).Status);
+        Assert.Equal(["plain"], Scenario.ValuesOf(Read(scenario, other).Versions));
+
+        Assert.Equal(OperationStatus.QuorumNotReached, Write(scenario, leader, "overwrites", Condition.None).Status);
+        third.Crash();
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        scenario.Run(TimeSpan.FromSeconds(20));
+
+        Assert.Single(Scenario.ValuesOf(Read(scenario, other).Versions));
+    }
+
+    [Fact]
+    public void Concurrent_overwrites_complete_as_soon_as_all_replicas_respond()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var began = scenario.Now;
+
+        var results = scenario.ExecuteAll(Enumerable.Range(0, 32)
+            .Select(i => (scenario.PreferenceList[0], (KeyOperation)WriteKey.Linearizable(
+            Scenario.SomeKey, quorum: 3, Encoding.UTF8.GetBytes($"{i}"), Condition.None))));
+
+        Assert.All(results, result => Assert.Equal((OperationStatus.Written, 3), (result.Status, result.Responders.Length)));
+
+        // Check that all writes together took at most one poll interval of the failure detector. That shows that each completed as soon as
+        // the replicas responded, without waiting for a timer.
+        Assert.InRange(scenario.Now - began, TimeSpan.Zero, FailureDetector.PollInterval);
+    }
+
+    [Theory]
+    [InlineData(-3_600)]
+    [InlineData(3_600)]
+    public void Conditional_writes_succeed_despite_wall_clock_jumps(int seconds)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var last = Write(scenario, scenario.PreferenceList[0], "0", Condition.NoValue);
+        for (var number = 1; number <= 6; number++)
+        {
+            scenario.PreferenceList[number % 3].WallClock.Skew += TimeSpan.FromSeconds(seconds);
+
+            last = Write(scenario, scenario.PreferenceList[(number + 1) % 3], $"{number}", IfMatch(last));
+
+            Assert.Equal(OperationStatus.Written, last.Status);
+        }
+    }
+
+    private static OperationResult Write(Scenario scenario, SimulatedNode at, string value, Condition expected) =>
+        scenario.Execute(at, WriteKey.Linearizable(Scenario.SomeKey, null, Encoding.UTF8.GetBytes(value), expected));
+
+    /// <summary>Retries a write that failed without effect, which happens until the peers suspect the unreachable node.</summary>
+    private static OperationResult WriteWithRetries(Scenario scenario, SimulatedNode at, string value, Condition expected)
+    {
+        OperationResult? result = null;
+        for (var tries = 0; tries < 5 && result is null or { Status: OperationStatus.QuorumNotReached, HadNoEffect: true }; tries++)
+        {
+            scenario.Run(TimeSpan.FromSeconds(1));
+            result = Write(scenario, at, value, expected);
+        }
+
+        return result!;
+    }
+
+    private static OperationResult Read(Scenario scenario, SimulatedNode at) =>
+        scenario.Execute(at, new ReadKey(Scenario.SomeKey, null) { IsLinearizable = true });
+
+    /// <summary>Isolates a proposer just before it commits a proposal that the other replicas have accepted.</summary>
+    /// <returns>An action that heals the network partition.</returns>
+    private static Action IsolateBeforeCommit(Scenario scenario, SimulatedNode node)
+    {
+        var network = scenario.Cluster.Network;
+        network.OnRequestSending = (from, _, request) =>
+        {
+            if (from == node.NodeId && request is CommitRequest)
+            {
+                network.Conditions.Isolate(new HashSet<string> { node.NodeId });
+            }
+        };
+        return () =>
+        {
+            network.OnRequestSending = null;
+            network.Conditions.Isolate(null);
+        };
+    }
+}

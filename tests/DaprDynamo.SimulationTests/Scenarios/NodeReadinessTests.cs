@@ -1,0 +1,263 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>
+/// Tests that a node becomes ready once it has joined and has copied its partitions' data from the peers that are running.
+/// </summary>
+public class NodeReadinessTests
+{
+    private static readonly StorageNodeOptions Engine = new() { ExchangeIntervalMs = 3_600_000 };
+    private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(60);
+
+    [Fact]
+    public void Replacing_disks_one_by_one_as_soon_as_all_nodes_are_ready_loses_no_data()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.LoseDisk();
+            node.Start();
+            scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+            Assert.Empty(MissingAt(scenario, node));
+        }
+    }
+
+    [Fact]
+    public void New_nodes_are_ready_only_after_they_have_joined()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        ManyKeys.WriteAll(scenario, Keys);
+        var joiners = Enumerable.Range(0, 4).Select(_ => scenario.Join()).ToList();
+
+        while (joiners.Count > 0)
+        {
+            scenario.RunUntil(() => joiners.Exists(IsReady), "another node is ready");
+            var ready = joiners.Find(IsReady)!;
+            var own = ready.Engine!.Membership.Current.Members[ready.NodeId];
+            Assert.Equal((MemberState.Ready, ChangePhase.None), (own.State, own.RingChangePhase));
+            joiners.Remove(ready);
+        }
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Restarted_node_becomes_ready_only_after_receiving_the_writes_that_it_missed(int nodes)
+    {
+        using var scenario = Scenario.Start(Engine, nodes);
+        var restarted = scenario.PreferenceList[0];
+        var other = scenario.PreferenceList[1];
+        restarted.Crash();
+        scenario.Run(TimeSpan.FromSeconds(3));
+        Write(scenario, at: other);
+
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, restarted));
+        Assert.All(scenario.Cluster.Nodes, node => Assert.Equal(0, Scenario.CountHintsAt(node)));
+    }
+
+    [Fact]
+    public void Other_nodes_stay_ready_when_a_peer_crashes()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        scenario.PreferenceList[2].Crash();
+
+        for (var second = 0; second < 30; second++)
+        {
+            scenario.Run(TimeSpan.FromSeconds(1));
+            Assert.All(scenario.PreferenceList.Take(2), node => Assert.Null(node.Engine!.NotReadyReason));
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Node_becomes_ready_after_catching_up_from_its_only_live_peer(bool losesDisk)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var restarted = scenario.PreferenceList[0];
+        var live = scenario.PreferenceList[1];
+        var dead = scenario.PreferenceList[2];
+        if (losesDisk)
+        {
+            restarted.LoseDisk();
+        }
+        else
+        {
+            restarted.Crash();
+        }
+
+        Write(scenario, at: live);
+        dead.Crash();
+
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, restarted));
+    }
+
+    [Fact]
+    public void Wiped_nodes_become_ready_without_waiting_for_a_dead_replica_and_catch_up_later()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        var empty = scenario.PreferenceList.Take(2).ToList();
+        var dead = scenario.PreferenceList[2];
+        dead.Crash();
+        empty.ForEach(node => node.LoseDisk());
+        empty.ForEach(node => node.Start());
+        scenario.RunUntil(() => empty.TrueForAll(IsReady), "the empty nodes have copied what the live node holds");
+
+        dead.Start();
+        scenario.RunUntil(() => !empty.TrueForAll(IsReady), "they notice the returned node");
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+
+        Assert.All(empty, node => Assert.Empty(MissingAt(scenario, node)));
+    }
+
+    [Fact]
+    public void Nodes_become_ready_after_a_full_restart_even_if_hash_trees_build_slowly()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.Crash();
+            // Slow the disk down so much that building the hash trees of 16 partitions takes half a minute.
+            node.Disk.ExtraLatency = TimeSpan.FromSeconds(2);
+            node.Start();
+        }
+
+        scenario.RunUntil(() => scenario.Cluster.Nodes.Count(IsReady) >= 2, "most nodes are ready");
+
+        Assert.Contains(scenario.Cluster.Nodes, node => node.Engine!.Admin.HashTreeRoots.Contains(null));
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+    }
+
+    [Fact]
+    public void Restarted_node_becomes_ready_even_if_a_peer_has_a_full_disk()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var restarted = scenario.PreferenceList[0];
+        var full = scenario.PreferenceList[1];
+        full.Disk.IsFull = true;
+        Write(scenario, at: restarted);
+
+        restarted.Crash();
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Null(full.Engine!.NotReadyReason);
+    }
+
+    [Fact]
+    public void Node_that_restarts_while_recopying_a_lost_disk_gets_the_writes_that_it_missed()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var refilling = scenario.PreferenceList[0];
+        var other = scenario.PreferenceList[1];
+
+        // Write data to every partition first, because a node persists its copy progress only for partitions that have data.
+        ManyKeys.WriteAll(scenario, [.. Keys.Select(key => Key.FromText($"earlier {key}"))], quorum: 3);
+        refilling.LoseDisk();
+        refilling.Disk.ExtraLatency = TimeSpan.FromMilliseconds(100);
+        refilling.Start();
+        scenario.RunUntil(
+            () => refilling.Engine?.Admin.GetTransferProgress(refilling.NodeId).PartitionsDone >= 8, "half of the partitions are copied");
+        refilling.Crash();
+        Write(scenario, at: other);
+
+        refilling.Start();
+        scenario.RunUntil(() => IsReady(refilling), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, refilling));
+    }
+
+    [Fact]
+    public void Node_keeps_catching_up_on_missed_writes_when_one_peer_restarts()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var behind = scenario.PreferenceList[0];
+        var peer = scenario.PreferenceList[1];
+        behind.Crash();
+        Write(scenario, at: peer);
+        behind.Disk.ExtraLatency = TimeSpan.FromMilliseconds(500);
+        behind.Start();
+        scenario.Run(TimeSpan.FromSeconds(20));
+        Assert.False(IsReady(behind));
+
+        peer.Crash();
+        peer.Start();
+        scenario.RunUntil(() => IsReady(behind), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, behind));
+    }
+
+    [Fact]
+    public void Node_whose_disk_recovers_becomes_ready_only_after_receiving_missed_writes()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var stalled = scenario.PreferenceList[0];
+        stalled.Disk.IsStalled = true;
+        scenario.RunUntil(() => !IsReady(stalled), "the stall is detected");
+        Write(scenario, at: scenario.PreferenceList[1]);
+
+        stalled.Disk.IsStalled = false;
+        scenario.RunUntil(() => IsReady(stalled), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, stalled));
+    }
+
+    [Fact]
+    public void Peer_with_a_faulty_disk_does_not_block_the_recopying_of_a_lost_disk()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var emptied = scenario.PreferenceList[0];
+        var faulty = scenario.PreferenceList[1];
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        faulty.Disk.AreWritesFailing = true;
+        faulty.Disk.AreScansFailing = true;
+
+        emptied.LoseDisk();
+        emptied.Start();
+        scenario.RunUntil(() => IsReady(emptied), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, emptied));
+        Assert.False(emptied.Engine!.Admin.HasCompleteCopy(0));
+    }
+
+    [Fact]
+    public void Node_that_cannot_catch_up_reports_its_full_disk_as_the_reason()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var full = scenario.PreferenceList[0];
+        full.Crash();
+        Write(scenario, at: scenario.PreferenceList[1]);
+        full.Disk.IsFull = true;
+
+        full.Start();
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        Assert.Contains("its disk is full", full.Engine!.NotReadyReason, StringComparison.Ordinal);
+    }
+
+    private static bool IsReady(SimulatedNode node) => node.Engine is { NotReadyReason: null };
+
+    private static void Write(Scenario scenario, SimulatedNode at) => Assert.All(Keys, key =>
+        Assert.Equal(OperationStatus.Written, scenario.Execute(at, WriteKey.Put(key, null, "1"u8.ToArray(), VersionVector.Empty)).Status));
+
+    private static IEnumerable<Key> MissingAt(Scenario scenario, SimulatedNode node) =>
+        Keys.Where(key => scenario.Cluster.View.IsReplica(node.NodeId, key) && StoredPages.RecordOf(node.Disk.DurableStore, key) is null);
+}

@@ -1,0 +1,121 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>How tombstones are reaped from all disks, and how much traffic that takes.</summary>
+public class ReapingTests
+{
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(20);
+    private static readonly StorageNodeOptions Engine = new() { TombstoneGraceMs = (long)Grace.TotalMilliseconds };
+
+    [Fact]
+    public void Tombstones_are_reaped_soon_after_the_grace_period()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        DeleteAll(scenario, ManyKeys.Of(400));
+
+        scenario.Run(Grace + TimeSpan.FromSeconds(10));
+
+        Assert.Equal(0, RecordsLeft(scenario));
+        Assert.Equal(400, scenario.Cluster.Nodes.Sum(node => node.Engine!.Admin.Statistics.TombstonesReaped));
+        Assert.All(scenario.Cluster.Nodes, node => Assert.Equal(new(0, 0, 0, 0, 0, 0), node.Engine!.Admin.PendingTombstones));
+    }
+
+    [Fact]
+    public void Each_member_is_asked_only_once_whether_a_tombstone_may_be_reaped()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var asked = 0;
+        scenario.Cluster.Network.OnRequestArriving = request =>
+            asked += request is ConfirmTombstones confirm ? confirm.Tombstones.Length : 0;
+        DeleteAll(scenario, ManyKeys.Of(100));
+
+        scenario.Run(Grace + TimeSpan.FromMinutes(10));
+
+        Assert.Equal(2 * 100, asked);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Idle_cluster_with_deleted_keys_sends_only_heartbeats(bool isOneAway)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        DeleteAll(scenario, ManyKeys.Of(100));
+        if (isOneAway)
+        {
+            scenario.Cluster.Nodes[3].Crash();
+        }
+
+        scenario.Run(Grace + TimeSpan.FromMinutes(5));
+        var sent = new HashSet<string>();
+        scenario.Cluster.Network.OnRequestArriving = request => sent.Add(request.GetType().Name);
+        scenario.Run(TimeSpan.FromMinutes(10));
+
+        Assert.Subset(new HashSet<string> { nameof(Ping), nameof(CompareRoots), nameof(SyncMembers) }, sent);
+        Assert.Equal(isOneAway, RecordsLeft(scenario) > 0);
+    }
+
+    [Fact]
+    public void Tombstones_that_overflow_the_reaping_queue_are_still_reaped()
+    {
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 8, MaxQueuedTombstones = 20, MaxRecordsPerPage = 4 };
+        using var scenario = Scenario.Start(Engine with { Capacity = few }, nodes: 3);
+        DeleteAll(scenario, ManyKeys.Of(400));
+
+        scenario.Run(Grace + TimeSpan.FromMinutes(1));
+
+        Assert.Equal(0, RecordsLeft(scenario));
+    }
+
+    [Fact]
+    public void New_owner_of_a_partition_reaps_its_tombstones()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        DeleteAll(scenario, ManyKeys.Of(100));
+        var leaver = scenario.Cluster.Nodes[0];
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "it has left");
+        scenario.Destroy(leaver);
+
+        scenario.Run(2 * Grace + TimeSpan.FromSeconds(10));
+
+        Assert.Equal(0, RecordsLeft(scenario));
+    }
+
+    [Fact]
+    public void Corrupt_record_does_not_block_the_reaping_of_other_tombstones()
+    {
+        using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 2_000 }, nodes: 3);
+        var keys = ManyKeys.Of(40);
+        DeleteAll(scenario, keys);
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.Disk.Corrupt(null, keys.First(key => scenario.Cluster.View.PreferenceListOf(key).ReplicaIds[0] == node.NodeId));
+        }
+
+        scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
+    }
+
+    private static void DeleteAll(Scenario scenario, IReadOnlyList<Key> keys)
+    {
+        foreach (var (i, key) in keys.Index())
+        {
+            var at = scenario.Cluster.Nodes[i % scenario.Cluster.Nodes.Count];
+            var put = scenario.Execute(at, WriteKey.Put(key, 3, "x"u8.ToArray(), VersionVector.Empty));
+            Assert.Equal(OperationStatus.Deleted, scenario.Execute(at, WriteKey.Delete(key, 3, put.CausalContext)).Status);
+        }
+    }
+
+    private static int RecordsLeft(Scenario scenario) => scenario.Cluster.Nodes.Sum(RecordsAt);
+
+    private static int RecordsAt(SimulatedNode node) =>
+        Enumerable.Range(0, 16).Sum(partition => StoredPages.RecordsOf(node.Disk.DurableStore, partition).Count);
+}

@@ -1,0 +1,55 @@
+namespace DaprDynamo.TestKit.Processes;
+
+/// <summary>Runs the tool as a child process, as a user would.</summary>
+public static class LocalClusterProcess
+{
+    // The number of ports that are kept free for nodes that join later.
+    private const int SparePorts = 2;
+
+    /// <summary>Starts the tool without waiting for it.</summary>
+    public static ChildProcess Start(TempFolder folder, params string[] arguments) =>
+        ChildProcess.Start("local cluster", "DaprDynamo.LocalCluster.dll", arguments, folder.Path);
+
+    /// <summary>Runs the tool until it exits, and returns its exit code and output.</summary>
+    public static async Task<(int ExitCode, string Text)> RunAsync(TempFolder folder, params string[] arguments)
+    {
+        await using var process = Start(folder, arguments);
+        var exitCode = await process.WaitForExitAsync();
+        return (exitCode, process.Output.ToString());
+    }
+
+    /// <summary>
+    /// Starts a cluster on free ports and waits until it is ready. Returns the process and the portal's port, which the nodes' ports
+    /// follow.
+    /// </summary>
+    public static Task<(ChildProcess Process, int Port)> StartReadyAsync(TempFolder folder, int nodes, params string[] arguments) =>
+        StartOnFreePortsAsync(folder, nodes, ["--nodes", $"{nodes}", .. arguments]);
+
+    /// <summary>
+    /// Like <see cref="StartReadyAsync"/>, but does not pass <c>--nodes</c> to the tool. The node count only determines how many ports must
+    /// be free.
+    /// </summary>
+    public static async Task<(ChildProcess Process, int Port)> StartOnFreePortsAsync(
+        TempFolder folder, int nodes, params string[] arguments)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var port = LoopbackPorts.FindFreeRange(1 + nodes + SparePorts);
+            var process = Start(folder, ["--port", $"{port}", .. arguments]);
+            try
+            {
+                await process.WaitUntilClusterReadyAsync();
+                return (process, port);
+            }
+            catch (PortTakenException) when (tries < 5)
+            {
+                await process.DisposeAsync();
+            }
+            catch
+            {
+                await process.DisposeAsync();
+                throw;
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using System.Text.RegularExpressions;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Architecture;
+
+/// <summary>
+/// The folders of each project form layers, listed here from the bottom up. A folder uses only those before it in the list. The files
+/// in the project's root folder are the top layer, unless the list places that folder elsewhere.
+/// </summary>
+public partial class LayerTests
+{
+    private const string Client = "DaprDynamo.Client";
+    private const string RootFolder = ".";
+
+    // The source folder of each client type in the root namespace. These public types stay there for compatibility, so their names do not
+    // show their folders.
+    private static readonly Dictionary<string, string> ClientFolders = FindFoldersOfRootTypes(Client);
+
+    private static readonly Dictionary<string, string[]> Layers = new(StringComparer.Ordinal)
+    {
+        ["DaprDynamo.Core"] = ["Ring", "Versioning", "Membership", "Merkle", "Quorum", "Paxos"],
+        ["DaprDynamo.Cluster"] =
+        [
+            "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
+            "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Watches", "Operations",
+        ],
+        ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
+        ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
+        ["DaprDynamo.Contracts"] = ["PublicApi", "Admin", "Telemetry", "Hub"],
+        [Client] =
+        [
+            "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Watches", "Locks", RootFolder,
+            "Caching", "Admin", "Hosting",
+        ],
+        ["DaprDynamo.Backup"] = ["Text", "Entries", "Transfer", "Files", "Formats"],
+        ["DaprDynamo.ServiceDefaults"] =
+            ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests", "Docs"],
+        ["DaprDynamo.Node"] =
+        [
+            "Configuration", "Hosting", "Diagnostics", "Telemetry", "PublicApi.Problems", "PublicApi.Admission", "PublicApi.Requests",
+            "PublicApi.Responses", "PublicApi.Listing", "PublicApi.Watches", "PublicApi", "Admin",
+        ],
+        ["DaprDynamo.Portal"] =
+        [
+            "Configuration", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
+            "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
+        ],
+        ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components"],
+        ["DaprDynamo.LocalCluster"] =
+        [
+            "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
+            "Commands",
+        ],
+    };
+
+    public static TheoryData<string> Projects => [.. Layers.Keys];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Source_folders_do_not_depend_on_folders_in_higher_layers(string project)
+    {
+        var upward = TypeDependency.All
+            .Where(use => TypeDependency.ProjectOf(use.From) == project && TypeDependency.ProjectOf(use.To) == project)
+            .Where(use => LayerOf(project, use.From) < LayerOf(project, use.To));
+
+        TypeDependency.AssertNone(upward, $"A folder of {project} uses one above it:");
+    }
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Every_source_folder_is_assigned_to_an_architecture_layer(string project)
+    {
+        var unlisted = TypeDependency.All.Select(use => use.From)
+            .Distinct()
+            .Where(type => TypeDependency.ProjectOf(type) == project && LayerOf(project, type) < 0);
+
+        Assert.Empty(unlisted);
+    }
+
+    /// <summary>Returns the index of a type's folder in the project's list; -1 if the folder is not listed.</summary>
+    private static int LayerOf(string project, string type)
+    {
+        var layers = Layers[project];
+        var name = type[(project.Length + 1)..];
+        if (project == Client && ClientFolders.TryGetValue(name.Split('`', '+', '/')[0], out var clientFolder))
+        {
+            return Array.IndexOf(layers, clientFolder);
+        }
+
+        return name.Contains('.', StringComparison.Ordinal)
+            ? Array.FindIndex(layers, folder => name.StartsWith(folder + ".", StringComparison.Ordinal))
+            : layers.Length;
+    }
+
+    /// <summary>Maps each type that is declared in a project's root namespace to the folder of its source file.</summary>
+    private static Dictionary<string, string> FindFoldersOfRootTypes(string project)
+    {
+        var root = Path.Combine(Programs.RepositoryRoot, "src", project);
+        var folders = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var file in Directory.GetDirectories(root).Append(root).SelectMany(folder => Directory.GetFiles(folder, "*.cs")))
+        {
+            var code = File.ReadAllText(file);
+            if (code.Contains($"namespace {project};", StringComparison.Ordinal))
+            {
+                foreach (Match declaration in TypeDeclaration().Matches(code))
+                {
+                    folders[declaration.Groups["name"].Value] = Path.GetRelativePath(root, Path.GetDirectoryName(file)!);
+                }
+            }
+        }
+
+        return folders;
+    }
+
+    [GeneratedRegex(@"^(public|internal) [a-z ]*(class|record|struct|enum|interface) (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
+    private static partial Regex TypeDeclaration();
+}

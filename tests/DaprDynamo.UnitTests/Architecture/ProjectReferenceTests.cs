@@ -1,0 +1,50 @@
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Architecture;
+
+/// <summary>Checks that each project depends only on the projects that the design allows.</summary>
+public class ProjectReferenceTests
+{
+    private static readonly Dictionary<string, string[]> AllowedDependencies = new(StringComparer.Ordinal)
+    {
+        ["DaprDynamo.Contracts"] = [],
+        ["DaprDynamo.Core"] = [],
+        ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts"],
+        ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
+        ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
+        ["DaprDynamo.Dapr"] = ["DaprDynamo.Contracts"],
+        ["DaprDynamo.Cluster"] = ["DaprDynamo.Core"],
+        ["DaprDynamo.Storage"] = ["DaprDynamo.Core", "DaprDynamo.Cluster"],
+        ["DaprDynamo.Transport"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Dapr"],
+        ["DaprDynamo.Node"] =
+        [
+            "DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
+            "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Transport",
+        ],
+        ["DaprDynamo.Portal"] =
+        [
+            "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Backup", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
+            // The portal needs Core to locate keys on the ring and to parse the node addresses in its settings.
+            "DaprDynamo.Core",
+        ],
+        ["DaprDynamo.StateStore"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults"],
+        ["DaprDynamo.LocalCluster"] =
+        [
+            // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
+            "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
+            "DaprDynamo.Backup", "DaprDynamo.StateStore",
+        ],
+    };
+
+    public static TheoryData<string> Projects => [.. TypeDependency.Projects];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Project_depends_only_on_allowed_projects(string project)
+    {
+        var forbidden = TypeDependency.All.Where(use => TypeDependency.ProjectOf(use.From) == project)
+            .Where(use => TypeDependency.ProjectOf(use.To) is { } used && used != project && !AllowedDependencies[project].Contains(used));
+
+        TypeDependency.AssertNone(forbidden, $"{project} uses a project that it may not:");
+    }
+}

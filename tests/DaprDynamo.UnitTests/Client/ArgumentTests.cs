@@ -1,0 +1,89 @@
+using DaprDynamo.Client;
+using DaprDynamo.TestKit.Client;
+using DaprDynamo.TestKit.Fakes;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Client;
+
+/// <summary>
+/// Passes malformed arguments to every method that takes them. The methods are found by reflection, so that new ones are covered too.
+/// </summary>
+public sealed class ArgumentTests
+{
+    private static readonly Dictionary<string, object?> ValidArguments = new()
+    {
+        ["key"] = "a",
+        ["name"] = "a",
+        ["prefix"] = "a",
+        ["clock"] = "c",
+        ["etag"] = "*",
+        ["value"] = 1,
+        ["siblings"] = new SiblingValue<int>[] { new(1) },
+        ["ttl"] = TimeSpan.FromMinutes(1),
+        ["expiry"] = ValueExpiry.Never,
+        ["consistency"] = ReadConsistency.Strong,
+        ["resolve"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
+        ["merge"] = (Func<IReadOnlyList<int>, int>)(_ => 1),
+    };
+
+    private readonly DaprDynamoClient _client = new(
+        new HttpClient(new RespondingHandler(_ => throw new InvalidOperationException("A request was sent."))),
+        new() { BaseAddress = new Uri("http://store") });
+
+    [Theory]
+    [InlineData("", "it is empty")]
+    [InlineData("abc", "quotation marks")]
+    [InlineData("\"a\", \"b\"", "not a single string")]
+    [InlineData("\"caf\u00E9\"", "not ASCII")]
+    [InlineData("\u201Cabc\u201D", "not ASCII")]
+    [InlineData("\"a\r\n b\"", "control character")]
+    public Task Malformed_ETag_is_rejected_with_its_cause(string etag, string cause) => AssertRejectedAsync("etag", etag, cause);
+
+    [Fact]
+    public Task Oversized_ETag_is_rejected() => AssertRejectedAsync("etag", $"\"{new string('a', 40_000)}\"", "40002 characters");
+
+    [Fact]
+    public async Task Malformed_key_is_rejected_with_its_cause()
+    {
+        await AssertRejectedAsync("key", null, "null");
+        await AssertRejectedAsync("key", "", "not 0");
+        await AssertRejectedAsync("key", new string('\u00E9', 513), "not 1026");
+        foreach (var parameter in (string[])["key", "name", "prefix", "after"])
+        {
+            await AssertRejectedAsync(parameter, "a\uD800", "unpaired surrogate");
+        }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(-1)]
+    [InlineData(long.MaxValue)]
+    public Task TTL_out_of_range_is_rejected(long ticks) => AssertRejectedAsync("ttl", TimeSpan.FromTicks(ticks), "TTL must be");
+
+    [Theory]
+    [InlineData("a\nb")]
+    [InlineData("caf\u00E9")]
+    public Task Malformed_watch_position_is_rejected(string position) => AssertRejectedAsync("from", position, "position is invalid");
+
+    [Fact]
+    public Task Undefined_consistency_level_is_rejected() => AssertRejectedAsync("consistency", (ReadConsistency)2, "Eventual or Strong");
+
+    private async Task AssertRejectedAsync(string parameterName, object? argument, string cause)
+    {
+        var methods = typeof(IDaprDynamoClient).GetMethods().Concat(typeof(KeyBatch).GetMethods())
+            .Where(method => method.GetParameters().Any(parameter => parameter.Name == parameterName))
+            .Select(method => method.IsGenericMethod ? method.MakeGenericMethod(typeof(int)) : method)
+            .ToList();
+        Assert.NotEmpty(methods);
+        await Assert.AllAsync(methods, async method =>
+        {
+            var arguments = method.GetParameters().Select(parameter =>
+                parameter.Name == parameterName ? argument : ValidArguments.GetValueOrDefault(parameter.Name!, parameter.DefaultValue));
+
+            var failure = await Assert.ThrowsAnyAsync<ArgumentException>(() => ClientCalls.InvokeAsync(_client, method, [.. arguments]));
+
+            Assert.Equal(parameterName, failure.ParamName);
+            Assert.Contains(cause, failure.Message, StringComparison.Ordinal);
+        });
+    }
+}

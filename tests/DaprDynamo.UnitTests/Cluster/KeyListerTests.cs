@@ -1,0 +1,113 @@
+using DaprDynamo.Cluster.Listing;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage;
+using DaprDynamo.UnitTests.Storage;
+using Xunit;
+using static DaprDynamo.TestKit.Storage.StoreSamples;
+
+namespace DaprDynamo.UnitTests.Cluster;
+
+public sealed class KeyListerTests : IAsyncDisposable
+{
+    private static readonly PartitionSpace Space = new(4);
+
+    private readonly ManualTime _time = new();
+    private readonly MemoryRecordStore _store = new(Space);
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
+
+    [Fact]
+    public async Task Pages_contain_every_live_key_once_in_order()
+    {
+        var live = new List<string>();
+        for (var number = 0; number < 300; number++)
+        {
+            var text = $"key/{number:000}";
+            await _store.ChangeAsync(Key(text), number % 3 == 0 ? Write("v") : _ => Tombstone(), CancellationToken.None);
+            live.AddRange(number % 3 == 0 ? [text] : []);
+        }
+
+        foreach (var text in new[] { "key", "key/", "kez", "a" })
+        {
+            await _store.ChangeAsync(Key(text), Write("v"), CancellationToken.None);
+        }
+
+        foreach (var limit in new[] { 1, 7, 500 })
+        {
+            foreach (var maxDeleted in new[] { 1, 20, 10_000 })
+            {
+                Assert.Equal(["key/", .. live], await ListAllAsync("key/", limit, maxDeleted));
+                Assert.Equal(["a", "key", "key/", .. live, "kez"], await ListAllAsync(null, limit, maxDeleted));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Page_ends_early_after_skipping_the_maximum_number_of_keys()
+    {
+        var otherKeys = StoreKeys.Numbered("", 8000).Where(key => Space.PartitionOf(key) != Space.PartitionOf(Key("last")));
+        await _store.ChangeAllAsync(otherKeys, Write("v"));
+        await _store.ChangeAsync(Key("last"), Write("v"), CancellationToken.None);
+        var lister = await CreateListerAsync(maxDeleted: 1000);
+        var request = new ListKeys([Space.PartitionOf(Key("last"))], null, null, 10);
+        var deadline = Deadline.After(TimeSpan.FromSeconds(1), _time);
+
+        var first = Assert.IsType<KeysListed>(await lister.ListAsync(request, deadline, CancellationToken.None));
+        var second = Assert.IsType<KeysListed>(
+            await lister.ListAsync(request with { After = first.ScannedUpTo }, deadline, CancellationToken.None));
+
+        Assert.Empty(first.Keys);
+        Assert.NotNull(first.ScannedUpTo);
+        Assert.Equal((Key("last"), null), (Assert.Single(second.Keys).Key, second.ScannedUpTo));
+    }
+
+    [Fact]
+    public async Task Full_page_behind_tombstones_takes_one_scan_of_the_store()
+    {
+        await _store.ChangeAllAsync(StoreKeys.Numbered("a", 5000), _ => Tombstone());
+        await _store.ChangeAllAsync(StoreKeys.Numbered("b", 600), Write("v"));
+        var lister = await CreateListerAsync(maxDeleted: 0);
+
+        // A lister that may skip no key stops after its first scan.
+        var page = Assert.IsType<KeysListed>(await lister.ListAsync(
+            new ListKeys([0, 1, 2, 3], null, null, 500), Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
+
+        Assert.Equal(StoreKeys.Numbered("b", 500), page.Keys.Select(listed => listed.Key));
+    }
+
+    [Fact]
+    public async Task Listing_past_its_deadline_fails_instead_of_returning_an_empty_page()
+    {
+        await _store.ChangeAsync(Key("a"), Write("v"), CancellationToken.None);
+        var response = await (await CreateListerAsync(10_000)).ListAsync(
+            new ListKeys([0, 1, 2, 3], null, null, 10), Deadline.After(TimeSpan.Zero, _time), CancellationToken.None);
+
+        Assert.Equal(PeerFailureKind.Overloaded, Assert.IsType<PeerFailure>(response).Kind);
+    }
+
+    private async Task<KeyLister> CreateListerAsync(int maxDeleted) => new(
+        new LocalRecords(_store, Space, _time, new ClusterTime(_time), tombstoneGraceMs: 1000, new(), new()),
+        await TransferLedger.OpenAsync(_store, CancellationToken.None), Space, _time, new() { MaxTombstonesSkippedPerPage = maxDeleted });
+
+    private async Task<List<string>> ListAllAsync(string? prefix, int limit, int maxDeleted)
+    {
+        var lister = await CreateListerAsync(maxDeleted);
+        var all = new List<string>();
+        Key? after = null;
+        do
+        {
+            var request = new ListKeys([0, 1, 2, 3], prefix is null ? null : Key(prefix), after, limit);
+            var page = Assert.IsType<KeysListed>(
+                await lister.ListAsync(request, Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
+            Assert.InRange(page.Keys.Length, 0, limit);
+            all.AddRange(page.Keys.Select(key => key.Key.ToString()));
+            after = page.ScannedUpTo ?? (page.Keys.Length == limit ? page.Keys[^1].Key : null);
+        }
+        while (after is not null);
+        return all;
+    }
+}

@@ -1,0 +1,74 @@
+using System.Text;
+using DaprDynamo.Dapr;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.Portal.Configuration;
+using DaprDynamo.ServiceDefaults.Options;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Snapshots;
+
+/// <summary>The settings pages match the XML documentation of the options.</summary>
+public class SettingsFileTests
+{
+    [Fact]
+    public void Node_settings_documentation_is_up_to_date_with_NodeOptions() =>
+        Snapshot.AssertUpToDate(
+            "src/docs/node-settings.md",
+            TextOf<NodeOptions>("a storage node", NodeOptions.Section, "NodeId", "node-1"));
+
+    [Fact]
+    public void Portal_settings_documentation_is_up_to_date_with_PortalOptions() =>
+        Snapshot.AssertUpToDate(
+            "src/docs/portal-settings.md",
+            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));
+
+    [Fact]
+    public void Every_setting_is_documented() => Assert.All(
+        [
+            .. SettingDescription.OfOptions<NodeOptions>(NodeOptions.Section),
+            .. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section), .. Shared,
+        ],
+        setting => Assert.NotEmpty(setting.Summary));
+
+    private static IEnumerable<SettingDescription> Shared =>
+        [.. SettingDescription.FromKeyConstants(typeof(HostSettings)), .. SettingDescription.FromKeyConstants(typeof(SidecarVariables))];
+
+    private static string TextOf<TOptions>(string host, string section, string example, string value)
+        where TOptions : new()
+    {
+        var text = new StringBuilder().Append($"""
+            # Settings of {host}
+
+            Set them on the command line (`--{section}:{example}={value}`), as environment variables (`{section}__{example}={value}`), or in
+            `appsettings.json`. An unknown or invalid setting prevents startup, with an error that names the setting.
+
+            This page is generated from the XML documentation of `{typeof(TOptions).Name}`.
+
+            | Setting | Type | Default | Range | Description |
+            |---|---|---|---|---|
+
+            """);
+        foreach (var setting in SettingDescription.OfOptions<TOptions>(section))
+        {
+            var moreKeys = setting.Type == "list" ? ", `:1`, ..." : "";
+            var defaultValue = setting.Default.Length > 0 ? $"`{setting.Default}`" : "";
+            var row = $"| `{setting.Key}`{moreKeys} | {setting.Type} | {defaultValue} | {setting.Range} | {setting.Summary} |\n";
+            text.Append(row.Replace("  ", " ", StringComparison.Ordinal));
+        }
+
+        text.Append("""
+
+            ## Web access, logs and Dapr
+
+            | Setting | Description |
+            |---|---|
+
+            """);
+        foreach (var setting in Shared)
+        {
+            text.Append($"| `{setting.Key}` | {setting.Summary} |\n");
+        }
+
+        return text.ToString();
+    }
+}

@@ -1,0 +1,211 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage;
+using DaprDynamo.Storage.Database;
+using Xunit;
+using static DaprDynamo.TestKit.Storage.StoreSamples;
+
+namespace DaprDynamo.UnitTests.Storage;
+
+public sealed class RecordCacheTests
+{
+    private const int SizeBytes = 1024 * 1024;
+
+    private readonly RecordCache _cache = new(SizeBytes);
+
+    [Fact]
+    public void Write_updates_a_cached_key_and_admits_no_other()
+    {
+        var record = Record("new");
+        _cache.Add(Key("cached"), CachedKeyState.Of(Record("old")));
+
+        _cache.OnCommitted(Key("cached"), CachedKeyState.Of(record));
+        _cache.OnCommitted(Key("other"), CachedKeyState.Of(record));
+
+        Assert.Same(record, _cache.Find(Key("cached"), out _).Record);
+        Assert.False(IsCached(Key("other")));
+    }
+
+    [Fact]
+    public void Scan_does_not_evict_the_keys_in_use()
+    {
+        Read(Key("used"));
+        Read(Key("used"));
+        var scanned = Enumerable.Range(0, 20_000).Select(number => Key($"scanned/{number}")).ToList();
+
+        scanned.ForEach(Read);
+
+        Assert.True(IsCached(Key("used")));
+        Assert.InRange(scanned.Count(IsCached), 0, 5);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Cache_never_returns_an_outdated_record_whatever_it_admits_or_evicts(int seed)
+    {
+        var random = new Random(seed);
+        var small = new RecordCache(64 * 1024);
+        var committed = new Dictionary<Key, StoredRecord>();
+        var hits = 0;
+        for (var step = 0; step < 20_000; step++)
+        {
+            var key = Key($"key/{random.Next(200)}");
+            var cached = small.Find(key, out var writeCount);
+            var read = committed.GetValueOrDefault(key);
+            Assert.True(!cached.IsRecordCached || ReferenceEquals(cached.Record, read));
+            hits += cached.IsRecordCached ? 1 : 0;
+            if (random.Next(3) == 0)
+            {
+                committed[key] = Record("v");
+                small.OnCommitted(key, CachedKeyState.Of(committed[key]));
+            }
+
+            small.Offer(key, CachedKeyState.Of(read), writeCount);
+        }
+
+        Assert.InRange(hits, 1000, 19_000);
+    }
+
+    [Fact]
+    public void Removed_record_is_cached_as_absent()
+    {
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
+        _cache.OnCommitted(Key("k"), CachedKeyState.Of((StoredRecord?)null));
+
+        Assert.True(IsCached(Key("k")));
+        Assert.Null(_cache.Find(Key("k"), out _).Record);
+    }
+
+    [Fact]
+    public void Stale_read_does_not_overwrite_a_concurrent_write()
+    {
+        _cache.Add(Key("k"), CachedKeyState.Of(Register("r")));
+        Assert.False(_cache.Find(Key("k"), out var writes).IsRecordCached);
+        var written = Record("new");
+
+        _cache.OnCommitted(Key("k"), CachedKeyState.Of(written));
+        _cache.Offer(Key("k"), CachedKeyState.Of(Record("old")), writes);
+
+        Assert.Same(written, _cache.Find(Key("k"), out _).Record);
+    }
+
+    [Fact]
+    public void Slow_reader_cannot_cache_the_old_record_during_a_commit()
+    {
+        var written = CachedKeyState.Of(Record("new"));
+        _cache.Find(Key("k"), out var writes);
+        _cache.BeginCommit(Key("k"), written);
+
+        _cache.Offer(Key("k"), written, writes);
+        _cache.Offer(Key("k"), CachedKeyState.Of(Record("old")), writes);
+
+        Assert.False(IsCached(Key("k")));
+    }
+
+    [Fact]
+    public void Reader_gets_the_cached_record_until_the_commit_reaches_the_cache()
+    {
+        var written = CachedKeyState.Of(Record("new"));
+        _cache.Find(Key("k"), out var writes);
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("old")));
+        _cache.BeginCommit(Key("k"), written);
+
+        Assert.Equal("old", Value(_cache.Offer(Key("k"), written, writes).Record));
+
+        _cache.OnCommitted(Key("k"), written);
+        Assert.Equal("new", Value(_cache.Find(Key("k"), out _).Record));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Key_is_admitted_again_after_its_commit_has_ended(bool isCommitted)
+    {
+        var written = CachedKeyState.Of(Record("v"));
+        _cache.BeginCommit(Key("k"), written);
+        if (isCommitted)
+        {
+            _cache.OnCommitted(Key("k"), written);
+        }
+        else
+        {
+            _cache.OnCommitFailed(Key("k"));
+        }
+
+        Read(Key("k"));
+        Read(Key("k"));
+
+        Assert.True(IsCached(Key("k")));
+    }
+
+    [Fact]
+    public void Stored_value_and_Paxos_state_are_cached_independently()
+    {
+        var register = new StoredRegister(new byte[] { 1 });
+        _cache.Add(Key("k"), CachedKeyState.Of(register));
+        Assert.False(IsCached(Key("k")));
+
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
+
+        Assert.True(IsCached(Key("k")));
+        Assert.Same(register, _cache.Find(Key("k"), out _).Register);
+    }
+
+    [Fact]
+    public void Cache_stays_within_its_size_limit_and_keeps_recently_used_records()
+    {
+        var used = Key("used");
+        _cache.Add(used, CachedKeyState.Of(Record("v")));
+        var others = Enumerable.Range(0, 20_000).Select(number => Key($"other/{number}")).ToList();
+
+        foreach (var other in others)
+        {
+            _cache.Add(other, CachedKeyState.Of(Record("v")));
+            Assert.True(IsCached(used));
+        }
+
+        // Each cached record takes more than 600 bytes, including its key and the object overhead.
+        Assert.InRange(others.Count(IsCached), 1, SizeBytes / 600);
+    }
+
+    [Fact]
+    public void Paxos_register_counts_with_its_decoded_form_towards_the_size_limit()
+    {
+        // Each of the 16 shards has two generations, so an entry may take 800 bytes.
+        var small = new RecordCache(16 * 2 * 800);
+        small.Add(Key("k"), CachedKeyState.Of(Record("v")));
+        Assert.True(small.Find(Key("k"), out _).IsRecordCached);
+
+        small.Add(Key("k"), CachedKeyState.Of(Register("r")));
+
+        Assert.False(small.Find(Key("k"), out _).IsRecordCached);
+    }
+
+    [Fact]
+    public void Record_larger_than_the_cache_is_not_cached_and_evicts_its_old_version()
+    {
+        _cache.Add(Key("k"), CachedKeyState.Of(Record("v")));
+        _cache.OnCommitted(Key("k"), CachedKeyState.Of(Record(new string('x', SizeBytes))));
+
+        Assert.False(IsCached(Key("k")));
+    }
+
+    [Fact]
+    public void Cache_of_size_zero_keeps_nothing()
+    {
+        var none = new RecordCache(0);
+
+        none.Add(Key("k"), CachedKeyState.Of(Record("v")));
+
+        Assert.False(none.Find(Key("k"), out _).IsRecordCached);
+    }
+
+    private void Read(Key key)
+    {
+        _cache.Find(key, out var writeCount);
+        _cache.Offer(key, CachedKeyState.Of(Record("v")), writeCount);
+    }
+
+    private bool IsCached(Key key) => _cache.Find(key, out _).IsRecordCached;
+}

@@ -1,0 +1,173 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage;
+using DaprDynamo.Storage.Configuration;
+using DaprDynamo.Storage.Maintenance;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using Xunit;
+using static DaprDynamo.TestKit.Storage.StoreSamples;
+
+namespace DaprDynamo.UnitTests.Storage;
+
+/// <summary>Checks that the database file shrinks after most of its records have been removed.</summary>
+public sealed class StoreSizeTests : IDisposable
+{
+    private const int Records = 300;
+    private const long LargeSizeBytes = 16L * 1024 * 1024;
+    private const long SmallSizeBytes = 8L * 1024 * 1024;
+
+    private static readonly string LargeValue = new('x', 64 * 1024);
+    private static readonly Key[] LargeKeys = [.. StoreKeys.Numbered("large-", Records)];
+
+    private readonly StoreFolder _folder = new();
+    private readonly FakeTimeProvider _time = new();
+
+    private long FileSizeBytes => new FileInfo(_folder.DatabasePath).Length;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Idle_store_shrinks_its_file_after_deletes(bool isKilledAfterDeletes)
+    {
+        await using (var filled = Open(_folder))
+        {
+            await FillAsync(filled);
+        }
+
+        Assert.True(FileSizeBytes > LargeSizeBytes);
+        await using var store = Open(_folder);
+        await store.ChangeAllAsync(LargeKeys, _ => Tombstone());
+        if (!isKilledAfterDeletes)
+        {
+            await WaitUntilSmallAsync(store, _folder);
+            return;
+        }
+
+        using var killed = _folder.CopyAfterKill();
+        await using var recovered = Open(killed);
+        await WaitUntilSmallAsync(recovered, killed);
+    }
+
+    [Fact]
+    public async Task Full_disk_keeps_a_reserve_with_which_deletes_free_space()
+    {
+        const long mebibyte = 1024 * 1024;
+        await using var store = SqliteStoreFactory.Open(
+            new SqliteStoreOptions { Folder = _folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance,
+            readVolumeSpace: _ => ((30 * mebibyte) - FileSizeBytes - new FileInfo(_folder.DatabasePath + "-wal").Length, 500 * mebibyte));
+
+        await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(store));
+        await Assert.ThrowsAsync<StoreFullException>(
+            () => store.ChangeHintAsync("node-2", Key("k"), Write(LargeValue), CancellationToken.None).AsTask());
+        Assert.InRange(FileSizeBytes, 13 * mebibyte, 14 * mebibyte);
+
+        await store.ChangeAllAsync(LargeKeys, _ => Tombstone());
+        await WaitUntilSmallAsync(store, _folder);
+        await store.ChangeAsync(Key("again"), Write(LargeValue), CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task Large_values_that_are_replaced_or_removed_leave_nothing_behind()
+    {
+        Key[] keys = [Key("replaced"), Key("removed")];
+        await using (var store = Open(_folder))
+        {
+            foreach (var key in keys)
+            {
+                await store.ChangeRegisterAsync(key, _ => new(Record(LargeValue), Register(LargeValue)), CancellationToken.None);
+                await store.ChangeHintAsync("node-2", key, Write(LargeValue), CancellationToken.None);
+            }
+        }
+
+        await using (var store = Open(_folder))
+        {
+            await store.ChangeRegisterAsync(keys[0], _ => new(Record("v"), Register("v")), CancellationToken.None);
+            await store.ChangeHintAsync("node-2", keys[0], Write("v"), CancellationToken.None);
+            await store.ChangeRegisterAsync(keys[1], _ => new(null, null), CancellationToken.None);
+            await store.ChangeHintAsync("node-2", keys[1], _ => null, CancellationToken.None);
+        }
+
+        Assert.Equal(0, _folder.Execute("DELETE FROM large_records; DELETE FROM large_registers; DELETE FROM large_hints"));
+    }
+
+    [Fact]
+    public async Task Small_values_that_replace_no_large_value_run_no_delete()
+    {
+        var options = new SqliteStoreOptions { Folder = _folder.FullPath, MaxLogSizeBytes = 0 };
+        await SqliteStoreFactory.Open(options, OnePartition, _time, NullLogger.Instance).DisposeAsync();
+
+        // Every statement that deletes a large value fails to compile, because it would run a trigger that refers to a missing table.
+        _folder.Execute("""
+            CREATE TRIGGER fails_records BEFORE DELETE ON large_records BEGIN DELETE FROM missing; END;
+            CREATE TRIGGER fails_registers BEFORE DELETE ON large_registers BEGIN DELETE FROM missing; END;
+            CREATE TRIGGER fails_hints BEFORE DELETE ON large_hints BEGIN DELETE FROM missing; END;
+            """);
+        await using var store = SqliteStoreFactory.Open(options, OnePartition, _time, NullLogger.Instance);
+
+        await store.ChangeRegisterAsync(Key("k"), _ => new(Record("new"), Register("new")), CancellationToken.None);
+        await store.ChangeRegisterAsync(Key("k"), _ => new(Record("changed"), Register("changed")), CancellationToken.None);
+        await store.ChangeHintAsync("node-2", Key("k"), Write("new"), CancellationToken.None);
+
+        Assert.Equal("changed", Value(Assert.Single(await store.ReadPageAsync(0, null, 10, CancellationToken.None)).Value));
+    }
+
+    [Fact]
+    public async Task Store_of_an_earlier_release_shrinks_its_file_when_opened()
+    {
+        await using (var store = Open(_folder))
+        {
+            await FillAsync(store);
+        }
+
+        // Earlier releases created the database without auto-vacuum, so their files cannot shrink while open.
+        using (var connection = new SqliteConnection($"Data Source={_folder.DatabasePath};Pooling=False"))
+        {
+            connection.Open();
+            using var command = connection.CreateCommand();
+            command.CommandText = "PRAGMA auto_vacuum = NONE; VACUUM;";
+            command.ExecuteNonQuery();
+        }
+
+        await using (var store = Open(_folder))
+        {
+            await store.ChangeAllAsync(LargeKeys, static _ => null);
+        }
+
+        Assert.True(FileSizeBytes > LargeSizeBytes);
+        await using (var store = Open(_folder))
+        {
+            Assert.Equal("stays", Value(await store.ReadAsync(Key("small"), CancellationToken.None)));
+        }
+
+        Assert.True(FileSizeBytes < SmallSizeBytes);
+    }
+
+    private static async Task FillAsync(SqliteRecordStore store)
+    {
+        await store.ChangeAsync(Key("small"), Write("stays"), CancellationToken.None);
+        foreach (var key in LargeKeys)
+        {
+            await store.ChangeAsync(key, Write(LargeValue), CancellationToken.None);
+        }
+    }
+
+    private SqliteRecordStore Open(StoreFolder folder) =>
+        SqliteStoreFactory.Open(new SqliteStoreOptions { Folder = folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance);
+
+    /// <summary>Advances the time, without writing, until the file is small.</summary>
+    private async Task WaitUntilSmallAsync(SqliteRecordStore store, StoreFolder folder)
+    {
+        await Poll.UntilAsync(
+            () =>
+            {
+                _time.Advance(SpaceReclaimer.CheckInterval);
+                return new FileInfo(folder.DatabasePath).Length < SmallSizeBytes;
+            },
+            () => $"The file has {new FileInfo(folder.DatabasePath).Length} bytes.");
+        Assert.Equal("stays", Value(await store.ReadAsync(Key("small"), CancellationToken.None)));
+    }
+}

@@ -1,0 +1,227 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.UnitTests.Transport;
+
+/// <summary>
+/// Generates peer messages with pseudorandom content. A seed must give the same messages in every release, so that the encoded bytes of
+/// different releases can be compared.
+/// </summary>
+internal sealed class MessageGenerator(ulong seed)
+{
+    private const string TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+
+    private static readonly ulong[] Numbers = [0, 1, 127, 128, 300, uint.MaxValue, ulong.MaxValue];
+    private static readonly string[] Words = ["a", "node-1", "schlüssel/mit#allem?", new('k', 130)];
+
+    private ulong _state = seed;
+
+    /// <summary>Generates one request of each kind in protocol version 1.</summary>
+    internal IEnumerable<PeerRequest> Requests()
+    {
+        PeerRequest[] all =
+        [
+            new ReadReplica(Key()),
+            new MergeReplica(Key(), Record(), PickOne([.. Enum.GetValues<MergeCause>().Except([MergeCause.Transfer])]), Echo()),
+            new StoreHint(NodeId(), Key(), Record(), Echo()),
+            new CoordinateOperation(new ReadKey(Key(), Quorum()), Id(), Echo()),
+            new CoordinateOperation(WriteKey.Create(Key(), Quorum(), Value()), Id(), Echo()),
+            new CoordinateOperation(WriteKey.Put(Key(), Quorum(), Value(), Record().Context), Id(), Echo()),
+            new CoordinateOperation(WriteKey.Delete(Key(), Quorum(), Maybe(Record().Context)), Id(), Echo()),
+            new Ping(),
+            new CompareRoots(ListOf(() => new PartitionRoot(Small(), Number()))),
+            new CompareKeys(Small(), Number(), Maybe(Key()), Maybe(Key()), ListOf(() => new KeyDigest(Key(), Number()))),
+            new ConfirmTombstones(ListOf(Tombstone)),
+            new ReapTombstones(ListOf(Tombstone)),
+            new SyncMembers(Word(), ListOf(number => new MemberVersion($"node-{number}", Number(), Number())), ListOf(Member)),
+            new PrepareChange(Member(1), Word(), Flag()),
+            new WithdrawChange(),
+            new BeginRebalance(),
+            new PullRecords(Small(), Maybe(Key())) { SkipsCorrupt = Flag() },
+            new ListKeys(ListOf(Small), Maybe(Key()), Maybe(Key()), Small()),
+            new FindCluster(NextUnjoinedNode(), ListOf(NextUnjoinedNode)),
+        ];
+        return
+        [
+            .. all.Select(
+                request => request with { RingEpoch = Number(), TraceParent = request is CoordinateOperation ? TraceParent : "" }),
+        ];
+    }
+
+    /// <summary>Generates one response of each kind in protocol version 1.</summary>
+    internal IEnumerable<PeerResponse> Responses() =>
+    [
+        new ReplicaRead(Maybe(Record()) ?? DottedVersionVectorSet.Empty),
+        ReplicaMerged.Instance,
+        new OperationCoordinated(new OperationResult(PickOne(UpTo(OperationStatus.NotServing)), NodeId())
+        {
+            Versions = Maybe(Record()) ?? DottedVersionVectorSet.Empty,
+            CausalContext = Maybe(Record().Context) ?? VersionVector.Empty,
+            Responders = ListOf(NodeId),
+            RequiredResponses = Small(),
+            ReplicaCount = Small(),
+            HadNoEffect = Flag(),
+        }),
+        new PeerFailure(PickOne(Enum.GetValues<PeerFailureKind>()), Word()) { IsCorrupt = Flag() },
+        new Pong(Echo(), new MemberStatus(
+            Number(), Number(), Number(), Number(), new TransferProgress(Small(), Small(), Small(), Small() / 8.0))
+        {
+            DiskWatermark = Number(),
+            RequesterDiskWatermark = Number(),
+        }),
+        new RootsCompared(ListOf(() => new PartitionLeaves(Small(), Leaves())), ListOf(Small)),
+        new KeysCompared(ListOf(Key), Maybe(Key())),
+        new TombstonesConfirmed(ListOf(() => PickOne(UpTo(TombstoneVerdict.Busy)))),
+        TombstonesReaped.Instance,
+        new MembersSynced(Word(), ListOf(Member), ListOf(NodeId)),
+        new ChangePrepared(Maybe(Word())),
+        new RecordsPulled(ListOf(Entry), Flag()) { MayLackRecords = Flag() },
+        new KeysListed(ListOf(() => new ListedKey(Key(), Small(), Small(), Small() - 5L)), Maybe(Key())),
+        new ClusterNotFound(NextUnjoinedNode(), ListOf(NextUnjoinedNode), Maybe(Word())),
+    ];
+
+    /// <summary>Generates the kinds of messages and the fields that were added after the first release.</summary>
+    internal IEnumerable<object> LaterMessages() =>
+    [
+        new CoordinateOperation(new ReadKey(Key(), Quorum()) { IsLinearizable = true }, Id(), Echo()),
+        new CoordinateOperation(
+            WriteKey.Linearizable(
+                Key(), Quorum(), Value(), (Flag() ? Condition.AnyValue : Condition.NoValue) with { IfMatchTags = ListOf(Tag) })
+                with { IdempotencyIdentity = Request() },
+            Id(),
+            Echo()),
+        new CoordinateOperation(
+            WriteKey.Linearizable(Key(), Quorum(), value: null, Condition.None with { IfNoneMatchTags = ListOf(Tag) }), Id(), Echo()),
+        new PrepareRequest(Key(), Ballot()),
+        new AcceptRequest(Key(), Proposal(), ProposalBasis.Of(Maybe(Record().Context), values: null), Echo()),
+        new CommitRequest(Key(), Proposal(), Echo()),
+        new AcceptorResponse(Flag(), Ballot()) { Versions = Record(), Register = Register(), HasCompletePartitionCopy = Flag() },
+        new RecordsPulled(
+            ListOf(Entry),
+            Flag()) { Registers = ListOf(() => KeyValuePair.Create(Key(), Register())), HighestDroppedBallotNumber = Number() },
+        new CoordinateOperation(
+            new ReadKey(
+                Key(), Quorum()) { IsLinearizable = true, RenewalCondition = Condition.AnyValue with { IfMatchTags = ListOf(Tag) } },
+            Id(),
+            Echo()),
+        new PrepareRequest(
+            Key(), Ballot()) { RequestIds = ListOf(Number), ProposerRecordSummary = new(Record().Context, Record().Context) },
+        new AcceptRequest(Key(), Proposal() with { Receipts = ListOf(Receipt) }, new(Record().Context, Record().Context), Echo()),
+        new AcceptorResponse(Flag(), Ballot()) { Receipts = ListOf(Receipt), HasReceipts = Flag() },
+        new PullReceipts(Small(), Number(), Number()),
+        new PushReceipts(ListOf(() => KeyValuePair.Create(Number(), Receipt()))),
+        new ReceiptsPulled(ListOf(() => KeyValuePair.Create(Number(), Receipt())), Flag()),
+        new RequestBundle([new ReadReplica(Key()) { RingEpoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
+        new ResponseBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], ListOf(Small)),
+        new ReadChanges(Number(), Small() - 1L, Maybe(Key()), Small()),
+        new ChangesRead(Number(), Small(), Value()) { WasLogTruncated = Flag(), HasMore = Flag(), UptimeMs = Small() },
+        new Pong(Echo(), new MemberStatus(Number(), Number(), Number(), Number(), TransferProgress.None))
+        {
+            Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()) { SuspectIds = ListOf(NodeId) },
+        },
+        new CoordinateOperation(
+            WriteKey.Linearizable(Key(), Quorum(), Value(), Condition.NoValue)
+                with { FurtherSiblings = ListOf(() => new FurtherSibling(Value(), Small())) },
+            Id(),
+            Echo()),
+        new CountHints(),
+        new HintsCounted(Small()),
+    ];
+
+    /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
+    internal RecordsPulled LargePage() => new([.. Enumerable.Range(0, 40).Select(_ => Entry())], IsLastPage: true);
+
+    private int NextInt(int limit)
+    {
+        // Knuth's MMIX linear congruential generator. System.Random is unsuitable, because its sequence may change between .NET versions.
+        _state = (_state * 6364136223846793005) + 1442695040888963407;
+        return (int)((_state >> 33) % (uint)limit);
+    }
+
+    /// <summary>Returns an enum's values up to the last one that protocol version 1 defined.</summary>
+    private static T[] UpTo<T>(T last)
+        where T : struct, Enum => [.. Enum.GetValues<T>().Where(value => value.CompareTo(last) <= 0)];
+
+    private T PickOne<T>(T[] values) => values[NextInt(values.Length)];
+
+    private T? Maybe<T>(T value)
+        where T : class => Flag() ? value : null;
+
+    private ImmutableArray<T> ListOf<T>(Func<T> generate) => ListOf(_ => generate());
+
+    private ImmutableArray<T> ListOf<T>(Func<int, T> generate) => [.. Enumerable.Range(0, NextInt(3)).Select(generate)];
+
+    private bool Flag() => NextInt(2) == 1;
+
+    private ulong Number() => PickOne(Numbers);
+
+    private int Small() => (int)Math.Min(Number(), int.MaxValue);
+
+    private string Word() => PickOne(Words);
+
+    private string NodeId() => $"node-{NextInt(20)}";
+
+    private Key Key() => Core.Ring.Key.FromText(Word());
+
+    private byte[] Value() => [.. Enumerable.Range(0, NextInt(20) + 1).Select(_ => (byte)NextInt(256))];
+
+    private int? Quorum() => Flag() ? NextInt(5) + 1 : null;
+
+    private OperationId Id() => new(Number(), Small());
+
+    private ClockEcho Echo() => new(Number(), Small() - 5L);
+
+    private RecordTag Tag() => new(Number(), Number());
+
+    private Ballot Ballot() => new(Number(), Number());
+
+    private Proposal Proposal() => new(
+        new(Ballot(), Number()), Record(),
+        ListOf(() => new Receipt(Number(), Flag() ? new Dot(new Actor(NodeId(), Number(), 1), (ulong)NextInt(9) + 1) : null)));
+
+    private RequestIdentity Request() =>
+        new(Number() | 1, (uint)NextInt(9), Number()) { IdenticalOperationsGroupId = Number(), AlternateRequestId = Number() };
+
+    private Receipt Receipt() => Flag()
+        ? new(Number(), new Dot(new Actor(NodeId(), Number(), 1), (ulong)NextInt(9) + 1)) { RequestFingerprint = 7, ExpiresAtMs = Small() }
+        : new(Number(), Write: null) { RequestFingerprint = (uint)NextInt(9), IsOutcomeUnknown = Flag() };
+
+    private Register Register() => new()
+    {
+        PromisedBallot = Ballot(),
+        LastCommittedProposalId = Proposal().Id,
+        LocalActorEpoch = Number(),
+        Accepted = Maybe(Proposal()),
+        Receipts = Proposal().Receipts
+    };
+
+    private Tombstone Tombstone() => new(Key(), Record().Delete(Record().Context));
+
+    private KeyValuePair<Key, DottedVersionVectorSet> Entry() => new(Key(), Record());
+
+    private UnjoinedNode NextUnjoinedNode() =>
+        new(NodeId(), new Uri($"http://host-{NextInt(9)}:{NextInt(9) + 1}"), Number(), Flag(), Flag(), Flag());
+
+    private ImmutableArray<ulong> Leaves() => [.. Enumerable.Range(0, HashTree.LeafCount).Select(_ => Number())];
+
+    private MemberRecord Member(int number) => new(
+        $"node-{number}", new Uri("http://a:1"), Word(), PickOne(Enum.GetValues<MemberState>()), Number(), Number(),
+        ListOf(() => new Token(NextInt(99), (uint)NextInt(9))));
+
+    private DottedVersionVectorSet Record()
+    {
+        var record = DottedVersionVectorSet.Empty;
+        for (var writes = NextInt(3) + 1; writes > 0; writes--)
+        {
+            record = record.Write(
+                Flag() ? record.Context : VersionVector.Empty, new Actor(NodeId(), Number(), (ulong)NextInt(9) + 1), Value(), out _);
+        }
+
+        return record;
+    }
+}

@@ -1,0 +1,122 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Transport;
+
+/// <summary>
+/// Compares today's encoding with messages that were recorded from the release with protocol version 1. Clusters upgrade node by node, so
+/// the encoding must not change. Never regenerate the recording.
+/// </summary>
+public class RecordedMessageTests
+{
+    private const int SeedCount = 3;
+
+    private static readonly string[] Recorded =
+        File.ReadAllLines(Path.Combine(Programs.RepositoryRoot, "tests/DaprDynamo.UnitTests/Transport/messages-of-version-1.txt"));
+
+    [Fact]
+    public void Encoded_messages_match_the_recorded_bytes_of_version_1() => Assert.Equal(Recorded[1..], GenerateMessages().Select(Line));
+
+    /// <summary>Fails if a new message type is missing from the generator, because the wire format tests would then not cover it.</summary>
+    [Fact]
+    public void Test_message_generator_produces_every_peer_message_type() => Assert.Equal(
+        typeof(PeerRequest).Assembly.GetTypes()
+            .Where(type => !type.IsAbstract && (type.IsAssignableTo(typeof(PeerRequest)) || type.IsAssignableTo(typeof(PeerResponse))))
+            .Select(type => type.Name).Order(),
+        GenerateMessages().Concat(new MessageGenerator(0).LaterMessages()).Select(message => message.GetType().Name).Distinct().Order());
+
+    [Fact]
+    public void Recorded_messages_of_version_1_survive_a_round_trip() => Assert.Equal(
+        Recorded[1..],
+        GenerateMessages().Zip(Recorded[1..], (generated, line) =>
+            Line(generated is PeerRequest ? PeerRequest.Decode(BytesOf(line), "") : PeerResponse.Decode(BytesOf(line)))));
+
+    [Fact]
+    public void Messages_added_after_version_1_survive_a_round_trip()
+    {
+        for (var seed = 0UL; seed < 50; seed++)
+        {
+            var written = new MessageGenerator(seed).LaterMessages().ToList();
+            var read = written.Select(message => message is PeerRequest
+                ? PeerRequest.Decode(BytesOf(Line(message)), "")
+                : (object)PeerResponse.Decode(BytesOf(Line(message))));
+
+            Assert.Equal(written.Select(Line), read.Select(Line));
+            Assert.DoesNotContain(written, message => message is CoordinateOperation operation && !operation.Operation.IsLinearizable);
+        }
+    }
+
+    [Fact]
+    public void Compressed_record_page_from_protocol_version_1_can_still_be_decoded()
+    {
+        // Compare the decoded records only, because the compressed bytes depend on the compressor's version.
+        var page = Assert.IsType<RecordsPulled>(PeerResponse.Decode(BytesOf(Recorded[0])));
+
+        Assert.Equal(new MessageGenerator(0).LargePage().Records.AsEnumerable(), page.Records);
+    }
+
+    /// <summary>Decoding must skip unknown fields, because a newer release may send fields that this one does not know.</summary>
+    [Fact]
+    public void Unknown_fields_are_skipped()
+    {
+        byte[] unknown = [0xC8, 0x3E, 0x05, 0xD1, 0x3E, 1, 2, 3, 4, 5, 6, 7, 8, 0xDA, 0x3E, 2, 1, 2];
+        var read = PeerRequest.Decode(
+            (byte[])[0x1A, (byte)(5 + unknown.Length), 0x0A, 3, .. "key"u8, .. unknown, 0x60, 7, .. unknown], "node-1");
+
+        Assert.Equal(new ReadReplica(Core.Ring.Key.FromText("key")) { SenderId = "node-1", RingEpoch = 7 }, read);
+    }
+
+    [Fact]
+    public void Malformed_message_is_decoded_or_rejected_with_bounded_allocation()
+    {
+        foreach (var line in Recorded)
+        {
+            var bytes = BytesOf(line);
+            for (var offset = 0; offset < bytes.Length; offset += 1 + (bytes.Length / 16))
+            {
+                Read(bytes[..offset]);
+                Read([.. bytes[..offset], (byte)(bytes[offset] ^ 0x81), .. bytes[(offset + 1)..]]);
+                Read([.. bytes[..offset], 0xFF, .. bytes[(offset + 1)..]]);
+            }
+        }
+    }
+
+    private static void Read(byte[] malformed)
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var read in (Action[])[() => PeerRequest.Decode(malformed, ""), () => PeerResponse.Decode(malformed)])
+        {
+            try
+            {
+                read();
+            }
+            catch (InvalidDataException)
+            {
+                // Ignore this exception, which is the expected way to reject a corrupt message. Any other exception fails the test.
+            }
+        }
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 256 * 1024);
+    }
+
+    private static IEnumerable<object> GenerateMessages()
+    {
+        for (var seed = 0UL; seed < SeedCount; seed++)
+        {
+            var generator = new MessageGenerator(seed);
+            foreach (var message in generator.Requests().Concat<object>(generator.Responses()))
+            {
+                yield return message;
+            }
+        }
+    }
+
+    private static string Line(object message)
+    {
+        var bytes = message is PeerRequest request ? request.Encode() : ((PeerResponse)message).Encode();
+        return $"{message.GetType().Name} {Convert.ToBase64String(bytes.ToArray())}";
+    }
+
+    private static byte[] BytesOf(string line) => Convert.FromBase64String(line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..]);
+}

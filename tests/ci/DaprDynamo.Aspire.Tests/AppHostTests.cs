@@ -1,0 +1,95 @@
+using System.Net;
+using System.Reflection;
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+using Aspire.Hosting.Testing;
+using DaprDynamo.Client;
+using DaprDynamo.TestKit.Processes;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace DaprDynamo.Aspire.Tests;
+
+/// <summary>Runs a cluster in an Aspire app host, and checks what dependent projects and the dashboard receive.</summary>
+public sealed class AppHostTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    [Fact]
+    public async Task Project_that_references_the_store_can_use_its_three_healthy_nodes()
+    {
+        RequireOrchestrator();
+        await using var builder = DistributedApplicationTestingBuilder.Create();
+        // Aspire requires a dashboard path, although the test runs no dashboard.
+        builder.Configuration["DcpPublisher:DashboardPath"] = "none";
+        var store = builder.AddDaprDynamo("store").WithNodes(4).WithNodes(3)
+            .WithDataFolder(_folder.Path)
+            .WithApiToken(builder.AddParameter("api-token", "a;secret", secret: true))
+            .WithClusterToken(builder.AddParameter("cluster-token", "another", secret: true))
+            .WithEnvironment("Dynamo__Zone", "here");
+        // This executable substitutes for a project: it starts once the store is ready, and gets the same environment variables.
+        builder.AddExecutable("shop", "dotnet", ".", "--version").WithReference(store).WaitFor(store);
+        await using var app = await builder.BuildAsync();
+        using var timeout = new CancellationTokenSource(TestTimeout.LongWork);
+
+        await app.StartAsync(timeout.Token);
+        var shop = await app.ResourceNotifications.WaitForResourceAsync(
+            "shop", static shop => KnownResourceStates.TerminalStates.Contains(shop.Snapshot.State?.Text), timeout.Token);
+
+        await ShouldReadAndWriteAsync(shop.Snapshot.EnvironmentVariables);
+        await ShouldAppearInDashboardAsync(app.ResourceNotifications, store.Resource, timeout.Token);
+
+        // The portal creates its own folder for the history, at a time that this test does not control.
+        var nodeFolders = Directory.GetDirectories(_folder.Path).Select(Path.GetFileName).Where(name => name != "portal");
+        Assert.Equal(["store-1", "store-2", "store-3"], nodeFolders.Order());
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _folder.Dispose();
+
+    private static void RequireOrchestrator()
+    {
+        var path = typeof(AppHostTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .First(entry => entry.Key == "dcpclipath").Value;
+        if (!File.Exists(path))
+        {
+            throw new InvalidOperationException($"{Needs.SkipMessagePrefix}Aspire's orchestrator was not found at {path}.");
+        }
+    }
+
+    private static async Task ShouldReadAndWriteAsync(IEnumerable<EnvironmentVariableSnapshot> variables)
+    {
+        var builder = Host.CreateApplicationBuilder();
+        builder.Configuration.AddInMemoryCollection(
+            variables.Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value)));
+        builder.AddDaprDynamoClient("store");
+        using var host = builder.Build();
+        var client = host.Services.GetRequiredService<DaprDynamoClient>();
+
+        Assert.True((await client.TryCreateAsync("cart", "milk")).Created);
+        Assert.Equal("milk", (await client.GetAsync<string>("cart")).Value);
+        Assert.Equal(HealthStatus.Healthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+        Assert.Equal(3, builder.Configuration.GetConnectionString("store")!.Split(',').Length);
+    }
+
+    /// <summary>
+    /// Checks the resource snapshots that the dashboard displays: health, parent relationships and the link to the portal.
+    /// </summary>
+    private static async Task ShouldAppearInDashboardAsync(
+        ResourceNotificationService resources, DaprDynamoResource store, CancellationToken cancellationToken)
+    {
+        foreach (var process in store.Nodes.Append(store.Portal!))
+        {
+            var shown = await resources.WaitForResourceHealthyAsync(process.Name, cancellationToken);
+            Assert.Contains(shown.Snapshot.Relationships, relationship => relationship == new RelationshipSnapshot(store.Name, "Parent"));
+        }
+
+        var link = Assert.Single((await resources.WaitForResourceHealthyAsync(store.Name, cancellationToken)).Snapshot.Urls);
+        using var http = new HttpClient();
+        using var page = await http.GetAsync(new Uri(link.Url), cancellationToken);
+        Assert.Equal((HttpStatusCode.OK, "Portal"), (page.StatusCode, link.DisplayProperties.DisplayName));
+    }
+}

@@ -1,0 +1,103 @@
+using DaprDynamo.HostTests.PublicApi;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace DaprDynamo.IntegrationTests.Cluster;
+
+/// <summary>Tests the data that nodes serve after a crash, a pause or the loss of a disk.</summary>
+[Collection(FiveNodes.Name)]
+public sealed class ReturningNodeTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
+{
+    [Fact]
+    public async Task Values_and_their_causal_contexts_survive_a_crash_of_all_nodes()
+    {
+        var keys = NewKeys(40);
+        var clocks = await CreateAllAsync(keys);
+
+        await Task.WhenAll(Nodes.Cluster.Nodes.Select(node => node.KillAsync()));
+        await Nodes.Cluster.StartAllAsync();
+
+        await EveryNodeShouldReadAsync(keys, number => $"{number}");
+        await ForEachKeyAsync(
+            keys, async (key, number) => (await AnyApi(number).PutAsync(key, "\"after\"", clocks[number])).ShouldBeJson(200));
+        await ForEachKeyAsync(keys, async (key, number) => (await AnyApi(number + 1).GetAsync(key)).ShouldHaveValues("\"after\""));
+    }
+
+    [Fact]
+    public async Task Returning_replica_serves_the_writes_and_deletes_it_missed()
+    {
+        var written = NewKeys(30);
+        var deleted = NewKeys(30);
+        var clocks = await CreateAllAsync(written);
+        await ForEachKeyAsync(
+            deleted, async (key, number) => (await AnyApi(number).PostAsync(key, $"{number}", "?quorum=3")).ShouldBeJson(201));
+        var missing = Nodes.Cluster.Nodes[4];
+
+        await Nodes.KillAsync(missing);
+        await ForEachKeyAsync(
+            written, async (key, number) => (await AnyApi(number).PutAsync(key, "\"missed\"", clocks[number])).ShouldBeJson(200));
+        await ForEachKeyAsync(deleted, async (key, number) => (await AnyApi(number).DeleteAsync(key)).ShouldBeJson(200));
+        await missing.RestartAsync();
+
+        await ForEachKeyAsync(written, async (key, _) => (await Nodes.ApiOf(missing).GetAsync(key)).ShouldHaveValues("\"missed\""));
+        foreach (var node in Nodes.Running)
+        {
+            await ForEachKeyAsync(deleted, async (key, _) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldBeProblem(404));
+        }
+    }
+
+    [Fact]
+    public async Task Frozen_node_blocks_no_other_node_and_serves_missed_writes_after_resuming()
+    {
+        var keys = NewKeys(20);
+        var clocks = await CreateAllAsync(keys);
+        var frozen = Nodes.Cluster.Nodes[3];
+        var others = Nodes.Running.Where(node => node != frozen).ToList();
+
+        frozen.Freeze();
+        try
+        {
+            foreach (var node in others)
+            {
+                await ForEachKeyAsync(keys, async (key, number) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldHaveValues($"{number}"));
+            }
+
+            // Write through a replica of the key, which coordinates the write itself. Another node might forward it to the frozen node.
+            await ForEachKeyAsync(keys, async (key, number) =>
+            {
+                var primaries = await Nodes.PrimariesAsync(key);
+                var coordinator = others.First(node => primaries.Contains(node.Id));
+                return (await Nodes.ApiOf(coordinator).PutAsync(key, "\"missed\"", clocks[number])).ShouldBeJson(200);
+            });
+        }
+        finally
+        {
+            frozen.Thaw();
+        }
+
+        await ForEachKeyAsync(keys, async (key, _) => (await Nodes.ApiOf(frozen).GetAsync(key)).ShouldHaveValues("\"missed\""));
+    }
+
+    [Fact]
+    public async Task Write_through_a_node_that_lost_its_disk_and_a_concurrent_write_both_survive()
+    {
+        var keys = NewKeys(30);
+        var created = await ForEachKeyAsync(
+            keys, async (key, number) => (await AnyApi(number).PostAsync(key, $"{number}", "?quorum=3")).ShouldBeJson(201));
+        var node = Nodes.Cluster.Nodes[0];
+
+        await Nodes.KillAsync(node);
+        await node.RestartAsync(withEmptyDisk: true);
+
+        await EveryNodeShouldReadAsync(keys, number => $"{number}");
+
+        // If the node reused a dot, one of these two concurrent writes would overwrite the other instead of becoming its sibling.
+        await ForEachKeyAsync(
+            keys,
+            async (key, number) => (await Nodes.ApiOf(node).PutAsync(key, "\"through it\"", created[number].Clock)).ShouldBeJson(200));
+        await ForEachKeyAsync(
+            keys, async (key, number) => (await AnyApi(1).PutAsync(key, "\"through another\"", created[number].Clock)).ShouldBeJson(200));
+        await ForEachKeyAsync(
+            keys, async (key, _) => (await AnyApi(2).GetAsync(key)).ShouldHaveValues("\"through it\"", "\"through another\""));
+    }
+}

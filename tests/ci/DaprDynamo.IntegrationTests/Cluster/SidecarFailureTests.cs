@@ -1,0 +1,134 @@
+using System.Net;
+using DaprDynamo.HostTests.PublicApi;
+using DaprDynamo.IntegrationTests.PublicApi;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace DaprDynamo.IntegrationTests.Cluster;
+
+/// <summary>
+/// Runs three nodes with sidecars and Consul discovery, freezes a node, and kills a node, a sidecar and Consul in turn. Each node listens
+/// on an address that only its own sidecar knows and rejects peers that bypass the sidecar, so the test can pass only if all replication
+/// goes through Dapr.
+/// </summary>
+public sealed class SidecarFailureTests(ITestOutputHelper output)
+{
+    private const int KeyCount = 60;
+
+    /// <summary>The number of writes that must be acknowledged in each phase.</summary>
+    private const int WritesPerPhase = 40;
+    private const string RejectionMessage = "APP_API_TOKEN is missing, or differs";
+
+    private volatile bool _isConsulDead;
+
+    [Fact]
+    public async Task Acknowledged_writes_survive_failures_of_node_sidecar_and_Consul()
+    {
+        Needs.Consul();
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
+        {
+            ThroughDapr = true,
+            HidesNodesBehindSidecars = true,
+            ApiTokenVariables = new Dictionary<string, string>(StringComparer.Ordinal)
+            {
+                ["APP_API_TOKEN"] = "shown by sidecars",
+                ["DAPR_API_TOKEN"] = "shown to sidecars",
+            },
+            MoreArguments = [NodeClusterOptions.LongRequestTimeout, "--Dynamo:ClusterToken=shared by the nodes"],
+            AdminToken = "shared by the nodes",
+        });
+        var load = new SteadyLoad(
+            node => _isConsulDead ? new KeyApi(cluster.Http, node.Address) : SidecarApi.ThroughSidecar(cluster, node, node),
+            [.. Enumerable.Range(0, KeyCount).Select(number => $"key/{number}")],
+            writers: 4,
+            readers: 4);
+        try
+        {
+            load.BeginPhase("load", [.. cluster.Nodes]);
+            await load.CreateKeysAsync();
+            Assert.Empty(await load.FindLostWritesAsync());
+
+            using var stop = new CancellationTokenSource();
+            var work = load.RunAsync(stop.Token);
+            await WithoutNodeAsync(cluster, load);
+            await WithFrozenNodeAsync(cluster, load);
+            await WithoutSidecarAsync(cluster, load);
+            await WithoutConsulAsync(cluster, load);
+            await stop.CancelAsync();
+            await work;
+            output.WriteLine(load.Report());
+
+            Assert.Empty(await load.FindLostWritesAsync());
+            await AssertNoPeerBypassedSidecarsAsync(cluster);
+        }
+        finally
+        {
+            output.WriteLine(cluster.Output(linesOfEach: 30));
+        }
+    }
+
+    /// <summary>
+    /// Asserts that no node has logged a connection that bypassed its sidecar, then checks that such a connection would be logged.
+    /// </summary>
+    private static async Task AssertNoPeerBypassedSidecarsAsync(NodeCluster cluster)
+    {
+        Assert.DoesNotContain(cluster.Nodes, node => node.OutputContains(RejectionMessage));
+
+        using var dialled = await cluster.Http.PostAsync(
+            new Uri(cluster.Nodes[0].Address, "/daprdynamo.peer.v1.PeerLinks/Open"), content: null);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, dialled.StatusCode);
+        await Poll.UntilAsync(() => cluster.Nodes[0].OutputContains(RejectionMessage), () => cluster.Nodes[0].Output(20));
+    }
+
+    private static async Task WithoutNodeAsync(NodeCluster cluster, SteadyLoad load)
+    {
+        var dead = cluster.Nodes[1];
+        load.BeginPhase("a node is dead", [.. cluster.Nodes.Where(node => node != dead)]);
+        await dead.KillAsync();
+        await load.WaitForWritesAsync(WritesPerPhase);
+        await dead.RestartAsync();
+        load.BeginPhase("the node is back", [.. cluster.Nodes]);
+        await load.WaitForWritesAsync(WritesPerPhase);
+    }
+
+    private static async Task WithFrozenNodeAsync(NodeCluster cluster, SteadyLoad load)
+    {
+        // Freeze a node's process. Unlike a killed node, it keeps its connections open, and its sidecar still accepts messages for it.
+        var frozen = cluster.Nodes[0];
+        load.BeginPhase("a node is frozen", [.. cluster.Nodes.Where(node => node != frozen)]);
+        frozen.Freeze();
+        await load.WaitForWritesAsync(WritesPerPhase);
+        frozen.Thaw();
+        load.BeginPhase("the node continues", [.. cluster.Nodes]);
+        await load.WaitForWritesAsync(WritesPerPhase);
+    }
+
+    private static async Task WithoutSidecarAsync(NodeCluster cluster, SteadyLoad load)
+    {
+        var alone = cluster.Nodes[2];
+        load.BeginPhase("a sidecar is dead", [.. cluster.Nodes.Where(node => node != alone)]);
+        await alone.Sidecar!.KillAsync();
+        await load.WaitForWritesAsync(WritesPerPhase);
+        alone.Sidecar.Start();
+        load.BeginPhase("the sidecar is back", [.. cluster.Nodes.Where(node => node != alone)]);
+        await load.WaitForWritesAsync(WritesPerPhase);
+    }
+
+    private async Task WithoutConsulAsync(NodeCluster cluster, SteadyLoad load)
+    {
+        // Without Consul, a sidecar cannot resolve any app ID, not even its own. The links between nodes are already open, so clients that
+        // call a node directly are unaffected.
+        load.BeginPhase("Consul is dead", [.. cluster.Nodes]);
+        _isConsulDead = true;
+        await cluster.Sidecars!.Consul.KillAsync();
+        await load.WaitForWritesAsync(WritesPerPhase);
+        var refused = await SidecarApi.ThroughSidecar(cluster, cluster.Nodes[0], cluster.Nodes[0]).GetAsync("key/0");
+        Assert.Equal(500, refused.Status);
+        load.BeginPhase("Consul is back", [.. cluster.Nodes]);
+        await cluster.Sidecars.Consul.StartAsync();
+        _isConsulDead = false;
+        await load.WaitForWritesAsync(WritesPerPhase);
+    }
+}

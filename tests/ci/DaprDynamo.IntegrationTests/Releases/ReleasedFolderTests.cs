@@ -1,0 +1,154 @@
+using System.Globalization;
+using System.Text;
+using DaprDynamo.Client;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.HostTests.PublicApi;
+using DaprDynamo.Storage;
+using DaprDynamo.Storage.Configuration;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.Releases;
+
+/// <summary>
+/// Data that earlier releases stored is fully readable. <c>pack.sh</c> creates the data folders, from three nodes with two replicas of each
+/// key.
+/// </summary>
+public sealed class ReleasedFolderTests
+{
+    // The prefix of the keys that exist only in the data folders of release 0.2.0 and later.
+    private const string NewerKeys = "since-0.2.0/";
+
+    private static readonly string[] Nodes = ["node-1", "node-2", "node-3"];
+
+    /// <summary>The commits that were released, oldest first.</summary>
+    public static TheoryData<string> Releases => ["80e1483", .. Release.All.Select(release => release.Commit)];
+
+    private static int LargeKeyCountOf(string release) => Release.Since("0.3.0").Any(each => each.Commit == release) ? 6 : 0;
+
+    // The values of each key as JSON text. A deleted key has no values.
+    private static Dictionary<string, string[]> ExpectedOf(string release) => new(
+        Numbered("plain", 20)
+            .Concat(Numbered("hinted", 20))
+            .Concat(Numbered("deleted", 5).Select(pair => KeyValuePair.Create<string, string[]>(pair.Key, [])))
+            .Concat(Enumerable.Range(0, LargeKeyCountOf(release))
+                .Select(number => KeyValuePair.Create<string, string[]>($"large/{number}", [$"\"{number:D100000}\""])))
+            .Append(new("siblings", ["\"one\"", "\"other\""])));
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Store_written_by_an_earlier_release_returns_all_records_and_hints(string release)
+    {
+        using var folder = new TempFolder();
+        folder.Unpack(PathOf(release));
+        var copies = new List<(string Key, string Values)>();
+        var hints = 0;
+        var receipts = 0;
+        var registerKeys = new List<string>();
+        var expiringKeys = new List<string>();
+        foreach (var node in Nodes)
+        {
+            await using var store = await SqliteRecordStore.OpenAsync(
+                new SqliteStoreOptions { Folder = Path.Combine(folder.Path, node) },
+                new PartitionSpace(16),
+                TimeProvider.System,
+                NullLogger.Instance,
+                CancellationToken.None);
+            await Poll.UntilAsync(() => store.MigrationStatus is null, () => store.MigrationStatus!);
+            var earlierCopyCount = copies.Count;
+            for (var partition = 0; partition < 16; partition++)
+            {
+                var registers = await store.ReadRegistersAsync(partition, null, 100, CancellationToken.None);
+                Assert.DoesNotContain(registers, pair => pair.Value == StoredRegister.Corrupt);
+                registerKeys.AddRange(registers.Select(pair => pair.Key.ToString()));
+                copies.AddRange(
+                    (await store.ReadPageAsync(partition, null, 100, CancellationToken.None))
+                        .Select(pair => Copy(pair.Key, pair.Value.Versions)));
+            }
+
+            var listed = (await store.ScanKeysAsync(new([.. Enumerable.Range(0, 16)], null, null, 500), CancellationToken.None)).Keys;
+            Assert.Equal(
+                copies.Skip(earlierCopyCount).Where(copy => copy.Values != "").Select(copy => copy.Key).Order(StringComparer.Ordinal),
+                listed.Select(key => key.Key.ToString()));
+            expiringKeys.AddRange(listed.Where(key => key.ExpiresAtMs > 0).Select(key => key.Key.ToString()));
+
+            var storedHints = await store.ReadHintsAsync("node-3", 0, 100, CancellationToken.None);
+            copies.AddRange(storedHints.Select(hint => Copy(hint.Key, hint.Record.Versions)));
+            hints += storedHints.Count;
+            receipts += (await store.Receipts.ReadPageAsync(default, ulong.MaxValue, 100, CancellationToken.None)).Count;
+        }
+
+        Assert.Equal(
+            ExpectedOf(release).SelectMany(pair => Enumerable.Repeat((pair.Key, string.Join(',', pair.Value)), 2))
+                .OrderBy(copy => copy.Key, StringComparer.Ordinal),
+            copies.Where(copy => !copy.Key.StartsWith(NewerKeys, StringComparison.Ordinal))
+                .OrderBy(copy => copy.Key, StringComparer.Ordinal));
+        Assert.Equal(13, hints);
+        var newerCopyCount = release is "80e1483" or "1b46091" ? 0 : 2;
+        Assert.Equal(newerCopyCount, registerKeys.Count(key => key == NewerKeys + "conditional"));
+        Assert.Equal(Enumerable.Repeat(NewerKeys + "expiring", newerCopyCount), expiringKeys);
+
+        // Each large key has two replicas, and was written twice with an idempotency key.
+        Assert.Equal(2 * LargeKeyCountOf(release), registerKeys.Count(key => key.StartsWith("large/", StringComparison.Ordinal)));
+        Assert.Equal(4 * LargeKeyCountOf(release), receipts);
+
+        static (string Key, string Values) Copy(Key key, DottedVersionVectorSet versions) =>
+            (
+                key.ToString(),
+                string.Join(',', versions.Values.Select(value => Encoding.UTF8.GetString(value.Span)).Order(StringComparer.Ordinal)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Releases))]
+    public async Task Current_nodes_serve_the_data_folders_of_an_earlier_release(string release)
+    {
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
+        {
+            InitialDataArchive = PathOf(release),
+            MoreArguments =
+            [
+                "--Dynamo:Partitions=16",
+                "--Dynamo:Replicas=2",
+                NodeClusterOptions.LongRequestTimeout,
+                NodeClusterOptions.LongHeartbeatTimeout,
+            ],
+        });
+
+        var api = new KeyApi(cluster.Http, cluster.Nodes[0].Address);
+        foreach (var (key, values) in ExpectedOf(release))
+        {
+            var response = await api.GetAsync(key);
+            if (values.Length == 0)
+            {
+                response.ShouldBe(404);
+            }
+            else
+            {
+                response.ShouldHaveValues(values);
+            }
+        }
+
+        if (release is not ("80e1483" or "1b46091"))
+        {
+            (await api.GetAsync(NewerKeys + "expiring")).ShouldBe(404);
+            var store = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address });
+            var stored = await store.GetAsync<string>(NewerKeys + "conditional", ReadConsistency.Strong);
+            Assert.Equal("first", stored.Value);
+            Assert.True((await store.TryReplaceAsync(NewerKeys + "conditional", "second", stored.ETag!)).Replaced);
+        }
+
+        var members = (await cluster.Nodes[0].MembersAsync()).Members;
+        Assert.Equal([("node-1", "east"), ("node-2", "west"), ("node-3", "north")], members.Select(member => (member.NodeId, member.Zone)));
+        Assert.All(members, member => Assert.Equal(MemberState.Ready, member.State));
+    }
+
+    private static string PathOf(string release) => Path.Combine(AppContext.BaseDirectory, "Releases", release + ".tar.gz");
+
+    private static IEnumerable<KeyValuePair<string, string[]>> Numbered(string name, int count) => Enumerable.Range(0, count)
+        .Select(number => KeyValuePair.Create<string, string[]>($"{name}/{number}", [number.ToString(CultureInfo.InvariantCulture)]));
+}

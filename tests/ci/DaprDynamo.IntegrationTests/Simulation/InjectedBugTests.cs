@@ -1,0 +1,49 @@
+using DaprDynamo.Simulation.Batches;
+using DaprDynamo.Simulation.Runs;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace DaprDynamo.IntegrationTests.Simulation;
+
+/// <summary>Proves that the checkers work, by injecting bugs that they must detect.</summary>
+public class InjectedBugTests(ITestOutputHelper output)
+{
+    // Where to start the searches that are long from seed 1: at the seed that last revealed the bug, which the test prints. An outdated
+    // entry only costs time, because the search continues from it.
+    private static readonly Dictionary<InjectedBug, long> FirstSeeds = new()
+    {
+        [InjectedBug.RemovesNewerHints] = 35,
+        [InjectedBug.CutsComparisonsShort] = 4,
+        [InjectedBug.LeavesWithRecords] = 5,
+        [InjectedBug.IgnoresHintsForOthers] = 6,
+        [InjectedBug.ForgetsPromisesOnRestart] = 14,
+        [InjectedBug.AcceptsEveryProposal] = 28,
+        [InjectedBug.CountsWithoutItsDisk] = 26,
+    };
+
+    public static TheoryData<string> Mistakes { get; } = [.. BugSearch.All.Select(hunt => hunt.Bug.ToString())];
+
+    /// <summary>
+    /// Searches for a random seed that reveals the injected bug, instead of pinning one, because any change to the engine changes which
+    /// seeds do. Each workload is tuned so that one of the first few seeds reveals its bug.
+    /// </summary>
+    [Theory]
+    [MemberData(nameof(Mistakes))]
+    public void Injected_bug_is_caught_by_its_checker(string mistake)
+    {
+        var hunt = BugSearch.All.Single(hunt => hunt.Bug.ToString() == mistake);
+        // One thread leaves processor time for the other tests of this project, which run in real time.
+        var caught = hunt.FindRevealingSeed(FirstSeeds.GetValueOrDefault(hunt.Bug, 1), threads: 1);
+        Assert.True(caught is not null, $"{mistake} went unnoticed for {BugSearch.MaxSeeds} seeds.");
+
+        // The same seed must pass without the bug, or else the violation proves nothing.
+        Assert.Empty(hunt.RunWithoutBug(caught.Value.Seed));
+        output.WriteLine($"Seed {caught.Value.Seed}: {caught.Value.Violation}");
+    }
+
+    [Fact]
+    public void Every_injected_bug_has_a_test() =>
+        Assert.Equal(
+            Enum.GetValues<InjectedBug>().Where(mistake => mistake != InjectedBug.None),
+            BugSearch.All.Select(hunt => hunt.Bug).Order());
+}
