@@ -9,12 +9,11 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 public sealed class ClientFailoverTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
     private const int Clients = 8;
-    private const int Requests = 10_000;
+    private const int RequestsPerPhase = 400;
 
     /// <summary>
     /// The maximum number of writes whose outcome may be unknown after one node is killed. It is one per client, because each client has at
-    /// most one request in flight, and reads between its writes. The limit is per kill, because the number of kills depends on the
-    /// machine's speed.
+    /// most one request in flight, and reads between its writes.
     /// </summary>
     private const int MaxUnknownPerKill = Clients;
 
@@ -30,38 +29,60 @@ public sealed class ClientFailoverTests(FiveNodes nodes, ITestOutputHelper outpu
             http, new DaprDynamoClientOptions { Nodes = [AddressOf(0), AddressOf(1)], TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds });
         var created = await Task.WhenAll(
             NewKeys(Clients).Select(async key => (Key: key, (await client.CreateAsync(key, 0)).Current.Clock)));
-        var working = Task.WhenAll(created.Select(start => ReadAndWriteAsync(client, start.Key, start.Clock!)));
+        using var stop = new CancellationTokenSource();
+        var working = created.Select(start => ReadAndWriteAsync(client, start.Key, start.Clock!, stop.Token)).ToList();
 
-        var kills = 0;
-        for (; !working.IsCompleted || kills < 2; kills++)
+        try
         {
-            var node = Nodes.Cluster.Nodes[kills % Nodes.Cluster.Nodes.Count];
-            await Nodes.KillAsync(node);
-            await node.RestartAsync();
+            foreach (var node in Nodes.Cluster.Nodes)
+            {
+                await WaitForRequestsAsync(working);
+                await Nodes.KillAsync(node);
+                await WaitForRequestsAsync(working);
+                await RestartUnderLightLoadAsync(node);
+            }
+
+            await WaitForRequestsAsync(working);
+        }
+        finally
+        {
+            await stop.CancelAsync();
         }
 
-        await working;
-        _output.WriteLine($"{kills} kills: {_succeeded} outcomes are known, {_unknown} are unknown.");
-        Assert.Equal(Requests, _succeeded + _unknown);
-        Assert.InRange(_unknown, 0, MaxUnknownPerKill * kills);
+        await Task.WhenAll(working);
+        _output.WriteLine($"{_succeeded} outcomes are known, {_unknown} are unknown.");
+        Assert.InRange(_unknown, 0, MaxUnknownPerKill * Nodes.Cluster.Nodes.Count);
+    }
+
+    private Task WaitForRequestsAsync(List<Task> clients)
+    {
+        var enough = Volatile.Read(ref _succeeded) + RequestsPerPhase;
+        return Poll.UntilAsync(
+            () =>
+            {
+                Assert.All(clients, client => Assert.False(client.IsCompleted, $"A client stopped: {client.Exception}"));
+                return Volatile.Read(ref _succeeded) >= enough;
+            },
+            () => $"Only {_succeeded} of {enough} requests succeeded.");
     }
 
     private string AddressOf(int number) => Nodes.Cluster.Nodes[number].Address.GetLeftPart(UriPartial.Authority);
 
     /// <summary>Alternately reads and writes a key. Only a write may fail, and only with an unknown outcome, which is counted.</summary>
-    private async Task ReadAndWriteAsync(DaprDynamoClient client, string key, string clock)
+    private async Task ReadAndWriteAsync(DaprDynamoClient client, string key, string clock, CancellationToken stop)
     {
-        for (var number = 1; number <= Requests / Clients; number++)
+        for (var number = 1; !stop.IsCancellationRequested; number++)
         {
+            await ThrottleAsync();
             try
             {
                 if (number % 2 == 0)
                 {
-                    clock = await client.PutAsync(key, number, clock);
+                    clock = await client.PutAsync(key, number, clock, cancellationToken: CancellationToken.None);
                 }
                 else
                 {
-                    clock = (await client.GetAsync<int>(key)).Clock!;
+                    clock = (await client.GetAsync<int>(key, cancellationToken: CancellationToken.None)).Clock!;
                 }
 
                 Interlocked.Increment(ref _succeeded);

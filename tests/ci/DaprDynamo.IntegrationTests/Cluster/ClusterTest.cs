@@ -1,4 +1,5 @@
 using DaprDynamo.HostTests.PublicApi;
+using DaprDynamo.TestKit.Processes;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -7,6 +8,10 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// <summary>Base class of tests that kill nodes. It starts all nodes before each test, and adds their logs to the test's output.</summary>
 public abstract class ClusterTest(FiveNodes nodes, ITestOutputHelper output) : IAsyncLifetime
 {
+    private static readonly TimeSpan ThrottleDelay = TimeSpan.FromMilliseconds(500);
+
+    private volatile bool _isRestarting;
+
     /// <summary>The shared cluster, including nodes that are currently stopped.</summary>
     protected FiveNodes Nodes => nodes;
 
@@ -49,6 +54,19 @@ public abstract class ClusterTest(FiveNodes nodes, ITestOutputHelper output) : I
             async (number, _) => results[number] = await work(keys[number], number));
         return results;
     }
+
+    /// <summary>
+    /// Restarts a node, and slows down the clients that call <see cref="ThrottleAsync"/> until it is ready. At full speed, they would take
+    /// most of the processor time that the node needs to start.
+    /// </summary>
+    protected async Task RestartUnderLightLoadAsync(NodeProcess node)
+    {
+        _isRestarting = true;
+        await node.RestartAsync();
+        _isRestarting = false;
+    }
+
+    protected Task ThrottleAsync() => _isRestarting ? Task.Delay(ThrottleDelay) : Task.CompletedTask;
 
     /// <inheritdoc/>
     public Task InitializeAsync() => nodes.StartAllAsync();

@@ -34,9 +34,10 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
         {
             foreach (var node in Nodes.Cluster.Nodes)
             {
+                await WaitForIncrementsAsync(Volatile.Read(ref _acknowledged) + 2 * Clients, counting);
                 await Nodes.KillAsync(node);
                 await WaitForIncrementsAsync(Volatile.Read(ref _acknowledged) + Clients, counting);
-                await node.RestartAsync();
+                await RestartUnderLightLoadAsync(node);
             }
 
             await WaitForIncrementsAsync(Increments, counting);
@@ -97,6 +98,7 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
         });
         while (!stop.IsCancellationRequested)
         {
+            await ThrottleAsync();
             try
             {
                 // Never cancel an update in flight, because its outcome would be unknown.
