@@ -30,9 +30,12 @@ internal sealed class LoadTest(DaprDynamoClient client, LoadPlan plan, Action<st
             var startedAt = TimeProvider.System.GetTimestamp();
             using var measurement = CancellationTokenSource.CreateLinkedTokenSource(stopping);
             measurement.CancelAfter(plan.Duration);
-            var progress = ShowProgressAsync(startedAt, measurement.Token);
-            await Task.WhenAll([progress, .. workers.Select(worker => worker.RunAsync(plan.ReadPercent, measurement.Token))]);
-            return CreateReport(workers, TimeProvider.System.GetElapsedTime(startedAt));
+            var working = Task.WhenAll(workers.Select(worker => worker.RunAsync(plan.ReadPercent, measurement.Token)));
+            await ShowProgressAsync(startedAt, measurement.Token);
+            var elapsed = TimeProvider.System.GetElapsedTime(startedAt);
+            show("Waiting for the last writes");
+            await working;
+            return CreateReport(workers, elapsed);
         }
         finally
         {

@@ -4,6 +4,7 @@ using DaprDynamo.Client;
 namespace DaprDynamo.LocalCluster.Load;
 
 /// <summary>Sends a benchmark's requests sequentially. Each worker has its own keys, so that writes never create siblings.</summary>
+/// <remarks>Writes in flight are never cancelled, because a node could still store one after the keys have been deleted.</remarks>
 internal sealed class LoadWorker(
     DaprDynamoClient client, IReadOnlyList<string> keys, JsonElement value, RequestRecorder reads, RequestRecorder writes)
 {
@@ -21,7 +22,8 @@ internal sealed class LoadWorker(
     {
         for (var i = 0; i < keys.Count; i++)
         {
-            _vectorClocks[i] = (await client.CreateAsync(keys[i], value, TimeToLive, quorum: null, cancellationToken)).Current.Clock;
+            cancellationToken.ThrowIfCancellationRequested();
+            _vectorClocks[i] = (await client.CreateAsync(keys[i], value, TimeToLive, quorum: null, CancellationToken.None)).Current.Clock;
         }
     }
 
@@ -38,12 +40,12 @@ internal sealed class LoadWorker(
             {
                 await (isRead
                     ? client.GetAsync<JsonElement>(keys[index], quorum: null, cancellationToken)
-                    : WriteAsync(index, cancellationToken));
+                    : WriteAsync(index));
                 recorder.RecordSuccess(TimeProvider.System.GetElapsedTime(startedAt));
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                // Ignore a request that was cancelled by the end of the benchmark: it counts as neither a success nor a failure.
+                // Ignore a read that was cancelled by the end of the benchmark: it counts as neither a success nor a failure.
             }
             catch (DaprDynamoException failure)
             {
@@ -54,7 +56,7 @@ internal sealed class LoadWorker(
         }
     }
 
-    private async Task WriteAsync(int index, CancellationToken cancellationToken) =>
+    private async Task WriteAsync(int index) =>
         _vectorClocks[index] =
-            await client.PutAsync(keys[index], value, _vectorClocks[index]!, TimeToLive, quorum: null, cancellationToken);
+            await client.PutAsync(keys[index], value, _vectorClocks[index]!, TimeToLive, quorum: null, CancellationToken.None);
 }
