@@ -167,10 +167,11 @@ internal sealed class FailoverHandler(
         }
 
         // Treat the write as safe to retry only if nodes deduplicate it: it must have an idempotency key, and be either conditional or an
-        // overwrite.
+        // overwrite. On a batch, 'overwrite' applies only to some of the writes.
         var headers = request.Headers;
-        var isLinearizable = IsConditional(request)
-            || QueryHelpers.ParseQuery(request.RequestUri!.Query).ContainsKey(KeyApi.OverwriteParameter);
+        var isOverwrite = request.Method == HttpMethod.Put
+            && QueryHelpers.ParseQuery(request.RequestUri!.Query).ContainsKey(KeyApi.OverwriteParameter);
+        var isLinearizable = IsConditional(request) || isOverwrite;
         return isLinearizable && headers.Contains(KeyApi.IdempotencyKeyHeader) ? RetrySafety.Idempotent : RetrySafety.NotIdempotent;
     }
 }

@@ -46,9 +46,10 @@ internal static class OptionParameters
     {
         KeyApi.QuorumParameter when endpoint == KeyEndpoint.Batch => "The `quorum` of every operation that does not set its own",
         KeyApi.ConsistencyParameter when endpoint == KeyEndpoint.Batch => "'strong' makes every `get` linearizable. Writes are unaffected",
-        KeyApi.OverwriteParameter when endpoint == KeyEndpoint.Batch => "The `overwrite` of every `put` that does not set its own",
+        KeyApi.OverwriteParameter when endpoint == KeyEndpoint.Batch =>
+            "The `overwrite` of every `put` that has neither its own nor a `clock`",
         KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Batch =>
-            "The `ttl` of every `create` and `put` that does not set its own. The batch is rejected if it has a `get` without a `ttl`",
+            "The `ttl` of every `create` and `put` that does not set its own. 'keep' applies only to puts. Gets are unaffected",
         KeyApi.QuorumParameter when (endpoint & KeyEndpoint.SingleKey) == 0 =>
             "Number of replicas that must respond for each partition and key, 1 or more. A value above the number of replicas means "
             + "all replicas. Not valid on a watch",

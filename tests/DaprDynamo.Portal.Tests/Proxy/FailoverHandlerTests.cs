@@ -67,6 +67,23 @@ public sealed class FailoverHandlerTests
     }
 
     [Theory]
+    [InlineData("true")]
+    [InlineData("false")]
+    public async Task Batch_with_an_overwrite_parameter_is_not_retried_after_a_lost_response(string overwrite)
+    {
+        var nodes = new ScriptedHandler(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), Ok);
+        using var http = new HttpMessageInvoker(
+            new FailoverHandler(nodes, new PortalOptions { Nodes = Nodes }, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        using var request = new HttpRequestMessage(
+            HttpMethod.Post, new Uri(FailoverHandler.PlaceholderBaseAddress, $"/v1?overwrite={overwrite}"));
+        request.Headers.Add("Idempotency-Key", "1");
+
+        using var response = await http.SendAsync(request, CancellationToken.None);
+
+        Assert.Equal((1, HttpStatusCode.BadGateway), (nodes.Attempts, response.StatusCode));
+    }
+
+    [Theory]
     [InlineData("", HttpStatusCode.ServiceUnavailable)]
     [InlineData("?ttl=60", HttpStatusCode.BadGateway)]
     public async Task Lost_response_then_rejected_retries_return_503_for_a_read_and_502_for_a_renewal(string query, HttpStatusCode expected)

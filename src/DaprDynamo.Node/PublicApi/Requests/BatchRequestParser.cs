@@ -13,9 +13,9 @@ internal readonly record struct BatchPart(ParsedOperation? Parsed, Problem? Prob
 /// <summary>Parses a batch request, and validates each operation with the same rules as a single-key request.</summary>
 internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRules rules)
 {
-    private static readonly Problem DefaultTtlForGet = Problem.BadRequest(
-        "'ttl' is not valid as a query parameter of a batch that has a 'get' without its own 'ttl'. "
-        + "Set the JSON property 'ttl' on each operation that needs it. Nothing was changed.");
+    private static readonly Problem NotIdempotent = Problem.BadRequest(
+        "A batch with both '?overwrite=true' and 'Idempotency-Key' must not contain unconditional writes. "
+        + "Set the JSON property 'overwrite' on each put instead. Nothing was changed.");
 
     /// <summary>Reads and validates the body of a batch request.</summary>
     /// <returns>Either the operations, or the problem that makes the whole batch invalid.</returns>
@@ -29,6 +29,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         if (!QueryOptions.TryRead(context.Request, KeyEndpoint.Batch, out var defaults, out var invalid))
         {
             return (null, invalid);
+        }
+
+        if (defaults.TimeToLive is { } ttl && !TimeToLive.IsWellFormedForWrite(ttl))
+        {
+            return (null, Problem.BadTimeToLive);
         }
 
         var idempotencyKey = context.Request.Headers[KeyApi.IdempotencyKeyHeader];
@@ -45,11 +50,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
                 return (null, problem);
             }
 
-            // A get must not inherit the TTL. Portals authorize a batch by its body, so a caller who may only read could renew keys.
-            var items = BatchBody.Parse(body);
-            return defaults.TimeToLive is not null && items.Any(IsGetWithoutTimeToLive)
-                ? (null, DefaultTtlForGet)
-                : (ValidateOperations(items, defaults, idempotencyKey), null);
+            var parts = ValidateOperations(BatchBody.Parse(body), defaults, idempotencyKey);
+
+            // Portals before 0.4.0 resend any request that has these two options, which would execute an unconditional write twice.
+            var mayBeResent = defaults.OverwritesAllSiblings is true && idempotencyKey.Count > 0;
+            return mayBeResent && parts.Any(IsUnconditionalWrite) ? (null, NotIdempotent) : (parts, null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -61,16 +66,20 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         }
     }
 
-    private static bool IsGetWithoutTimeToLive(BatchItem item) => HttpMethods.IsGet(item.Method) && item.Options.TimeToLive is null;
+    private static bool IsUnconditionalWrite(BatchPart part) => part.Parsed?.Operation is WriteKey { IsLinearizable: false };
 
     /// <summary>Fills in the options that an operation takes, but does not set, from the batch's query.</summary>
     private static OperationOptions ApplyDefaults(BatchItem item, OperationOptions defaults)
     {
         var own = item.Options;
         var isPut = HttpMethods.IsPut(item.Method);
-        var writesValue = isPut || HttpMethods.IsPost(item.Method);
-        var defaultOverwrite = isPut ? defaults.OverwritesAllSiblings : null;
-        var defaultTtl = writesValue ? defaults.TimeToLive : null;
+
+        // A put with a clock asks to keep the values that the client has not seen.
+        var defaultOverwrite = isPut && item.Body.CausalContextToken is null ? defaults.OverwritesAllSiblings : null;
+
+        // A get must not inherit the TTL. Portals authorize a batch by its body, so a caller who may only read could renew keys.
+        var inheritsTtl = isPut || (HttpMethods.IsPost(item.Method) && defaults.TimeToLive != KeyApi.KeepEnd);
+        var defaultTtl = inheritsTtl ? defaults.TimeToLive : null;
         return own with
         {
             Quorum = own.Quorum ?? defaults.Quorum,

@@ -48,8 +48,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
             return false;
         }
 
-        var isValidDuration = long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds)
-            && seconds is > 0 and <= KeyApi.MaxTimeToLiveSeconds;
+        var isValidDuration = TryParseDuration(text, out var seconds);
         var absoluteMs = write is null || isValidDuration ? null : ExpiryTime.ParseMs(text);
         if (!isValidDuration && absoluteMs is null)
         {
@@ -130,6 +129,13 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
         var stepMs = Math.Max(1000, seconds * 1000 / ExpiryRoundingStepsPerTtl);
         return (nowMs + (seconds * 1000) + stepMs - 1) / stepMs * stepMs;
     }
+
+    internal static bool IsWellFormedForWrite(string text) =>
+        text == KeyApi.KeepEnd || TryParseDuration(text, out _) || ExpiryTime.ParseMs(text) is not null;
+
+    private static bool TryParseDuration(string text, out long seconds) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds)
+        && seconds is > 0 and <= KeyApi.MaxTimeToLiveSeconds;
 
     private static Problem ExpiryOutOfRange(long expiryMs, long nowMs) => Problem.BadRequest(
         $"The time in 'ttl' is {(expiryMs < nowMs ? "in the past" : "more than ten years ahead")}. "

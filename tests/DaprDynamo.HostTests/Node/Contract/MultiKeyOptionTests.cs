@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;
@@ -48,6 +49,42 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
         Assert.Equal("503 400 201 404", StatusesOf(results));
     }
 
+    [Fact]
+    public async Task Batch_overwrite_does_not_discard_the_clock_of_a_put()
+    {
+        var created = await SendBatchAsync(nodes.Healthy, "", """{"create":"~a","value":1}""");
+        var clock = (string?)created[0]!["clock"];
+        await SendBatchAsync(nodes.Healthy, "", $$"""{"put":"~a","value":2,"clock":"{{clock}}"}""");
+
+        await SendBatchAsync(nodes.Healthy, "overwrite=true", $$"""{"put":"~a","value":3,"clock":"{{clock}}"}""");
+
+        var stored = await SendBatchAsync(nodes.Healthy, "", """{"get":"~a"}""");
+        Assert.Equal([2, 3], stored[0]!["value"]!.AsArray().Select(value => (int)value!).Order());
+    }
+
+    [Theory]
+    [InlineData("put", 200, 200)]
+    [InlineData("create", 400, 404)]
+    public async Task Batch_that_an_older_portal_would_resend_must_be_idempotent(string verb, int batchStatus, int keyStatus)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1?overwrite=true")
+        {
+            Headers = { { "Idempotency-Key", "once" } },
+            Content = JsonContent.Create(JsonNode.Parse($$"""{"operations":[{"{{verb}}":"{{_prefix}}a","value":1}]}""")),
+        };
+
+        using var response = await nodes.Healthy.SendAsync(request);
+
+        Assert.Equal(batchStatus, (int)response.StatusCode);
+        Assert.Equal(keyStatus, (await nodes.Healthy.CallAsync($"GET /v1/{_prefix}a")).Status);
+    }
+
+    [Theory]
+    [InlineData("ttl=1000")]
+    [InlineData("ttl=keep")]
+    public async Task Batch_ttl_fails_no_operation_that_it_does_not_apply_to(string query) =>
+        Assert.Equal("201 404", StatusesOf(await SendBatchAsync(nodes.Healthy, query, """{"create":"~a","value":7},{"get":"~b"}""")));
+
     [Theory]
     [InlineData("quorum=99999999999")]
     [InlineData("consistency=strong")]
@@ -85,6 +122,7 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     [InlineData("GET /v1?values=true&allReplicas=true&quorum=1", "'allReplicas' is not valid with")]
     [InlineData("POST /v1?quorum=1&quorum=2", "'quorum' must be")]
     [InlineData("POST /v1?overwrite=yes", "'overwrite' must be")]
+    [InlineData("POST /v1?ttl=abc", "'ttl' must be")]
     public async Task Invalid_option_value_gets_400(string line, string message)
     {
         var reply = await nodes.Healthy.CallAsync(line);

@@ -141,7 +141,9 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
             operation["value"] = 5;
         }
 
-        if (Verb == "put")
+        // A batch's default does not overwrite on behalf of a put that has a clock.
+        var isBatchOverwrite = endpoint == KeyEndpoint.Batch && option.Name == "overwrite";
+        if (Verb == "put" && !isBatchOverwrite)
         {
             operation["clock"] = _staleClock;
         }
@@ -184,7 +186,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         if (endpoint == KeyEndpoint.Watch && response.IsSuccessStatusCode)
         {
             var events = SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync();
-            var change = await events.FirstAsync(item => item.EventType != "position").AsTask().WaitAsync(TestTimeout.Max);
+            var change = await events.FirstAsync(item => item.EventType != "position").AsTask().WithTimeoutAsync();
             return (200, $"{change.EventType} {change.Data}");
         }
 

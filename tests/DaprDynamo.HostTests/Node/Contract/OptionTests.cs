@@ -91,7 +91,6 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData("DELETE /v1/KEY", "dryRun=true", "GET and DELETE take no body.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2,"TTL":60}""", "Send it as the query parameter 'ttl'.")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"IfMatch":"x","value":2}""", "Send it as the header 'If-Match'.")]
-    [InlineData("POST /v1?TTL=60", """{"operations":[{"delete":"KEY"},{"get":"KEY"}]}""", "Set the JSON property 'ttl' on each operation")]
     [InlineData("POST /v1?clock=x", """{"operations":[{"delete":"KEY"}]}""", "Set the JSON property 'clock' on each operation.")]
     [InlineData("PUT /v1/KEY?overwrite=true&expiresAt=x", """{"value":2}""", "requests use 'ttl'. Send it as the query parameter 'ttl'.")]
     [InlineData("POST /v1/KEY?expires_in=60", """{"value":2}""", "Send it as the query parameter 'ttl'.")]

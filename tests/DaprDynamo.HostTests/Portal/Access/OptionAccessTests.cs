@@ -20,9 +20,6 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     private const string Table = """
         BadRequest: everyone
             listKeys: from, Last-Event-ID
-        BadRequest: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
-        rejected: page at node, page at portal, page with cookie, page at sidecar
-            sendBatch: ttl
         changes: program at node, allowed origin, operator, own page, sidecar
         cross-origin: page at node, page at portal, page with cookie, page at sidecar
         read-only: viewer, read-only portal
@@ -44,8 +41,8 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
-            sendBatch: Idempotency-Key, quorum, consistency, overwrite, get, get.quorum, get.consistency, get.ifMatch
-            sendBatch: get.ifNoneMatch, get.value, get.idempotencyKey, get.overwrite, get.clock
+            sendBatch: Idempotency-Key, quorum, consistency, overwrite, ttl, get, get.quorum, get.consistency
+            sendBatch: get.ifMatch, get.ifNoneMatch, get.value, get.idempotencyKey, get.overwrite, get.clock
         """;
 
     private const string BatchGetPrefix = "get.";

@@ -52,10 +52,10 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     }
 
     [Theory]
-    [InlineData("quorum=3&consistency=strong&overwrite=true", "null", HttpStatusCode.OK)]
-    [InlineData("ttl=90000", "null", HttpStatusCode.BadRequest)]
-    [InlineData("ttl=90000", "90000", HttpStatusCode.BadRequest)]
-    public async Task Defaults_in_the_query_of_a_viewers_batch_change_no_key(string query, string ownTtl, HttpStatusCode status)
+    [InlineData("quorum=3&consistency=strong&overwrite=true", "null")]
+    [InlineData("ttl=90000", "null")]
+    [InlineData("ttl=90000", "90000")]
+    public async Task Defaults_in_the_query_of_a_viewers_batch_change_no_key(string query, string ownTtl)
     {
         var key = await fixture.CreateKeyAsync();
         var before = await fixture.ReadKeyStateAsync(key);
@@ -63,7 +63,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
 
         using var response = await fixture.SendAsync(fixture["viewer"], "POST", $"/v1?{query}", batch);
 
-        Assert.Equal(status, response.StatusCode);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         Assert.Equal(before, await fixture.ReadKeyStateAsync(key));
     }
 
