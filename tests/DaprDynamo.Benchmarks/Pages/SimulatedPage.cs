@@ -71,7 +71,7 @@ internal sealed partial class SimulatedPage : IAsyncDisposable
         var state = State().Match(html).Groups[1].Value;
         var update = new JsonObject { ["batchId"] = 1, ["operations"] = new JsonArray([.. operations]) };
         await page._connection.SendAsync("UpdateRootComponents", update.ToJsonString(), state);
-        await page._firstRender.Task.WaitAsync(TestTimeout.Max);
+        await page._firstRender.Task.WithTimeoutAsync();
         return page;
     }
 

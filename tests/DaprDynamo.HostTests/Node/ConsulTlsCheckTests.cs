@@ -33,6 +33,6 @@ public sealed class ConsulTlsCheckTests
             ["Dynamo:ConsulSkipTlsVerify"] = setting,
         });
 
-        Assert.Equal(isSkipped, (await registered.Task.WaitAsync(TestTimeout.Max)).GetProperty("TLSSkipVerify").GetBoolean());
+        Assert.Equal(isSkipped, (await registered.Task.WithTimeoutAsync()).GetProperty("TLSSkipVerify").GetBoolean());
     }
 }

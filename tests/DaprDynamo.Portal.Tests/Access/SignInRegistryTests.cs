@@ -27,11 +27,11 @@ public sealed class SignInRegistryTests
         // A directory in the file's place makes the write fail, and logging that failure hangs.
         Directory.CreateDirectory(Path.Combine(directory.Path!, "hanging.sign-in"));
         var hanging = Task.Run(() => signIns.RegisterSignInAsync(UserWith("hanging"), expiry));
-        await disk.Blocked.WaitAsync(TestTimeout.Max);
-        Assert.True(await Task.Run(() => signIns.IsActive(UserWith("ended"))).WaitAsync(TestTimeout.Max));
+        await disk.Blocked.WithTimeoutAsync();
+        Assert.True(await Task.Run(() => signIns.IsActive(UserWith("ended"))).WithTimeoutAsync());
         time.Advance(DiskGate.StallTimeout);
         await Task.WhenAll(hanging, signIns.EndAsync(UserWith("ended")), signIns.RegisterSignInAsync(UserWith("new"), expiry))
-            .WaitAsync(TestTimeout.Max);
+            .WithTimeoutAsync();
         Assert.Equal((false, true), ActiveIn(signIns));
 
         disk.Release();

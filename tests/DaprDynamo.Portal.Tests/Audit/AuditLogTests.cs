@@ -134,11 +134,11 @@ public sealed class AuditLogTests : IDisposable
         var log = new AuditLog(new PortalOptions { DataDirectory = folder }, time, disk);
 
         var hanging = Task.Run(() => log.WriteAsync("operator", "hanging", "done", from: null));
-        await disk.Blocked.WaitAsync(TestTimeout.Max);
+        await disk.Blocked.WithTimeoutAsync();
         var queued = log.WriteAsync("operator", "queued", "done", from: null);
         time.Advance(DiskGate.StallTimeout);
-        await Task.WhenAll(hanging, queued).WaitAsync(TestTimeout.Max);
-        await log.WriteAsync("operator", "during the stall", "done", from: null).WaitAsync(TestTimeout.Max);
+        await Task.WhenAll(hanging, queued).WithTimeoutAsync();
+        await log.WriteAsync("operator", "during the stall", "done", from: null).WithTimeoutAsync();
 
         File.Delete(folder);
         disk.Release();

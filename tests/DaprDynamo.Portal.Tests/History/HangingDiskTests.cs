@@ -37,9 +37,9 @@ public sealed class HangingDiskTests : PortalTestContext
         await File.WriteAllTextAsync(Path.Combine(folder.Path, HistoryFile.FileName), new string('x', 10_000));
 
         var opening = Task.Run(() => Open(folder, disk));
-        await disk.Blocked.WaitAsync(TestTimeout.Max);
+        await disk.Blocked.WithTimeoutAsync();
         _time.Advance(DiskGate.StallTimeout);
-        using var history = await opening.WaitAsync(TestTimeout.Max);
+        using var history = await opening.WithTimeoutAsync();
 
         _holder.History = history;
         var notice = Render<HistoryNotice>();
@@ -63,11 +63,11 @@ public sealed class HangingDiskTests : PortalTestContext
 
         var hanging = history.Database.ReadAsync(_ => disk.Hang(), CancellationToken.None);
         var queued = history.FindTracesAsync(TestRequests.TraceId, CancellationToken.None);
-        await disk.Blocked.WaitAsync(TestTimeout.Max);
+        await disk.Blocked.WithTimeoutAsync();
         _time.Advance(DiskGate.StallTimeout);
 
-        Assert.False(await hanging.WaitAsync(TestTimeout.Max));
-        Assert.Single(await queued.WaitAsync(TestTimeout.Max));
+        Assert.False(await hanging.WithTimeoutAsync());
+        Assert.Single(await queued.WithTimeoutAsync());
         Assert.Contains("History is unavailable", history.Retention.StorageSummary, StringComparison.Ordinal);
 
         // Let the operation end, so that the database can be closed before its folder is deleted.

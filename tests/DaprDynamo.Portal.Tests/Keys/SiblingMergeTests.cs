@@ -45,7 +45,7 @@ public sealed class SiblingMergeTests
     [Fact]
     public async Task Union_of_long_arrays_does_not_compare_all_pairs()
     {
-        var merged = await Task.Run(() => SiblingMerge.Of(Parse($"{IdsFrom(0)}|{IdsFrom(49_000)}"))).WaitAsync(TestTimeout.Max);
+        var merged = await Task.Run(() => SiblingMerge.Of(Parse($"{IdsFrom(0)}|{IdsFrom(49_000)}"))).WithTimeoutAsync();
         Assert.Equal(99_000, merged.Value!.AsArray().Count);
 
         static string IdsFrom(int first) => JsonSerializer.Serialize(Enumerable.Range(first, 50_000).Select(id => long.MaxValue - id));

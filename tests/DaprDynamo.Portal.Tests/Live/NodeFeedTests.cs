@@ -149,7 +149,7 @@ public sealed class NodeFeedTests
             NullLogger.Instance);
         using var stop = new CancellationTokenSource();
         var run = feed.RunAsync(stop.Token);
-        await until.WaitAsync(TestTimeout.Max);
+        await until.WithTimeoutAsync();
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }

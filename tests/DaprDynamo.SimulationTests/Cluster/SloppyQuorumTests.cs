@@ -75,7 +75,7 @@ public class SloppyQuorumTests
 
         var write = cluster.PutAsync(cluster.Walk[4], "1", VersionVector.Empty, timeoutMs: 600_000);
 
-        Assert.Equal(OperationStatus.QuorumNotReached, (await write.WaitAsync(TestTimeout.Max)).Status);
+        Assert.Equal(OperationStatus.QuorumNotReached, (await write.WithTimeoutAsync()).Status);
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace DaprDynamo.TestKit.Waiting;
 
 /// <summary>Waits that fail after <see cref="TestTimeout.Max"/> with a description of the last observed state.</summary>
@@ -90,6 +92,14 @@ public static class Poll
         await ((Task)task).WithTimeoutAsync(explain, timeout);
         return await task;
     }
+
+    /// <summary>Awaits a task that has no state to report, such as a signal. A timeout names the task's expression.</summary>
+    public static Task WithTimeoutAsync(this Task task, [CallerArgumentExpression(nameof(task))] string expression = "") =>
+        task.WithTimeoutAsync(() => $"{expression} did not complete.");
+
+    /// <inheritdoc cref="WithTimeoutAsync(Task, string)"/>
+    public static Task<T> WithTimeoutAsync<T>(this Task<T> task, [CallerArgumentExpression(nameof(task))] string expression = "") =>
+        task.WithTimeoutAsync(() => $"{expression} did not complete.");
 
     private static TimeoutException CreateTimeoutException(TimeSpan limit, Func<string> explain) =>
         new($"Timed out after {limit.TotalSeconds:0} s: {explain()}");

@@ -52,7 +52,7 @@ public sealed class WatchResponse : IDisposable
     /// <summary>Reads the next event.</summary>
     /// <exception cref="EndOfStreamException">The stream has ended.</exception>
     public async Task<SseItem<string>> NextAsync() =>
-        await _events.MoveNextAsync().AsTask().WaitAsync(TestTimeout.Max) ? _events.Current : throw new EndOfStreamException();
+        await _events.MoveNextAsync().AsTask().WithTimeoutAsync() ? _events.Current : throw new EndOfStreamException();
 
     /// <summary>Reads the remaining events until the stream ends.</summary>
     /// <exception cref="IOException">The connection was aborted.</exception>

@@ -92,7 +92,7 @@ public sealed class MigrationFaultTests : IDisposable
 
             await Poll.UntilAsync(() => time.TimerCount > completedScanCount, () => "The listing does not limit its wait.");
             time.Advance(completedScanCount == 0 ? ListingTimeout : ListingTimeout / 2);
-            var response = await listing.WaitAsync(TestTimeout.Max);
+            var response = await listing.WithTimeoutAsync();
 
             if (completedScanCount == 0)
             {

@@ -112,7 +112,7 @@ public sealed class SignInSessionTests
 
         using var signedOut = await portal.PostFormAsync("/cluster", "/sign-out", []);
 
-        await closed.Task.WaitAsync(TestTimeout.Max);
+        await closed.Task.WithTimeoutAsync();
     }
 
     [Fact]

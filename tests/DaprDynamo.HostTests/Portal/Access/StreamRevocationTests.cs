@@ -37,12 +37,12 @@ public sealed class StreamRevocationTests
         using var hub = await ConnectAsync(portal, "/hubs/cluster", "json");
         using var circuit = await ConnectAsync(portal, "/_blazor", "blazorpack");
         var poll = browser.GetAsync("/v1/a?wait=50");
-        await _longPollStarted.Task.WaitAsync(TestTimeout.Max);
+        await _longPollStarted.Task.WithTimeoutAsync();
 
         await EndSignInAsync(portal, cause);
 
         Assert.Empty(await watch.ReadToEndAsync());
-        using var interrupted = await poll.WaitAsync(TestTimeout.Max);
+        using var interrupted = await poll.WithTimeoutAsync();
         Assert.Equal((HttpStatusCode.Unauthorized, "Bearer"), (interrupted.StatusCode, interrupted.Headers.WwwAuthenticate.ToString()));
         await WaitUntilClosedAsync(hub).WithTimeoutAsync(() => "The hub connection stays open.");
         await WaitUntilClosedAsync(circuit).WithTimeoutAsync(() => "The circuit's connection stays open.");

@@ -31,11 +31,11 @@ public sealed class KnownNodesFileTests : IDisposable
         var file = new KnownNodesFile(new PortalOptions { DataDirectory = _folder.Path }, time, disk);
 
         var read = file.ReadAsync(CancellationToken.None);
-        await disk.Blocked.WaitAsync(TestTimeout.Max);
+        await disk.Blocked.WithTimeoutAsync();
         time.Advance(DiskGate.StallTimeout);
 
-        Assert.Empty(await read.WaitAsync(TestTimeout.Max));
-        await file.WriteAsync([First], CancellationToken.None).WaitAsync(TestTimeout.Max);
+        Assert.Empty(await read.WithTimeoutAsync());
+        await file.WriteAsync([First], CancellationToken.None).WithTimeoutAsync();
         disk.Release();
         await Poll.UntilAsync(
             async () =>

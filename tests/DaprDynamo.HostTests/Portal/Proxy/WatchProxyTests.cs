@@ -108,7 +108,7 @@ public sealed class WatchProxyTests
             IdleTimeout = TimeSpan.FromMilliseconds(1),
         };
 
-        var count = await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(TestTimeout.Max);
+        var count = await stream.ReadAsync(new byte[1]).AsTask().WithTimeoutAsync();
 
         Assert.Equal((0, true), (count, isReported));
     }
@@ -145,7 +145,7 @@ public sealed class WatchProxyTests
         using var stream = await WatchResponse.OpenAsync(portal.Http);
         await stream.NextAsync();
         var poll = portal.Http.GetAsync("/v1/a?wait=50");
-        await isPolling.Task.WaitAsync(TestTimeout.Max);
+        await isPolling.Task.WithTimeoutAsync();
 
         await portal.Host.StopAsync().WithTimeoutAsync(() => "The portal waits for its watchers.");
 
@@ -166,7 +166,7 @@ public sealed class WatchProxyTests
         var flood = new ResponseFlood();
         await using var portal = await StartAsync(services => services.AddSingleton<IStartupFilter>(flood), [node.Address]);
         using var stream = await WatchResponse.OpenAsync(portal.Http);
-        var write = await flood.StartedWrite.WaitAsync(TestTimeout.Max);
+        var write = await flood.StartedWrite.WithTimeoutAsync();
         Assert.False(write.IsCompleted);
 
         await portal.Host.StopAsync().WithTimeoutAsync(() => "The portal waits for the watcher.");

@@ -41,7 +41,7 @@ public sealed class SnapshotComponentTests : PortalTestContext
     {
         var page = Render<ErrorText>();
         Cluster.Update(cluster => cluster with { Members = null });
-        await page.Instance.FirstEvaluation.Task.WaitAsync(TestTimeout.Max);
+        await page.Instance.FirstEvaluation.Task.WithTimeoutAsync();
 
         SetError("later");
         Time.Advance(RefreshInterval);

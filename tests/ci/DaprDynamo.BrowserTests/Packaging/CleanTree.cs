@@ -13,9 +13,6 @@ internal sealed class CleanTree : IDisposable
 
     private static readonly Dictionary<string, string> BuildVariables = new(StringComparer.Ordinal)
     {
-        // Skip the analyzers: the test build has already run them on these sources, they take half of the build time, and they change no
-        // output.
-        ["RunAnalyzers"] = "false",
         ["MSBUILDDISABLENODEREUSE"] = "1",
         // Point the build at the system's temporary folder instead of one in this copy of the sources. The compiler server that the build
         // starts keeps running after the copy is deleted.

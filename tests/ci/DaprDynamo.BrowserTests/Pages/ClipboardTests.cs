@@ -55,7 +55,7 @@ public sealed class ClipboardTests(PortalFixture portal)
             }
             """);
         await button.ClickAsync();
-        var confirmation = await tab.Page.EvaluateAsync<string>("() => window.confirmation").WaitAsync(TestTimeout.Max);
+        var confirmation = await tab.Page.EvaluateAsync<string>("() => window.confirmation").WithTimeoutAsync();
         Assert.Equal("Copied to the clipboard", confirmation);
         return await PasteAsync(tab);
     }

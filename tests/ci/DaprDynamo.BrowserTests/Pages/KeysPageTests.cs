@@ -246,7 +246,7 @@ public sealed class KeysPageTests(PortalFixture portal)
         var prompt = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         tab.Page.Dialog += (page, dialog) => _ = AcceptAsync(dialog);
         await tab.Page.ReloadAsync();
-        Assert.Equal("beforeunload", await prompt.Task.WaitAsync(TestTimeout.Max));
+        Assert.Equal("beforeunload", await prompt.Task.WithTimeoutAsync());
 
         Task AcceptAsync(IDialog dialog)
         {

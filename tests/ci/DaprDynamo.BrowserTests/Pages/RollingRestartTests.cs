@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Processes;
 using Deque.AxeCore.Playwright;
@@ -38,8 +39,13 @@ public sealed class RollingRestartTests(PortalFixture shared)
         await Assertions.Expect(tab.Button("Cancel rolling restart")).ToBeVisibleAsync();
         await tab.Page.ReloadAsync();
 
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Done: 3 of 3 nodes restarted" }))
-            .ToBeVisibleAsync(new() { Timeout = (float)TestTimeout.LongWork.TotalMilliseconds });
+        // Wait for one node at a time, so that each has its own timeout.
+        foreach (var count in (string[])["[123]", "[23]", "Done: 3"])
+        {
+            var heading = tab.Page.GetByRole(AriaRole.Heading, new() { NameRegex = new Regex($"{count} of 3 nodes restarted") });
+            await Assertions.Expect(heading).ToBeVisibleAsync();
+        }
+
         Assert.Equal(42, (await client.GetAsync<int>("kept", ReadConsistency.Strong)).Value);
         Assert.Empty((await tab.Page.RunAxe()).Violations.Select(violation => violation.Id));
         await tab.GoToAsync("/cluster?tab=audit");

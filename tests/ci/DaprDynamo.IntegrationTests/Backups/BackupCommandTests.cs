@@ -210,7 +210,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
             : DataFiles.WriteOutputAsync(terminal, pipe, _ => Task.FromResult(0), stop.Token);
         await stop.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => opening.WaitAsync(TestTimeout.Max));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => opening.WithTimeoutAsync());
 
         // Open the other end, to release the thread that still waits for it.
         var otherAccess = access == FileAccess.Read ? FileAccess.Write : FileAccess.Read;
@@ -226,7 +226,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
 
         var running = KeyProgress.ShowAsync(terminal, "Restoring", _ => StallAsync(), stop.Token);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WaitAsync(TestTimeout.Max));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running.WithTimeoutAsync());
 
         async Task<int> StallAsync()
         {

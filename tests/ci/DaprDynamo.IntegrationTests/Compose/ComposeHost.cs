@@ -14,7 +14,7 @@ internal sealed class ComposeHost(JsonNode project, NetworkNamespace network) : 
     private static readonly string[] SystemFolders = ["/usr", "/bin", "/lib", "/lib64", "/etc"];
 
     /// <summary>
-    /// Variables from <c>processes.runsettings</c> that are passed to each service. They only reduce the cost of .NET's startup.
+    /// Variables from <c>tests.runsettings</c> that are passed to each service. They only reduce the cost of .NET's startup.
     /// </summary>
     private static readonly string[] RuntimeTuning =
         ["DOTNET_TieredPGO", "DOTNET_TC_CallCountThreshold", "DOTNET_gcConcurrent", "DOTNET_EnableWriteXorExecute"];
