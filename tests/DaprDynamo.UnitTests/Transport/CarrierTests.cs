@@ -188,10 +188,13 @@ public class CarrierTests
             App = builder.Build();
             if (foreignStatus is { } status)
             {
-                App.Run(context =>
+                App.Run(async context =>
                 {
                     context.Response.StatusCode = status;
-                    return context.Response.WriteAsync(foreignBody);
+                    await context.Response.WriteAsync(foreignBody);
+
+                    // Returning would reset the request stream. A client that is still writing then sees the reset instead of the status.
+                    await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
                 });
                 return;
             }
