@@ -12,9 +12,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests requests that declare a Content-Length and then stall before the body is complete.</summary>
-/// <remarks>No other test may run concurrently, because one of these measures the heap of the whole process.</remarks>
-[Collection(nameof(SlowBodyTests))]
-[CollectionDefinition(nameof(SlowBodyTests), DisableParallelization = true)]
+[Collection(WholeProcessCollection.Name)]
 public sealed class SlowBodyTests
 {
     private const int Connections = 300;

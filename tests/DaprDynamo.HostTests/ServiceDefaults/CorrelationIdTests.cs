@@ -6,7 +6,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.ServiceDefaults;
 
-[Collection(TelemetryTests.CollectionName)]
+[Collection(WholeProcessCollection.Name)]
 public sealed class CorrelationIdTests
 {
     private const string Header = "X-Correlation-Id";

@@ -8,15 +8,9 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.ServiceDefaults;
 
-[Collection(CollectionName)]
+[Collection(WholeProcessCollection.Name)]
 public sealed class TelemetryTests
 {
-    /// <summary>
-    /// The name of the xUnit collection for tests that must not run in parallel with the telemetry export tests, because span listeners are
-    /// process-wide.
-    /// </summary>
-    internal const string CollectionName = "Collected spans";
-
     private static readonly ActivitySource Activities = new("DaprDynamo.Test");
 
     [Fact]
