@@ -142,6 +142,24 @@ public sealed class RingDiagramTests : PortalTestContext
         Assert.Equal([new RingFocus(null, "node-2"), new RingFocus(null, "node-2"), RingFocus.None], _selections);
     }
 
+    // The browser names the handler's ID in each event, and Blazor drops an event whose handler has been replaced.
+    [Theory]
+    [InlineData("blazor:onclick")]
+    [InlineData("blazor:onkeydown")]
+    [InlineData("blazor:onfocus")]
+    [InlineData("blazor:onblur")]
+    public void Node_keeps_its_event_handler_when_the_ring_changes(string attribute)
+    {
+        var nodes = Render<RingNodes>(parameters => parameters.Add(ring => ring.View, RingView.Of(TestSnapshots.Of(3))!));
+        var handlerId = nodes.Find("[data-node=node-2]").GetAttribute(attribute);
+
+        nodes.Render(parameters => parameters.Add(ring => ring.View, RingView.Of(TestSnapshots.Of(4))!));
+
+        Assert.NotNull(handlerId);
+        Assert.Equal(4, nodes.FindAll("[data-node]").Count);
+        Assert.Equal(handlerId, nodes.Find("[data-node=node-2]").GetAttribute(attribute));
+    }
+
     private IRenderedComponent<RingDiagram> RenderDiagram(
         RingView view, RingFocus? focus = null) => Render<RingDiagram>(parameters => parameters
         .Add(ring => ring.View, view)
