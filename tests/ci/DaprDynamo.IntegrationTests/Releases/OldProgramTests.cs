@@ -47,24 +47,27 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
     [MemberData(nameof(Programs))]
     public async Task Old_program_can_read_the_telemetry_event_of_a_failed_conditional_write(string version, ClientBuild client)
     {
+        // Use a node without other traffic. A busy node samples its requests, and may not record this one.
+        await using var cluster = await TestCluster.StartAsync(1);
+        var node = cluster[1].Address;
         var program = new OldProgram(version, client);
         var key = Guid.NewGuid().ToString("N");
         // Read the events once before the write, because a node records telemetry events only after a reader has asked for them.
-        await program.RunAsync("ReadEvents", Node, key);
-        using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(Node, $"/v1/{key}"));
+        await program.RunAsync("ReadEvents", node, key);
+        using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(node, $"/v1/{key}"));
         request.Content = JsonContent.Create(new { value = 1 });
         request.Headers.Add("If-Match", "*");
-        using var response = await nodes.Cluster.Http.SendAsync(request);
+        using var response = await cluster.Http.SendAsync(request);
         Assert.Equal(HttpStatusCode.PreconditionFailed, response.StatusCode);
 
         var statuses = "";
         await Poll.UntilAsync(
             async () =>
             {
-                statuses = await program.RunAsync("ReadEvents", Node, key);
+                statuses = await program.RunAsync("ReadEvents", node, key);
                 return statuses.Length > 0;
             },
-            () => nodes.Cluster.Output(20));
+            () => cluster.Output(20));
 
         var readsDetailedStatus = client == ClientBuild.Current || version is not ("0.1.0" or "0.2.0");
         Assert.Equal(readsDetailedStatus ? "ConditionFailed" : "AlreadyExists", statuses);
