@@ -106,6 +106,8 @@ public sealed class ClusterPageTests(PortalFixture shared)
         using var folder = new TempFolder();
         await using var pasted = ChildProcess.StartProgram("pasted command", "/bin/sh", ["-c", built], folder.Path);
         await tab.Page.ReloadAsync();
+        var url = command.Split(' ').SkipWhile(argument => argument != "--urls").ElementAt(1);
+        await Artifact.WaitUntilReadyAsync(pasted, url);
         await Assertions.Expect(tab.Page.GetByText("Done: node-4 has replaced node-3.")).ToBeVisibleAsync();
         await Assertions.Expect(HealthChip(tab)).ToContainTextAsync("Healthy");
     }
