@@ -1,7 +1,9 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Transport.Configuration;
 using DaprDynamo.Transport.Links;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Transport;
@@ -12,6 +14,8 @@ namespace DaprDynamo.UnitTests.Transport;
 public class LinkFailureTests
 {
     private static readonly ReadReplica SomeRead = new(Key.FromText("key"));
+
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public async Task Request_to_an_unreachable_peer_fails_as_certainly_not_applied()
@@ -94,9 +98,9 @@ public class LinkFailureTests
             await Task.Delay(Timeout.Infinite, aborted);
             return ReplicaMerged.Instance;
         });
-        using var client = server.Client();
+        using var client = server.Client(time: _time);
 
-        var failure = await FailureAsync(client.RequestAsync(SomeRead, seconds: 1));
+        var failure = await TimeOutAfterArrivalAsync(server, client, SomeRead);
 
         Assert.Equal((PeerFailureKind.NoAnswer, false), (failure.Kind, failure.CertainlyNotApplied));
         await cancelled.Task;
@@ -108,10 +112,10 @@ public class LinkFailureTests
         var late = new TaskCompletionSource<PeerResponse>();
         var next = new TaskCompletionSource<PeerResponse>();
         using var server = new PeerServer((request, _) => request is Ping ? late.Task : next.Task);
-        using var client = server.Client();
+        using var client = server.Client(time: _time);
 
-        Assert.Equal(PeerFailureKind.NoAnswer, (await FailureAsync(client.RequestAsync(Ping.Instance, seconds: 0.1))).Kind);
-        var response = client.RequestAsync(SomeRead, seconds: 300);
+        Assert.Equal(PeerFailureKind.NoAnswer, (await TimeOutAfterArrivalAsync(server, client, Ping.Instance)).Kind);
+        var response = client.SendAsync(PeerServer.Member, SomeRead, Deadline.After(TestTimeout.Max, _time), CancellationToken.None);
         var receivedBytes = server.Carrier.ReceivedBytes;
         late.SetResult(TombstonesReaped.Instance);
         await Poll.UntilAsync(() => server.Carrier.ReceivedBytes > receivedBytes, () => "The late response did not arrive.");
@@ -223,5 +227,14 @@ public class LinkFailureTests
         }
 
         return bytes;
+    }
+
+    private async Task<PeerFailure> TimeOutAfterArrivalAsync(PeerServer server, PeerLinks client, PeerRequest request)
+    {
+        var timeout = TimeSpan.FromSeconds(1);
+        var response = client.SendAsync(PeerServer.Member, request, Deadline.After(timeout, _time), CancellationToken.None);
+        await Poll.UntilAsync(() => server.Handled == 1, () => "The request did not arrive.");
+        _time.Advance(timeout * 2);
+        return await FailureAsync(response).WithTimeoutAsync();
     }
 }

@@ -64,12 +64,13 @@ internal sealed class PeerServer : IPeerRequestHandler, IDisposable
         string cluster = Cluster,
         string? token = null,
         ILogger<PeerLinks>? logger = null,
-        ILinkCarrier? carrier = null) =>
+        ILinkCarrier? carrier = null,
+        TimeProvider? time = null) =>
         new(
             carrier ?? Carrier,
             new LinkIdentity(ClientId, cluster, token),
             options ?? new TransportOptions(),
-            TimeProvider.System,
+            time ?? TimeProvider.System,
             logger ?? NullLogger<PeerLinks>.Instance);
 
     internal static Deadline InSeconds(double seconds) => Deadline.After(TimeSpan.FromSeconds(seconds), TimeProvider.System);
