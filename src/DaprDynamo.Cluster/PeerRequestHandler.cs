@@ -78,8 +78,8 @@ internal sealed class PeerRequestHandler(
                 ReapTombstones reap => await maintenance.TombstoneResponder.ReapAsync(reap),
 
                 // Heartbeats, membership and ring changes.
-                Ping => watermarks.AddWatermarks(
-                    ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(request.SenderId) }, request.SenderId),
+                Ping ping => watermarks.ExchangeWatermarks(
+                    ping, ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(request.SenderId) }),
                 FindCluster find => gossip.Respond(find),
                 SyncMembers sync => await memberSync.RespondAsync(sync),
                 PrepareChange prepare => ring.Leases.Respond(prepare),

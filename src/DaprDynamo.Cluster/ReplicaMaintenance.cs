@@ -21,8 +21,8 @@ internal sealed class ReplicaMaintenance
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences);
         var registerRepair = new RegisterRepair(node, local.Registers, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, registerRepair, peers.Client, peers.Detector);
-        ExchangeScheduler =
-            new ExchangeScheduler(node, local.Ledger, local.Records, local.Records.Trees, peers.Client, peers.Detector, random);
+        ExchangeScheduler = new ExchangeScheduler(
+            node, local.Ledger, local.Records, local.Records.Trees, peers.Client, peers.Detector, peers.Statuses, random);
         Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         var builder = new HashTreeBuilder(node, local.Records, local.Records.Trees, local.Records.ChangeLogRecorder.Expiries);

@@ -51,7 +51,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         // Create the components for membership, ring changes and replica maintenance.
         var backupCheck = new RestoredBackupCheck(
-            node, local.Ledger, local.Records, local.Registers, local.Hints, replicas, peers.Statuses, forGossip);
+            node, local.Ledger, local.Records, local.Registers, local.Hints, replicas, forGossip);
         var bootstrapper = new ClusterBootstrapper(node, local.Ledger, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, local.Ledger, replicas, backupCheck);
         _gossip = new MemberGossip(node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, backupCheck, forGossip);

@@ -14,8 +14,7 @@ namespace DaprDynamo.Storage;
 /// </summary>
 /// <remarks>
 /// The data directory contains <c>store.db</c> with SQLite's own write-ahead log, and <c>store.lock</c>. While the store is open, it also
-/// contains <c>records-0.log</c> and <c>records-1.log</c>. A copy of the closed directory is a valid backup. A node learns from its peers
-/// that it was restored from a backup; for a single node, see <see cref="SqliteStoreOptions.RenewGeneration"/>.
+/// contains <c>records-0.log</c> and <c>records-1.log</c>. A copy of the closed directory is a valid backup.
 /// </remarks>
 public sealed class SqliteRecordStore : IRecordStore
 {

@@ -168,10 +168,6 @@ internal static class SqliteStoreFactory
             }
 
             EnableIncrementalVacuum(connection, options, file, logger);
-            if (options.RenewGeneration)
-            {
-                SqliteSchema.WriteGeneration(connection, GenerationSource.Generate());
-            }
         }
 
         folderLock.WriteMarkerAndReserveSpace();

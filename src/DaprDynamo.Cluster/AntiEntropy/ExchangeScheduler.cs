@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
@@ -13,13 +14,14 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// </summary>
 internal sealed class ExchangeScheduler(
     NodeContext node, TransferLedger ledger, LocalRecords records, HashTrees trees, ReplicaClient replicas, FailureDetector detector,
-    Random random)
+    PeerStatusTable statuses, Random random)
 {
     private static readonly TimeSpan MinPauseBetweenExchanges = TimeSpan.FromMilliseconds(250);
 
     private readonly ConcurrentDictionary<string, ExchangeReport> _latestReports = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _expediteRequestedAtByPeer = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Schedule> _scheduleByPeer = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (ulong Watermark, long SeenAt)> _watermarksToReceive = new(StringComparer.Ordinal);
     private readonly AsyncPulse _expediteSignal = new(node.Time);
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private readonly PhantomDifferenceTracker _unexplainedTreeDifferences = new();
@@ -49,7 +51,13 @@ internal sealed class ExchangeScheduler(
             foreach (var peerId in peers.Where(IsExchangeDue))
             {
                 var startedAt = node.Time.GetTimestamp();
+                if (statuses[peerId] is { } status && statuses.HealthOf(peerId) is { HasHintsForSender: false })
+                {
+                    _watermarksToReceive.TryAdd(peerId, (status.DiskWatermark, startedAt));
+                }
+
                 var differed = await ExchangeAsync(view, peerId, stopping);
+                RecordReceivedWatermark(view, peerId);
                 var endedAt = node.Time.GetTimestamp();
                 var interval = MsToTimestampTicks(node.Options.ExchangeIntervalMs * (differed ? 0.1 : 0.8 + (0.4 * random.NextDouble())));
 
@@ -60,6 +68,17 @@ internal sealed class ExchangeScheduler(
             }
 
             await _expediteSignal.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0)), stopping);
+        }
+    }
+
+    /// <summary>Advances <see cref="RememberedWatermarks.Received"/> once exchanges have covered all shared partitions.</summary>
+    private void RecordReceivedWatermark(ClusterView view, string peerId)
+    {
+        if (_watermarksToReceive.TryGetValue(peerId, out var pending) && view.PartitionsSharedBy(node.SelfId, peerId)
+            .All(partition => CompletedComparisons.FindLatestComparison(peerId, partition)?.StartedAt >= pending.SeenAt))
+        {
+            node.Members.DiskWatermarks.RecordReceived(peerId, pending.Watermark);
+            _watermarksToReceive.Remove(peerId);
         }
     }
 

@@ -37,7 +37,9 @@ internal sealed class MemberGossip(
     internal bool HasCompletedInitialSync { get; private set; }
 
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
-    internal string? NotServingReason { get; private set; } = "The node has just started.";
+    internal string? NotServingReason { get => backupCheck.NotServingReason ?? field; private set; } = "The node has just started.";
+
+    internal bool MayServe => HasCompletedInitialSync && backupCheck.NotServingReason is null;
 
     /// <summary>
     /// Runs the startup steps that need no peer. A node without seeds creates its cluster here, and the only member of a cluster can serve
@@ -104,7 +106,7 @@ internal sealed class MemberGossip(
             else
             {
                 await FlushMembershipAsync();
-                await backupCheck.HandleLateRestoreDetectionAsync();
+                await backupCheck.HandleRollbackAsync(stopping);
                 backupCheck.WatermarkUpdater.StartUpdateIfDue();
                 await SyncWithDivergedMembersAsync(stopping);
                 await bootstrapper.ContactUnresponsiveSeedsAsync(stopping);

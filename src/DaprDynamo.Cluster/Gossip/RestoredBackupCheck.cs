@@ -10,17 +10,16 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Gossip;
 
 /// <summary>
-/// Detects at startup that the data directory was rolled back, for example by restoring a backup or a volume snapshot. Such a directory
-/// lacks writes that the node has acknowledged, would reuse dots, and holds values that have since been deleted.
+/// Handles a data directory that was rolled back, for example by restoring a backup or a volume snapshot. The operator declares that with
+/// <c>RenewGeneration</c>, or a peer reveals it: by a higher watermark (see <see cref="DiskWatermarks"/>), or by a newer version of this
+/// node's member record. The handling is the same at startup and at any later time. Such a directory has three faults:
 /// <list type="bullet">
-/// <item>Dots are never reused. After an unclean shutdown, which looks the same as a snapshot of a running node, the node switches to a new
-/// storage generation. It also switches if too few members respond to rule out a rollback.</item>
-/// <item>Peers remember the node's later state. Each start publishes a new version of the node's member record, and the node increments a
-/// persisted counter while its data changes (see <see cref="DiskWatermarks"/>). A restarted node therefore pulls both from its peers before
-/// it publishes anything. If they are ahead of its disk, it copies its partitions again from the other replicas, as after the loss of a
-/// disk.</item>
+/// <item>It would reuse dots, so the node switches to a new storage generation. It also does so after an unclean shutdown, which looks the
+/// same as a snapshot of a running node, and if too few members respond to rule out a rollback.</item>
+/// <item>It lacks writes and Paxos votes that the node has acknowledged, so the node refills its partitions, as after a disk loss.</item>
+/// <item>It may hold values whose tombstones have been reaped, which <see cref="RestoredDataPurger"/> removes before the refill.</item>
 /// </list>
-/// A rollback of less than one heartbeat interval is not detected. Read repair and anti-entropy restore the missing writes.
+/// Peers cannot reveal a rollback of less than one heartbeat interval. Read repair and anti-entropy restore the missing writes.
 /// </summary>
 internal sealed class RestoredBackupCheck(
     NodeContext node,
@@ -29,9 +28,10 @@ internal sealed class RestoredBackupCheck(
     RegisterStore registers,
     HintStore hints,
     ReplicaClient replicas,
-    PeerStatusTable statuses,
     Random random)
 {
+    private const string AlertName = "older copy";
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly RestoredDataPurger _purger = new(node, records, registers, hints, replicas);
@@ -39,39 +39,54 @@ internal sealed class RestoredBackupCheck(
     private readonly AsyncPulse _checkCompletedSignal = new(node.Time);
     private volatile MemberRecord? _newerOwnRecordFromPeers;
     private bool _hasRenewedStorageGeneration;
-    private bool _hasStartedRefillAfterLateDetection;
+    private bool _hasStartedRefill;
+    private volatile StepResult _purge = StepResult.Done;
 
     /// <summary>Whether the startup check for a restored backup has completed, so that peers may read this node's stored records.</summary>
     internal bool IsCompleted => !node.Members.IsBackupCheckPending;
 
-    /// <summary>
-    /// The failure that a peer gets if it requests stored records before the startup check for a restored backup has completed.
-    /// </summary>
-    internal PeerFailure FailureWhileCheckIsPending => ledger.IsRefillingAfterDataLoss
-        ? new PeerFailure(PeerFailureKind.NotCopied, $"{node.SelfId} cannot respond until it has copied its data from other replicas.")
-        : new PeerFailure(PeerFailureKind.StaleView, $"{node.SelfId} has just started and is checking whether its data is up to date.");
+    /// <summary>Why the node must not serve clients from its restored data yet; null if no rollback is being handled.</summary>
+    internal string? NotServingReason => Watermarks.Witnesses.IsEmpty
+        ? null
+        : _purge.WaitReason ?? $"The data directory of {node.SelfId} is an old copy. The node is comparing it with the other replicas.";
 
-    /// <summary>
-    /// Maintains the persisted counter (disk watermark) that reveals a rollback, and compares it with the value that the peers remember.
-    /// </summary>
-    internal DiskWatermarkUpdater WatermarkUpdater { get; } = new(node, records, hints, statuses);
+    internal DiskWatermarkUpdater WatermarkUpdater { get; } = new(node, records, hints);
 
     private DiskWatermarks Watermarks => node.Members.DiskWatermarks;
 
-    private bool IsRolledBack => _newerOwnRecordFromPeers is not null || WatermarkUpdater.IsRolledBack;
+    /// <summary>Keeps records from moving between this node and a peer while the data directory may be a stale restore.</summary>
+    /// <returns>The failure to respond with; null if the request may be executed.</returns>
+    internal PeerFailure? Check(PeerRequest request)
+    {
+        var isBlocked = (request.ReadsStoredData && !IsCompleted)
+            || (request.ExchangesRecords && !Watermarks.MayExchangeRecordsWith(request.SenderId));
+        if (!isBlocked)
+        {
+            return null;
+        }
+
+        return ledger.IsRefillingAfterDataLoss
+            ? new(PeerFailureKind.NotCopied, $"{node.SelfId} cannot respond until it has copied its data from other replicas.")
+            : new(PeerFailureKind.StaleView, $"{node.SelfId} has just started and is checking whether its data is up to date.");
+    }
 
     /// <summary>
     /// Unless the previous process shut down cleanly, switches to a new storage generation (the random number in this node's write IDs), so
     /// that no write ID is reused. Must be called before the node writes any record.
     /// </summary>
-    /// <exception cref="StoreException">A write failed for a reason other than a full disk.</exception>
+    /// <exception cref="StoreException">A write failed for a reason other than a full disk, or after a declared restore.</exception>
     internal async Task BeginAsync()
     {
+        if (node.Options.RenewGeneration && node.Members.IsRestart)
+        {
+            await StartRefillOnceAsync("Dynamo:RenewGeneration is set");
+        }
+
         try
         {
-            if (Watermarks.WasShutDownCleanly)
+            if (Watermarks.WasShutDownCleanly && !(node.Options.RenewGeneration && node.Members.WasMemberBeforeStartup))
             {
-                await Watermarks.MarkRunningAsync();
+                await Watermarks.SetShutDownAsync(false);
                 return;
             }
         }
@@ -85,7 +100,7 @@ internal sealed class RestoredBackupCheck(
         try
         {
             await RenewStorageGenerationOnceAsync();
-            await Watermarks.MarkRunningAsync();
+            await Watermarks.SetShutDownAsync(false);
         }
         catch (StoreFullException)
         {
@@ -104,7 +119,7 @@ internal sealed class RestoredBackupCheck(
         {
             if (IsCompleted)
             {
-                await Watermarks.MarkShutDownAsync();
+                await Watermarks.SetShutDownAsync(true);
             }
         }
         catch (StoreException)
@@ -158,29 +173,27 @@ internal sealed class RestoredBackupCheck(
     {
         while (!IsCompleted)
         {
-            var hasEnoughResponses = await _probe.PullFromPeersAsync(pullAsync, () => IsRolledBack, stopping);
+            var hasEnoughResponses = await _probe.PullFromPeersAsync(pullAsync, stopping);
             try
             {
-                if (IsRolledBack)
-                {
-                    await PurgeAndRefillAsync(stopping);
-                }
-                else if (!hasEnoughResponses)
+                await HandleRollbackAsync(stopping);
+                if (!hasEnoughResponses && !_hasStartedRefill)
                 {
                     node.Logger.LogInformation(
-                        "{NodeId} skipped the startup check for a data directory that was restored from a backup, "
+                        "{NodeId} postponed the check for a data directory that was restored from a backup, "
                         + "because too few members are responding. As a precaution, new writes get a new series of version numbers. "
                         + "No action is needed",
                         node.SelfId);
                     await RenewStorageGenerationOnceAsync();
                 }
 
+                await RecordGenerationInUseAsync();
                 node.Members.IsBackupCheckPending = false;
                 _checkCompletedSignal.PulseAll();
             }
             catch (StoreException failure)
             {
-                node.Alerts.Warn("older copy",
+                node.Alerts.Warn(AlertName,
                     $"{node.SelfId} cannot finish starting, because a disk operation failed; retrying. {failure.Message}");
                 await Task.Delay(RetryDelay, node.Time, stopping);
             }
@@ -210,63 +223,70 @@ internal sealed class RestoredBackupCheck(
                 "{NodeId} failed to write to its disk while switching to a new series of version numbers, a precaution at startup. "
                 + "The switch still took effect, and the node keeps running. Check the disk", node.SelfId);
         }
+
+        await RecordGenerationInUseAsync();
     }
 
     /// <summary>
-    /// Handles evidence that this node's disk was restored from a backup, if it arrives after the startup check, from a member that was
-    /// unreachable at startup.
+    /// Acts on the evidence of a rollback that has arrived, if any. The watermark is raised last, so that the next start detects the
+    /// rollback again if the node crashes midway.
     /// </summary>
-    internal async Task HandleLateRestoreDetectionAsync()
+    /// <exception cref="StoreException">The store failed. Call it again.</exception>
+    internal async Task HandleRollbackAsync(CancellationToken stopping)
     {
-        if (!IsRolledBack)
+        var newer = _newerOwnRecordFromPeers;
+        var witnesses = Watermarks.Witnesses;
+        if (!witnesses.IsEmpty || newer?.Supersedes(node.Members.OwnRecord) == true)
+        {
+            await StartRefillOnceAsync("other members know of later activity on this node");
+            await RecordGenerationInUseAsync();
+        }
+
+        if (newer is not null)
+        {
+            await node.Members.UpdateMembersAsync(_ => [newer]);
+            _newerOwnRecordFromPeers = null;
+        }
+
+        if (witnesses.IsEmpty)
         {
             return;
         }
 
-        var newer = _newerOwnRecordFromPeers;
-        if ((newer is null || newer.Supersedes(node.Members.OwnRecord)) && !_hasStartedRefillAfterLateDetection)
+        var needsPurge = !Watermarks.HasPurged && witnesses.Values.Any(static witness => witness.HasReapedSinceCopy);
+        _purge = needsPurge ? await _purger.PurgeAsync(stopping) : StepResult.Done;
+        if (_purge.WaitReason is { } reason)
         {
-            // The disk rollback was detected after startup. Copy all partitions again, but do not purge the local data, because clients
-            // have written to this node since it started. Do this at most once until the next restart, because another node that runs with
-            // the same ID could make the check report a rollback again and again.
-            _hasStartedRefillAfterLateDetection = true;
-            LogRollback();
+            node.Alerts.ReportWaiting(AlertName, reason);
+            return;
+        }
+
+        node.Alerts.Resolve(AlertName);
+        await Watermarks.ResolveRollbackAsync(witnesses, purgedAt: needsPurge ? node.Time.GetTimestamp() : null);
+    }
+
+    /// <summary>
+    /// Starts a refill, unless this process has done so. A directory is restored only between two processes, so further witnesses report
+    /// the same rollback.
+    /// </summary>
+    private async Task StartRefillOnceAsync(string cause)
+    {
+        if (!_hasStartedRefill)
+        {
             await ledger.RestartRefillAsync();
+            _hasStartedRefill = true;
+            node.Logger.LogWarning(
+                "The data directory of {NodeId} is an old copy, such as a restored backup: {Cause}. "
+                + "The node is automatically copying the current data from the other replicas",
+                node.SelfId, cause);
             await RenewStorageGenerationOnceAsync();
         }
-
-        await AdoptPeerStateAsync(newer);
     }
 
-    /// <summary>
-    /// After this node's disk was restored from a backup, adopts the newer version of its member record that the peers hold. Also raises
-    /// the node's rollback-detection counter (disk watermark) above the value that the peers remember, so that the same rollback is not
-    /// detected again.
-    /// </summary>
-    private async Task AdoptPeerStateAsync(MemberRecord? newer)
+    private Task RecordGenerationInUseAsync()
     {
-        if (newer is not null)
-        {
-            await node.Members.UpdateMembersAsync(_ => [newer]);
-        }
-
-        await WatermarkUpdater.RaiseAbovePeersAsync();
-        _newerOwnRecordFromPeers = null;
-    }
-
-    /// <summary>
-    /// Purges the data that was restored from a backup, and starts to copy all partitions again, as after the loss of a disk. This node's
-    /// member record and rollback-detection counter (disk watermark) are updated last, because their stale values are what reveals the
-    /// restore. If the node crashes midway, the next start therefore detects the restore again.
-    /// </summary>
-    private async Task PurgeAndRefillAsync(CancellationToken stopping)
-    {
-        var newer = _newerOwnRecordFromPeers;
-        LogRollback();
-        await ledger.RestartRefillAsync();
-        await RenewStorageGenerationOnceAsync();
-        await _purger.PurgeAsync(newer is null ? node.Members.Current : node.Members.Current.With([newer]), stopping);
-        await AdoptPeerStateAsync(newer);
+        Watermarks.RecordGenerationInUse(records.StorageGeneration);
+        return Watermarks.TryFlushAsync();
     }
 
     /// <summary>
@@ -283,9 +303,4 @@ internal sealed class RestoredBackupCheck(
             await records.RenewStorageGenerationAsync(random);
         }
     }
-
-    private void LogRollback() => node.Logger.LogWarning(
-        "The data directory of {NodeId} is an old copy, such as a restored backup: other members know of later activity on this node. "
-        + "The node is automatically copying the current data from the other replicas",
-        node.SelfId);
 }

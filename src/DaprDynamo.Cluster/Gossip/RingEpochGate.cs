@@ -34,9 +34,9 @@ internal sealed class RingEpochGate(IMembership membership, RestoredBackupCheck 
             return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {request.SenderId} as a member.");
         }
 
-        if (!backupCheck.IsCompleted && request.ReadsStoredData)
+        if (backupCheck.Check(request) is { } rejection)
         {
-            return backupCheck.FailureWhileCheckIsPending;
+            return rejection;
         }
 
         if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest

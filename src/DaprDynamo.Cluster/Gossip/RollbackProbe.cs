@@ -8,13 +8,13 @@ namespace DaprDynamo.Cluster.Gossip;
 internal sealed class RollbackProbe(NodeContext node, ReplicaClient replicas)
 {
     /// <summary>
-    /// Asks the other members what they know of this node, until enough have responded, one reveals a disk rollback, or the wait times out.
+    /// Asks the other members what they know of this node, until enough have responded or the wait times out. The timeout only lets the
+    /// node serve clients: a member that responds later can still reveal a rollback.
     /// </summary>
     /// <param name="pullAsync">Pulls a member's membership entries, and returns whether the member responded.</param>
-    /// <param name="isRolledBack">Returns whether the responses so far reveal a rollback.</param>
     /// <param name="stopping">Cancels the operation.</param>
     /// <returns>Whether enough members responded that at least one of them knows of this node's previous run.</returns>
-    internal async Task<bool> PullFromPeersAsync(Func<string, Task<bool>> pullAsync, Func<bool> isRolledBack, CancellationToken stopping)
+    internal async Task<bool> PullFromPeersAsync(Func<string, Task<bool>> pullAsync, CancellationToken stopping)
     {
         var beganAt = node.Time.GetTimestamp();
         var responderIds = new HashSet<string>(StringComparer.Ordinal);
@@ -23,7 +23,7 @@ internal sealed class RollbackProbe(NodeContext node, ReplicaClient replicas)
             var present = node.Members.Current.MemberIds;
             var pending = present.Where(nodeId => nodeId != node.SelfId && !responderIds.Contains(nodeId))
                 .Select(async nodeId => (NodeId: nodeId, HasResponded: await PullFromPeerAsync(nodeId))).ToList();
-            while (!HasEnoughResponses() && !isRolledBack() && pending.Count > 0)
+            while (!HasEnoughResponses() && pending.Count > 0)
             {
                 var completed = await Task.WhenAny(pending);
                 pending.Remove(completed);
@@ -39,7 +39,7 @@ internal sealed class RollbackProbe(NodeContext node, ReplicaClient replicas)
             var timeoutMs = (responderIds.Count + 1) * 2 > present.Length
                 ? node.Options.MembershipSyncTimeoutMs / 5.0
                 : node.Options.MembershipSyncTimeoutMs;
-            if (HasEnoughResponses() || isRolledBack() || node.Time.GetElapsedTime(beganAt).TotalMilliseconds > timeoutMs)
+            if (HasEnoughResponses() || node.Time.GetElapsedTime(beganAt).TotalMilliseconds > timeoutMs)
             {
                 return HasEnoughResponses();
             }

@@ -1,132 +1,228 @@
-using System.Collections.Concurrent;
-using System.Text;
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>
 /// Detects a data directory that was restored from a backup or snapshot. While its data changes, a node increments a watermark, persists
-/// it, and only then reports it in heartbeat responses. Peers persist the highest watermark of each member. A node whose own watermark is
-/// below what a peer remembers has been rolled back.
+/// it, and only then reports it in heartbeat responses. A peer that remembers a higher watermark than the one with which the node started
+/// is a witness of a rollback.
+/// <para>
+/// The comparison is made with each peer separately, whenever that peer first responds. Until then, the node exchanges no records with the
+/// peer, and reports only the old watermark to it. Neither time, writes nor further restarts can therefore hide a rollback.
+/// </para>
 /// </summary>
 internal sealed class DiskWatermarks
 {
     private const string MetadataName = "disk-marks";
 
     /// <summary>
-    /// The number of low bits of a disk watermark (rollback-detection counter) that hold the count. The higher bits hold the disk
-    /// generation, which increases when the node's disk is replaced, so a new, empty disk is not mistaken for a rollback.
+    /// The number of low bits of a watermark that hold the count. The higher bits hold the disk generation, which increases when the node's
+    /// disk is replaced, so a new, empty disk is not mistaken for a rollback.
     /// </summary>
     private const int DiskGenerationShift = 40;
 
+    /// <summary>
+    /// How far the watermark jumps after a purge: about a year of changes. An absent peer may remember a higher watermark than the
+    /// witnesses did, and must not be taken for the witness of another rollback.
+    /// </summary>
+    private const ulong JumpAfterPurge = 1 << 26;
+
     private readonly IRecordStore _store;
     private readonly AsyncSerializer _serializer = new();
-    private readonly ConcurrentDictionary<string, ulong> _peerWatermarks = new(StringComparer.Ordinal);
-    private ulong _ownWatermark;
-    private bool _isDirty;
+    private readonly Lock _lock = new();
+    private volatile SavedWatermarks _state;
+    private volatile SavedWatermarks _durable;
+    private volatile ImmutableDictionary<string, RollbackWitness> _witnesses = [];
 
-    private DiskWatermarks(IRecordStore store) => _store = store;
+    // Unconfirmed peers whose own heartbeat showed no rollback. They are served without waiting for this node's link to them.
+    private volatile ImmutableHashSet<string> _admittedIds = [];
+    private RestorePoint _thisStart;
+    private long _purgedAt = long.MinValue;
+
+    private DiskWatermarks(IRecordStore store, SavedWatermarks state)
+    {
+        _store = store;
+        _state = state;
+        _durable = state;
+        _thisStart = new(state.Own, []);
+    }
 
     /// <summary>
     /// Whether this node shut down cleanly last time, or has never been a member. If false, the data directory may have been restored from
-    /// a snapshot of the running node, and may lack write IDs (dots) that the node issued after the snapshot.
+    /// a snapshot of the running node, and may lack dots that the node issued after the snapshot.
     /// </summary>
-    internal bool WasShutDownCleanly { get; private set; }
+    internal bool WasShutDownCleanly { get; private init; }
 
-    /// <summary>Loads the watermarks from the store.</summary>
+    /// <summary>The witnesses of a rollback that has not been handled yet, by node ID.</summary>
+    internal ImmutableDictionary<string, RollbackWitness> Witnesses => _witnesses;
+
+    /// <summary>Whether this process has purged restored values.</summary>
+    internal bool HasPurged => HasPurgedSince(long.MinValue);
+
+    /// <summary>Loads the watermarks, and makes this start a <see cref="RestorePoint"/> for each peer that has no earlier one.</summary>
     /// <param name="store">The node's store.</param>
-    /// <param name="wasMember">Whether the node has belonged to a cluster. If not, it cannot have issued any dots.</param>
+    /// <param name="savedView">The persisted membership; null if the node has never belonged to a cluster.</param>
+    /// <param name="selfId">This node's ID.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    internal static async Task<DiskWatermarks> OpenAsync(IRecordStore store, bool wasMember, CancellationToken cancellationToken)
+    internal static async Task<DiskWatermarks> OpenAsync(
+        IRecordStore store, ClusterView? savedView, string selfId, CancellationToken cancellationToken)
     {
-        var watermarks = new DiskWatermarks(store) { WasShutDownCleanly = !wasMember };
-        if (await store.ReadMetadataAsync(MetadataName, cancellationToken) is { } saved)
+        var bytes = await store.ReadMetadataAsync(MetadataName, cancellationToken);
+        var saved = bytes is null ? SavedWatermarks.Empty : SavedWatermarks.Decode(bytes);
+        var own = WatermarkOf(saved, savedView?.Members.GetValueOrDefault(selfId));
+        var unconfirmed = (savedView?.MemberIds ?? []).Remove(selfId).ToImmutableSortedDictionary(
+            nodeId => nodeId, nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId) ?? new(own, []), StringComparer.Ordinal);
+        return new(store, saved with { IsShutDown = false, Own = own, Unconfirmed = unconfirmed })
         {
-            using var reader = new BinaryReader(new MemoryStream(saved), Encoding.UTF8);
-            watermarks.WasShutDownCleanly |= reader.ReadBoolean();
-            watermarks._ownWatermark = reader.ReadUInt64();
-            for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
+            WasShutDownCleanly = saved.IsShutDown || savedView is null,
+        };
+    }
+
+    /// <summary>Returns false if this node's records may be stale restores, as far as a peer knows.</summary>
+    internal bool MayExchangeRecordsWith(string nodeId) =>
+        (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId)) && _witnesses.IsEmpty;
+
+    /// <summary>Returns whether a record that was read at a timestamp may hold values that have been purged since.</summary>
+    internal bool HasPurgedSince(long timestamp) => timestamp < Volatile.Read(ref _purgedAt);
+
+    internal ulong GetWatermarkToReport(string nodeId, MemberRecord? self)
+    {
+        var durable = _durable;
+        return durable.Unconfirmed.GetValueOrDefault(nodeId)?.Watermark ?? WatermarkOf(durable, self);
+    }
+
+    internal RememberedWatermarks GetRemembered(string nodeId) => _state.Peers.GetValueOrDefault(nodeId) ?? new(0, 0, 0);
+
+    internal void Observe(Ping ping)
+    {
+        lock (_lock)
+        {
+            if (ping.Remembered?.Latest <= _state.Unconfirmed.GetValueOrDefault(ping.SenderId)?.Watermark)
             {
-                watermarks._peerWatermarks[reader.ReadString()] = reader.ReadUInt64();
+                _admittedIds = _admittedIds.Add(ping.SenderId);
             }
         }
-
-        return watermarks;
     }
 
-    /// <summary>
-    /// Returns this node's persisted watermark: the counter that it increments while its data changes, so that peers can detect a rollback.
-    /// </summary>
-    /// <param name="diskGeneration">The node's disk generation; see <see cref="Core.Membership.MemberRecord.DiskGeneration"/>.</param>
-    internal ulong GetOwnWatermark(ulong diskGeneration) =>
-        Math.Max(Volatile.Read(ref _ownWatermark), diskGeneration << DiskGenerationShift);
-
-    /// <summary>Returns the highest rollback-detection counter (watermark) that a member has reported; 0 if it has reported none.</summary>
-    internal ulong GetPeerWatermark(string nodeId) => _peerWatermarks.GetValueOrDefault(nodeId);
-
-    /// <summary>Remembers, in memory only, the rollback-detection counter (watermark) that a member has reported.</summary>
-    internal void RecordPeerWatermark(string nodeId, ulong watermark)
+    /// <summary>Remembers a peer's watermark, and compares what the peer remembers with this node's.</summary>
+    internal void Observe(string nodeId, Pong pong, MemberRecord? self)
     {
-        if (watermark > GetPeerWatermark(nodeId))
+        var reported = pong.Status.DiskWatermark;
+        var remembered = pong.Remembered ?? RememberedWatermarks.WithUnknownPast(pong.Status.RequesterDiskWatermark);
+        lock (_lock)
         {
-            _peerWatermarks[nodeId] = watermark;
-            Volatile.Write(ref _isDirty, true);
+            var peer = _state.Peers.GetValueOrDefault(nodeId) ?? RememberedWatermarks.WithUnknownPast(reported);
+            SetPeer(nodeId, peer with { Latest = Math.Max(peer.Latest, reported) });
+            var point = _state.Unconfirmed.GetValueOrDefault(nodeId);
+            if (self is { IsInCluster: true, IsRemoved: false } && remembered.Latest > (point?.Watermark ?? WatermarkOf(_state, self)))
+            {
+                _witnesses = _witnesses.SetItem(nodeId, new(remembered, point ?? _thisStart));
+                return;
+            }
+
+            _witnesses = _witnesses.Remove(nodeId);
+            _state = _state with { Unconfirmed = _state.Unconfirmed.Remove(nodeId) };
+            RecordGenerationInUse(pong.StorageGeneration);
         }
     }
 
-    /// <summary>
-    /// Clears the persisted clean-shutdown flag. If the flag is still clear at the next start, the node either crashed, or was restored
-    /// from a disk snapshot that was taken while it ran.
-    /// </summary>
-    /// <exception cref="StoreException">The write failed.</exception>
-    internal Task MarkRunningAsync() => SaveAsync(own => own);
-
-    /// <summary>Persists the clean-shutdown flag.</summary>
-    /// <exception cref="StoreException">The write failed.</exception>
-    internal Task MarkShutDownAsync() => SaveAsync(own => own, isShutDown: true);
-
-    /// <summary>
-    /// Raises this node's watermark above both its current value and the given one. The new value becomes visible only after it is durable.
-    /// </summary>
-    /// <exception cref="StoreException">The write failed.</exception>
-    internal Task RaiseOwnWatermarkAsync(ulong above) => SaveAsync(own => Math.Max(own, above) + 1);
-
-    /// <summary>
-    /// Persists the peers' watermarks, if any has increased since the last write. A watermark is a counter that a peer increments on its
-    /// own disk. A lower value later reveals that the peer's disk was restored from a backup.
-    /// </summary>
-    /// <exception cref="StoreException">The write failed.</exception>
-    internal Task FlushAsync() => Volatile.Read(ref _isDirty) ? SaveAsync(own => own) : Task.CompletedTask;
-
-    private Task<bool> SaveAsync(Func<ulong, ulong> change, bool isShutDown = false) => _serializer.RunAsync(async () =>
+    /// <summary>Protects the values that are written under a storage generation from the purge after a late detection.</summary>
+    internal void RecordGenerationInUse(ulong generation)
     {
-        var own = change(_ownWatermark);
-        Volatile.Write(ref _isDirty, false);
-        using var bytes = new MemoryStream();
-        using var writer = new BinaryWriter(bytes, Encoding.UTF8);
-        writer.Write(isShutDown);
-        writer.Write(own);
-        var peers = _peerWatermarks.ToArray();
-        writer.Write7BitEncodedInt(peers.Length);
-        foreach (var (nodeId, watermark) in peers.OrderBy(pair => pair.Key, StringComparer.Ordinal))
+        lock (_lock)
         {
-            writer.Write(nodeId);
-            writer.Write(watermark);
+            _thisStart = _thisStart.WithGeneration(generation);
+            foreach (var (nodeId, point) in _state.Unconfirmed)
+            {
+                _state = _state with { Unconfirmed = _state.Unconfirmed.SetItem(nodeId, point.WithGeneration(generation)) };
+            }
         }
+    }
 
-        writer.Flush();
+    /// <summary>Records that any existing copy of a peer's disk may hold values whose tombstones are now reaped.</summary>
+    internal void RecordReaping()
+    {
+        lock (_lock)
+        {
+            foreach (var (nodeId, peer) in _state.Peers)
+            {
+                SetPeer(nodeId, peer with { Reaped = peer.Latest + 1 });
+            }
+        }
+    }
+
+    /// <summary>Records that this node has received all writes that a peer held for it when the peer reported a watermark.</summary>
+    internal void RecordReceived(string nodeId, ulong watermark)
+    {
+        lock (_lock)
+        {
+            SetPeer(nodeId, GetRemembered(nodeId) with { Received = watermark });
+        }
+    }
+
+    /// <summary>Records that a rollback has been handled, and raises the watermark above what its witnesses remember.</summary>
+    /// <param name="handled">The witnesses whose reports were taken into account.</param>
+    /// <param name="purgedAt">When the purge ended; null if there was none, so that another peer may still show the need for one.</param>
+    /// <exception cref="StoreException">The write failed.</exception>
+    internal async Task ResolveRollbackAsync(ImmutableDictionary<string, RollbackWitness> handled, long? purgedAt)
+    {
+        var highest = handled.Values.Max(static witness => witness.Remembered.Latest);
+        Volatile.Write(ref _purgedAt, purgedAt ?? _purgedAt);
+        await SaveAsync(state => state with
+        {
+            Own = Math.Max(state.Own, highest) + (purgedAt is null ? 1 : JumpAfterPurge),
+            Unconfirmed = HasPurged ? state.Unconfirmed.Clear() : state.Unconfirmed.RemoveRange(handled.Keys),
+        });
+        lock (_lock)
+        {
+            _witnesses = _witnesses.RemoveRange(handled.Keys);
+        }
+    }
+
+    /// <summary>Persists the flag behind the next start's <see cref="WasShutDownCleanly"/>.</summary>
+    /// <exception cref="StoreException">The write failed.</exception>
+    internal Task SetShutDownAsync(bool isShutDown) => SaveAsync(state => state with { IsShutDown = isShutDown });
+
+    /// <summary>Increments this node's watermark. The new value becomes visible only after it is durable.</summary>
+    /// <exception cref="StoreException">The write failed.</exception>
+    internal Task IncrementAsync(MemberRecord? self) => SaveAsync(state => state with { Own = WatermarkOf(state, self) + 1 });
+
+    /// <summary>Persists what has been recorded since the last write, unless the disk rejects it.</summary>
+    internal async Task TryFlushAsync()
+    {
         try
         {
-            await _store.WriteMetadataAsync(MetadataName, bytes.ToArray(), CancellationToken.None);
+            if (_state != _durable)
+            {
+                await SaveAsync(static state => state);
+            }
         }
         catch (StoreException)
         {
-            Volatile.Write(ref _isDirty, true);
-            throw;
+            // A full disk must stop neither reads nor reaping. The next heartbeat interval retries the write.
+        }
+    }
+
+    private static ulong WatermarkOf(SavedWatermarks state, MemberRecord? self) =>
+        Math.Max(state.Own, (self?.DiskGeneration ?? 0) << DiskGenerationShift);
+
+    private void SetPeer(string nodeId, RememberedWatermarks peer) => _state = _state with { Peers = _state.Peers.SetItem(nodeId, peer) };
+
+    /// <summary>Persists a change, and only then applies it to the state, which heartbeats may have updated in the meantime.</summary>
+    private Task<bool> SaveAsync(Func<SavedWatermarks, SavedWatermarks> change) => _serializer.RunAsync(async () =>
+    {
+        var changed = change(_state);
+        await _store.WriteMetadataAsync(MetadataName, changed.Encode(), CancellationToken.None);
+        lock (_lock)
+        {
+            _state = change(_state);
+            _durable = changed;
         }
 
-        Volatile.Write(ref _ownWatermark, own);
         return true;
     });
 }

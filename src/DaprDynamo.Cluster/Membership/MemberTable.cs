@@ -103,7 +103,7 @@ internal sealed class MemberTable : IMembership
         var isRestart = saved is not null && view.MemberIds.Length > 1 && view.MemberIds.Contains(options.NodeId);
         var table = new MemberTable(options, store, logger, changed, clusterId, view, persisted)
         {
-            DiskWatermarks = await DiskWatermarks.OpenAsync(store, wasMember: saved is not null, cancellationToken),
+            DiskWatermarks = await DiskWatermarks.OpenAsync(store, saved is null ? null : view, options.NodeId, cancellationToken),
             WasMemberBeforeStartup = saved is not null,
             IsRestart = isRestart,
             IsBackupCheckPending = isRestart,

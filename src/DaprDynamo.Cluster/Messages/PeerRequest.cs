@@ -46,6 +46,9 @@ public abstract record PeerRequest
 
     internal bool ReadsStoredData { get; }
 
+    /// <summary>Whether the request or its response can move records from one node's store to the other's.</summary>
+    internal bool ExchangesRecords => ReadsStoredData || this is ExpiringRequest and not CoordinateOperation;
+
     internal bool AllowsNonMembers { get; }
 
     /// <summary>Encodes the request for the wire.</summary>
@@ -81,7 +84,8 @@ public abstract record PeerRequest
                 ExpiryFields(ref f, new(
                     QuorumOperationFields(ref f, m?.Operation), new(f.Fixed64(6, m?.Id.Session), f.Number(7, m?.Id.Number)),
                     f.PeerClockReading(8, m?.ReceiverClockReading))))
-            ?? VariantField(ref f, 6, m as Ping, (ref f, m) => Ping.Instance)
+            ?? VariantField(ref f, 6, m as Ping, (ref f, m) =>
+                new() { Remembered = f.LengthDelimitedField(1, m?.Remembered, RememberedWatermarks.Fields) })
             ?? VariantField(ref f, 7, m as StoreHint, (ref f, m) =>
                 new(
                     f.NodeId(1, m?.OwnerId),

@@ -59,8 +59,11 @@ public readonly record struct OperationId(ulong Session, long Number);
 /// <summary>A heartbeat.</summary>
 public sealed record Ping() : PeerRequest(RequestPriority.Heartbeat, allowsNonMembers: true)
 {
-    /// <summary>A shared instance, because the request has no fields of its own.</summary>
+    /// <summary>A heartbeat without watermarks.</summary>
     public static readonly Ping Instance = new();
+
+    /// <summary>What the sender remembers of the receiver's disk; null from releases before 0.4.0.</summary>
+    internal RememberedWatermarks? Remembered { get; init; }
 }
 
 /// <summary>Anti-entropy, step 1: compares the Merkle tree roots of some partitions with the receiver's.</summary>

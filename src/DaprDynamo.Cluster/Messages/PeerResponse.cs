@@ -38,6 +38,8 @@ public abstract record PeerResponse
         {
             WallClockUnixMs = f.Number(14, m?.WallClockUnixMs),
             Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields),
+            Remembered = f.LengthDelimitedField(20, m?.Remembered, RememberedWatermarks.Fields),
+            StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))

@@ -80,6 +80,12 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 
     /// <summary>The responding node's own assessment of its health; null from releases before 0.3.0.</summary>
     public NodeHealth? Health { get; init; }
+
+    /// <summary>What the responder remembers of the requester's disk; null from releases before 0.4.0.</summary>
+    public RememberedWatermarks? Remembered { get; init; }
+
+    /// <summary>The generation in the dots that the responder issues; 0 while it is starting, and from releases before 0.4.0.</summary>
+    public ulong StorageGeneration { get; init; }
 }
 
 /// <summary>The response to <see cref="FindCluster"/> from a node that has not joined a cluster either.</summary>

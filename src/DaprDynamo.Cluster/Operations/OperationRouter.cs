@@ -87,7 +87,7 @@ internal sealed class OperationRouter(
     /// </summary>
     private Approval CheckCanCoordinate(ClusterView view, KeyOperation operation)
     {
-        if (!gossip.HasCompletedInitialSync || !view.IsReplica(node.SelfId, operation.Key))
+        if (!gossip.MayServe || !view.IsReplica(node.SelfId, operation.Key))
         {
             return Approval.Denied($"{node.SelfId} is not a replica of the key.");
         }
@@ -143,7 +143,7 @@ internal sealed class OperationRouter(
         // Reject the operation unless this node is a member that serves clients. Check the ring view for whether the node has left, because
         // the view shows that sooner than the gossip loop's serving state, and a node that has left must not accept writes.
         var view = operation.View;
-        if (!gossip.HasCompletedInitialSync || view.ReadPlacement.Members.IsEmpty || GetOwnMemberState(view) == MemberState.Left)
+        if (!gossip.MayServe || view.ReadPlacement.Members.IsEmpty || GetOwnMemberState(view) == MemberState.Left)
         {
             return Task.FromResult(new OperationResult(OperationStatus.NotServing, node.SelfId));
         }

@@ -127,7 +127,7 @@ internal sealed class ReplicaClient(
         PingAsync(view, nodeId, Deadline.After(_heartbeatTimeout, node.Time), cancellationToken);
 
     internal Task<PeerResponse> PingAsync(ClusterView view, string nodeId, Deadline deadline, CancellationToken cancellationToken) =>
-        RequestAsync(view, nodeId, Ping.Instance, deadline, cancellationToken);
+        RequestAsync(view, nodeId, new Ping { Remembered = node.Members.DiskWatermarks.GetRemembered(nodeId) }, deadline, cancellationToken);
 
     /// <summary>
     /// Pings a peer unless a recent reading of its clock is known. A <see cref="ExpiringRequest"/> cannot be sent without one.
@@ -180,7 +180,22 @@ internal sealed class ReplicaClient(
         return await pending;
     }
 
-    internal async Task<PeerResponse> RequestAsync(
+    /// <summary>Sends a request, unless it would exchange records while this node's data directory may be a stale restore.</summary>
+    internal Task<PeerResponse> RequestAsync(
+        ClusterView view,
+        string nodeId,
+        PeerRequest request,
+        Deadline deadline,
+        CancellationToken cancellationToken,
+        RequestBundler? bundler = null,
+        RecordReservation? reservation = null) => request.ExchangesRecords && !node.Members.DiskWatermarks.MayExchangeRecordsWith(nodeId)
+        ? Task.FromResult<PeerResponse>(RestoreNotRuledOut(nodeId))
+        : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler, reservation);
+
+    private PeerFailure RestoreNotRuledOut(string nodeId) =>
+        new(PeerFailureKind.Unreachable, $"{nodeId} has not confirmed that the data of {node.SelfId} is current.") { WasNeverSent = true };
+
+    internal async Task<PeerResponse> RequestDespiteRollbackAsync(
         ClusterView view,
         string nodeId,
         PeerRequest request,
@@ -205,6 +220,7 @@ internal sealed class ReplicaClient(
 
         if (response is Pong pong)
         {
+            node.Members.DiskWatermarks.Observe(nodeId, pong, node.Members.OwnRecord);
             statuses.Record(nodeId, pong, started);
             node.ClusterTime.AddSample(nodeId, pong.WallClockUnixMs, started);
             node.UpdateClusterTime();
@@ -262,6 +278,11 @@ internal sealed class ReplicaClient(
         if (failure is not null)
         {
             return failure;
+        }
+
+        if (node.Members.DiskWatermarks.HasPurgedSince(readStartedAt))
+        {
+            return RestoreNotRuledOut(nodeId);
         }
 
         if (statuses.EstimatePeerClockAt(nodeId, readStartedAt, _maxPeerClockReadingAge) is not { } echo)

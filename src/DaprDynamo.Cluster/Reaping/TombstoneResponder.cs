@@ -31,6 +31,12 @@ internal sealed class TombstoneResponder(
     {
         var view = node.Members.Current;
         var results = await Task.WhenAll(request.Tombstones.Select(tombstone => ConfirmAsync(view, tombstone)));
+        if (results.Any(static result => result.Verdict == TombstoneVerdict.Confirmed))
+        {
+            node.Members.DiskWatermarks.RecordReaping();
+            await node.Members.DiskWatermarks.TryFlushAsync();
+        }
+
         return new TombstonesConfirmed([.. results.Select(static result => result.Verdict)])
         {
             PromisedBallotUpperBound = results.Select(static result => result.ClosedUpTo).DefaultIfEmpty().Max(),

@@ -142,9 +142,8 @@ public sealed record NodeOptions : IValidatableObject
     public string DataDirectory { get; init; } = "";
 
     /// <summary>
-    /// Set this for the first start after restoring the data directory of a single-node cluster from a backup. The node then starts a new
-    /// storage generation. This prevents new writes from reusing the version numbers of writes that were lost in the restore. In a larger
-    /// cluster, a node detects a restored directory automatically and copies the missing data from the other replicas.
+    /// Set this for the first start after restoring the data directory from a copy, and only for that start. The node then reuses no
+    /// version numbers, and neither serves reads nor votes on conditional writes until it has copied the other replicas' data.
     /// </summary>
     public bool RenewGeneration { get; init; }
 
@@ -257,6 +256,7 @@ public sealed record NodeOptions : IValidatableObject
     /// <summary>The settings that the engine uses.</summary>
     internal StorageNodeOptions EngineOptions => new()
     {
+        RenewGeneration = RenewGeneration,
         SloppyQuorum = SloppyQuorum,
         MinHedgeDelayMs = MinHedgeDelayMs,
         MaxHedgeDelayMs = MaxHedgeDelayMs,

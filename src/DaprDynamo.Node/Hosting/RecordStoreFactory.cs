@@ -22,7 +22,7 @@ internal class RecordStoreFactory(
 
     protected SqliteStoreOptions CreateSqliteOptions()
     {
-        var defaults = new SqliteStoreOptions { Folder = options.EffectiveDataDirectory, RenewGeneration = options.RenewGeneration };
+        var defaults = new SqliteStoreOptions { Folder = options.EffectiveDataDirectory };
         return defaults with { MaxCacheSizeBytes = ProcessLimits.ShareOfMemory(CacheMemoryFraction, defaults.MaxCacheSizeBytes) };
     }
 }

@@ -47,13 +47,6 @@ public sealed record SqliteStoreOptions
     /// </summary>
     public long MaxSizeBytesForIntegrityCheck { get; init; } = 128L * 1024 * 1024;
 
-    /// <summary>
-    /// Whether to replace the data directory's generation (the random number in the IDs of this node's writes) with a new one. Set it for
-    /// the first start of a single-node cluster that was restored from a backup. The node would otherwise reuse the write IDs (dots) that
-    /// it issued after the backup was taken, and it has no peer that could detect the restore.
-    /// </summary>
-    public bool RenewGeneration { get; init; }
-
     /// <summary>Checks every setting.</summary>
     /// <exception cref="ArgumentException">The folder is empty.</exception>
     /// <exception cref="ArgumentOutOfRangeException">A number is out of its range.</exception>

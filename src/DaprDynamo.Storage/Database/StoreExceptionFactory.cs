@@ -12,12 +12,10 @@ internal sealed class StoreExceptionFactory(string folder, string file)
     // If the disk has less free space than this, a failed write is reported as a full disk.
     private const long MinFreeSizeBytes = 1024 * 1024;
 
-    // The advice for the operator in error messages about corrupt data. Only a single-node cluster needs the RenewGeneration setting, which
-    // tells a node that its data was restored from a backup. In a larger cluster, the node learns that from its peers.
     private const string CorruptionRecoveryAdvice =
-        "If other nodes have replicas of the data, delete this node's data directory or restore it from a backup. "
+        "If other nodes have replicas of the data, delete this node's data directory. "
         + "When you start the node again, it copies its data from those replicas. "
-        + "In a single-node cluster, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.";
+        + "Otherwise, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.";
 
     /// <summary>The path of the database file.</summary>
     public string DatabasePath => file;

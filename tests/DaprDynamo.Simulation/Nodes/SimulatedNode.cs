@@ -34,6 +34,7 @@ internal sealed class SimulatedNode(
     private SimulatedStore? _store;
     private ScheduledEvent? _scheduledStart;
     private int _startCount;
+    private bool _renewsGeneration;
 
     internal string NodeId { get; } = nodeId;
 
@@ -150,8 +151,9 @@ internal sealed class SimulatedNode(
     }
 
     /// <summary>Crashes the node and rolls its disk back to a snapshot.</summary>
-    internal void RestoreDisk(MemoryRecordStore copy)
+    internal void RestoreDisk(MemoryRecordStore copy, bool isDeclared = false)
     {
+        _renewsGeneration = isDeclared;
         Crash();
         disk.Restore(copy);
         Trace("has an older copy of its disk");
@@ -204,7 +206,8 @@ internal sealed class SimulatedNode(
     {
         try
         {
-            var engine = await EngineUnderTest.StartAsync(options.Engine, member, ports);
+            var engine = await EngineUnderTest.StartAsync(options.Engine with { RenewGeneration = _renewsGeneration }, member, ports);
+            _renewsGeneration = false;
             simulator.RequireInsideProcess(process, "the engine's start");
             network.Listen(new NetworkEndpoint(Host, process, ports.Time, HandlerOf(engine)));
             Engine = engine;

@@ -188,6 +188,24 @@ public class RestoredDiskTests
     }
 
     [Fact]
+    public void Declared_restore_of_a_single_node_renews_its_generation_and_keeps_its_data()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+        Written(scenario.Put(node, "kept", VersionVector.Empty));
+        node.StopGracefully(() => { });
+        scenario.RunUntil(() => node.Process is null, "the node has stopped");
+        var generation = node.Disk.DurableStore.StorageGeneration;
+
+        node.RestoreDisk(node.Disk.TakeSnapshot(), isDeclared: true);
+        node.Start();
+        scenario.RunUntil(() => AreServing([node]), "the node is back");
+
+        Assert.NotEqual(generation, node.Disk.DurableStore.StorageGeneration);
+        Assert.Equal(["kept"], Scenario.ValuesOf(scenario.Get(node).Versions));
+    }
+
+    [Fact]
     public void Node_serves_from_a_restored_disk_with_a_corrupt_hint()
     {
         using var scenario = Scenario.Start(Engine);

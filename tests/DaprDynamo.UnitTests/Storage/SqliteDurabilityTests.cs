@@ -96,28 +96,6 @@ public sealed class SqliteDurabilityTests : IDisposable
     }
 
     [Fact]
-    public async Task RenewGeneration_option_assigns_a_new_generation_ID_and_keeps_the_data()
-    {
-        ulong generation;
-        await using (var store = await OpenAsync())
-        {
-            generation = store.StorageGeneration;
-            await store.ChangeAsync(Key("k"), Write("v"), None);
-        }
-
-        ulong renewed;
-        await using (var store = await OpenAsync(new SqliteStoreOptions { Folder = _folder.FullPath, RenewGeneration = true }))
-        {
-            renewed = store.StorageGeneration;
-            Assert.NotEqual(generation, renewed);
-            Assert.Equal("v", Value(await store.ReadAsync(Key("k"), None)));
-        }
-
-        await using var again = await OpenAsync();
-        Assert.Equal(renewed, again.StorageGeneration);
-    }
-
-    [Fact]
     public async Task Missing_folder_is_created()
     {
         await using var store = await OpenAsync(new SqliteStoreOptions { Folder = Path.Combine(_folder.FullPath, "a", "b") });

@@ -287,11 +287,7 @@ public sealed class SqliteFaultTests : IDisposable
     private void AssertNamesRemedy(StoreCorruptException error)
     {
         Assert.Contains(_folder.DatabasePath, error.Message, StringComparison.Ordinal);
-        Assert.Contains(
-            "In a single-node cluster, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.",
-            error.Message,
-            StringComparison.Ordinal);
-        Assert.DoesNotContain("RenewGeneration", error.Message.Split("In a single-node cluster")[0], StringComparison.Ordinal);
+        Assert.Contains("Dynamo:RenewGeneration=true", error.Message, StringComparison.Ordinal);
         Assert.Contains("copies its data from those replicas", error.Message, StringComparison.Ordinal);
     }
 

@@ -97,6 +97,12 @@ internal sealed class MessageGenerator(ulong seed)
             Echo()),
         new CoordinateOperation(
             WriteKey.Linearizable(Key(), Quorum(), value: null, Condition.None with { IfNoneMatchTags = ListOf(Tag) }), Id(), Echo()),
+        new Ping { Remembered = new(Number(), Number(), Number()) },
+        new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
+        {
+            Remembered = new(Number(), Number(), Number()),
+            StorageGeneration = Number(),
+        },
         new PrepareRequest(Key(), Ballot()),
         new AcceptRequest(Key(), Proposal(), ProposalBasis.Of(Maybe(Record().Context), values: null), Echo()),
         new CommitRequest(Key(), Proposal(), Echo()),

@@ -12,6 +12,7 @@ public sealed class DocumentedProcedureTests
     [InlineData("Restart a node")]
     [InlineData("Upgrade from a release before 0.3.0")]
     [InlineData("Replace a volume")]
+    [InlineData("Restore data directories")]
     [InlineData("Scale down")]
     public void Documented_shell_commands_are_chained_so_that_they_stop_at_the_first_failure(string heading)
     {

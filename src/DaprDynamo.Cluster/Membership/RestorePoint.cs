@@ -1,0 +1,20 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Membership;
+
+/// <summary>A start of this node, before which its data directory may have been replaced with an older copy.</summary>
+/// <param name="Watermark">The disk watermark at that start.</param>
+/// <param name="LaterGenerations">The storage generations under which this node and the peers that it reached have written since.</param>
+internal sealed record RestorePoint(ulong Watermark, ImmutableSortedSet<ulong> LaterGenerations)
+{
+    /// <summary>At this limit, every value counts as new, so none is erased.</summary>
+    private const int MaxGenerations = 512;
+
+    private bool IsFull => LaterGenerations.Count >= MaxGenerations;
+
+    /// <summary>Returns whether a value may have been written after this start.</summary>
+    internal bool MayPrecede(Dot dot) => IsFull || LaterGenerations.Contains(dot.Actor.Generation);
+
+    internal RestorePoint WithGeneration(ulong generation) => IsFull ? this : new(Watermark, LaterGenerations.Add(generation));
+}

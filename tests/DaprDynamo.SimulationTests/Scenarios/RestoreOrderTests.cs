@@ -1,0 +1,208 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.Storage;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>Some or all of three nodes are restored from snapshots, and start in any order, long after one another.</summary>
+public sealed class RestoreOrderTests : IDisposable
+{
+    private static readonly TimeSpan LongerThanAnyTimeout = TimeSpan.FromSeconds(20);
+    private static readonly Key Deleted = Scenario.SomeKey;
+    private static readonly Key Kept = Key.FromText("kept");
+
+    private readonly Scenario _scenario = Scenario.Start(
+        new StorageNodeOptions { ExchangeIntervalMs = 4_000, MembershipSyncTimeoutMs = 1_000, TombstoneGraceMs = 2_000 }, nodes: 3);
+
+    public static TheoryData<string, bool> StartOrders => new()
+    {
+        { "012", false }, { "021", false }, { "120", false }, { "201", false }, { "012", true }, { "201", true },
+    };
+
+    private List<SimulatedNode> Nodes => [.. _scenario.Cluster.Nodes];
+
+    [Theory]
+    [MemberData(nameof(StartOrders))]
+    public void Write_survives_although_the_newest_snapshot_lacks_it(string order, bool isDeclared)
+    {
+        var lagging = Nodes[2].NodeId;
+        var unblock = _scenario.Cluster.Network.Conditions.Block((from, to, request) =>
+            (from == lagging || to == lagging) && (request is CompareRoots || (request is MergeReplica merge && merge.Key == Kept)));
+        Put(Nodes[0], Kept, quorum: 2);
+        var copies = Snapshot(count: 2);
+
+        // The reaping makes it plausible that the lagging node lacks the key because it was deleted.
+        Put(Nodes[0], Deleted, quorum: 3);
+        DeleteAndReap();
+        Assert.Null(StoredPages.RecordOf(Nodes[2].Disk.DurableStore, Kept));
+        StopAllAndRestore([.. copies, Nodes[2].Disk.TakeSnapshot()], isDeclared);
+        unblock();
+        StartSlowly(order);
+
+        Assert.All(Nodes, node => Assert.Equal(["1"], ReadLinearizable(_scenario, node, Kept)));
+    }
+
+    [Theory]
+    [MemberData(nameof(StartOrders))]
+    public void Reaped_value_does_not_return_with_one_restored_node(string order, bool isDeclared)
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is CompareRoots);
+        var copies = Snapshot(count: 1);
+        DeleteAndReap();
+        StopAllAndRestore(copies, isDeclared);
+        unblock();
+
+        StartSlowly(order);
+
+        AssertStaysDeleted();
+    }
+
+    [Theory]
+    [MemberData(nameof(StartOrders))]
+    public void Reaped_value_does_not_return_with_two_restored_nodes(string order, bool isDeclared)
+    {
+        Put(Nodes[0], Kept, quorum: 3);
+        RestoreFromBeforeDelete(count: 2, isDeclared);
+
+        StartSlowly(order);
+
+        AssertStaysDeleted();
+        Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
+    }
+
+    [Theory]
+    [InlineData("0")]
+    [InlineData("01")]
+    public void Writes_and_restarts_before_the_detection_neither_hide_it_nor_are_lost(string restored)
+    {
+        RestoreFromBeforeDelete(restored.Length, isDeclared: false);
+        StartSlowly(restored);
+        var keys = ManyKeys.Of(30);
+        foreach (var key in keys.Append(Deleted))
+        {
+            Put(Nodes[0], key, quorum: restored.Length, "new");
+            _scenario.Run(TimeSpan.FromSeconds(1));
+        }
+
+        var removedKeys = new List<Key>();
+        Nodes.ForEach(node => node.Disk.RecordRemoved += (key, _) => removedKeys.Add(key));
+        Nodes[0].Crash();
+        StartSlowly("012");
+
+        Assert.Empty(removedKeys);
+        Assert.All(
+            keys.Append(Deleted),
+            key => Assert.Equal(["new"], Scenario.ValuesOf(_scenario.Execute(Nodes[2], new ReadKey(key, 3)).Versions)));
+    }
+
+    [Fact]
+    public void Declared_restore_does_not_vote_while_the_only_witness_is_down()
+    {
+        var (restored, witness, absent) = (Nodes[0], Nodes[1], Nodes[2]);
+        var sameTag = IfMatch(WriteLinearizable(_scenario, restored, Kept, "old", Condition.NoValue));
+        var copies = Snapshot(count: 1);
+        absent.Crash();
+        _scenario.Run(TimeSpan.FromSeconds(5));
+        Assert.True(WriteLinearizable(_scenario, restored, Kept, "first", sameTag).HasWritten);
+        StopAllAndRestore(copies, isDeclared: true);
+        StartSlowly("02");
+
+        Assert.False(WriteLinearizable(_scenario, restored, Kept, "second", sameTag).HasWritten);
+
+        witness.Start();
+        _scenario.Run(LongerThanAnyTimeout);
+        Assert.Equal(["first"], ReadLinearizable(_scenario, restored, Kept));
+    }
+
+    [Fact]
+    public void Ordinary_restart_with_a_peer_down_keeps_its_vote()
+    {
+        var created = WriteLinearizable(_scenario, Nodes[0], Kept, "old", Condition.NoValue);
+        Nodes.ForEach(node => node.Crash());
+
+        StartSlowly("02");
+
+        Assert.True(WriteLinearizable(_scenario, Nodes[0], Kept, "new", IfMatch(created)).HasWritten);
+    }
+
+    [Fact]
+    public void Node_that_waits_for_a_lost_replica_serves_its_data_after_the_removal()
+    {
+        Put(Nodes[0], Kept, quorum: 3);
+        Put(Nodes[0], Deleted, quorum: 3);
+        var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is CompareRoots);
+        var copies = Snapshot(count: 1);
+        DeleteAndReap();
+        StopAllAndRestore(copies, isDeclared: true);
+        unblock();
+        StartSlowly("01");
+        Assert.Contains(Nodes[2].NodeId, Nodes[0].Engine!.NotServingReason, StringComparison.Ordinal);
+
+        _scenario.Run(LongerThanAnyTimeout);
+        _scenario.Remove(Nodes[1], Nodes[2].NodeId);
+        _scenario.RunUntil(() => Nodes[0].Engine!.NotReadyReason is null, "the restored node is ready");
+        _scenario.Run(LongerThanAnyTimeout);
+
+        Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
+    }
+
+    public void Dispose() => _scenario.Dispose();
+
+    private void Put(SimulatedNode at, Key key, int quorum, string value = "1") =>
+        Assert.True(_scenario.Execute(at, WriteKey.Put(key, quorum, Encoding.UTF8.GetBytes(value), VersionVector.Empty)).HasWritten);
+
+    private List<MemoryRecordStore> Snapshot(int count)
+    {
+        _scenario.Run(TimeSpan.FromSeconds(2));
+        return [.. Nodes.Take(count).Select(node => node.Disk.TakeSnapshot())];
+    }
+
+    private void DeleteAndReap()
+    {
+        Assert.Equal(OperationStatus.Deleted, _scenario.Delete(Nodes[0]).Status);
+        _scenario.RunUntil(() => Nodes.TrueForAll(node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
+    }
+
+    private void RestoreFromBeforeDelete(int count, bool isDeclared)
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count);
+        DeleteAndReap();
+        _scenario.Run(LongerThanAnyTimeout);
+        StopAllAndRestore(copies, isDeclared);
+    }
+
+    private void StopAllAndRestore(List<MemoryRecordStore> copies, bool isDeclared)
+    {
+        Nodes.ForEach(node => node.Crash());
+        foreach (var (node, copy) in Nodes.Zip(copies))
+        {
+            node.RestoreDisk(copy, isDeclared);
+        }
+    }
+
+    /// <summary>Starts the nodes whose indexes are the digits of a string.</summary>
+    private void StartSlowly(string order)
+    {
+        foreach (var digit in order)
+        {
+            Nodes[digit - '0'].Start();
+            _scenario.Run(LongerThanAnyTimeout);
+        }
+    }
+
+    private void AssertStaysDeleted() => Assert.All(Nodes, node =>
+    {
+        Assert.False(Scenario.StoredAt(node).IsLive);
+        Assert.Equal(OperationStatus.NotFound, _scenario.Get(node, quorum: 3).Status);
+    });
+}
