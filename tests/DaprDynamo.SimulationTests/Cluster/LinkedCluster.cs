@@ -43,6 +43,7 @@ internal sealed class LinkedCluster : IReplicaTransport, IAsyncDisposable
 
     private readonly StorageNodeOptions _options;
     private readonly CancellationTokenSource _disposed = new();
+    private int _startCount;
 
     private LinkedCluster(int nodes, StorageNodeOptions options)
     {
@@ -119,7 +120,10 @@ internal sealed class LinkedCluster : IReplicaTransport, IAsyncDisposable
             InitialMembers = _members,
         };
         Stores[nodeId] = store ?? new MemoryRecordStore(_settings.Space);
-        var ports = new NodePorts(Stores[nodeId], this, TimeProvider.System, new Random(_nodes.Count), NullLogger<StorageNode>.Instance);
+
+        // Each start needs its own seed, or a restarted node would "renew" its storage generation to one that it has used before.
+        var random = new Random(Interlocked.Increment(ref _startCount));
+        var ports = new NodePorts(Stores[nodeId], this, TimeProvider.System, random, NullLogger<StorageNode>.Instance);
         _nodes[nodeId] = await StorageNode.StartAsync(_options, membership, ports, CancellationToken.None);
     }
 
