@@ -20,6 +20,12 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>
+    /// After its own attempt, a later replica leaves the first one enough time for a prepare and two proposals, even if each round is as
+    /// slow as it may be. Otherwise the replicas would preempt each other for as long as rounds are slow.
+    /// </summary>
+    private static readonly TimeSpan RetryDelayPerReplicaRank = RecoveryTimeout + (AcceptorRound.VoteTimeout * 6);
+
     private Dictionary<Key, PendingProposal> _pending = [];
 
     internal async Task RunAsync(CancellationToken stopping)
@@ -53,11 +59,13 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
         _pending = registers.ProposalsInProgress
             .Where(pair => view.IsReplica(node.SelfId, pair.Key))
             .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
-        var due = _pending.Where(
-            pair => node.Time.GetElapsedTime(
-                pair.Value.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + CountPrecedingLiveReplicas(view, pair.Key)));
+        var due = _pending.Where(pair => IsDue(pair.Value, CountPrecedingLiveReplicas(view, pair.Key)));
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
     }
+
+    private bool IsDue(PendingProposal pending, int rank) =>
+        node.Time.GetElapsedTime(pending.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + rank)
+        && (pending.AttemptedAt == 0 || node.Time.GetElapsedTime(pending.AttemptedAt) >= RetryDelayPerReplicaRank * rank);
 
     private PendingProposal PendingProposalOf(Key key, ProposalId id, long now)
     {

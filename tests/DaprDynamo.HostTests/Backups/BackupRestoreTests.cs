@@ -15,6 +15,8 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.HostTests.Backups;
 
 /// <summary>Backs up and restores keys on real nodes. Each test uses keys with its own prefix.</summary>
+/// <remarks>These tests run alone, because the largest record must reach a majority within the time limit of a Paxos round.</remarks>
+[Collection(WholeProcessCollection.Name)]
 public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : IClassFixture<BackupRestoreTests.Clusters>
 {
     private readonly string _prefix = NewPrefix();

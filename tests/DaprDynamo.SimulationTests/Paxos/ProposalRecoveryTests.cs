@@ -38,6 +38,26 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Later_replicas_whose_recovery_failed_leave_the_first_one_undisturbed()
+    {
+        var ballot = new Ballot(1, 1);
+        _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is AcceptRequest);
+        foreach (var node in _scenario.Cluster.Nodes)
+        {
+            Put(node, Scenario.SomeKey, new Register { PromisedBallot = ballot, Accepted = ProposalOf(ballot, "value") });
+            SendPrepare(_scenario, node, ballot);
+        }
+
+        _scenario.Run(TimeSpan.FromSeconds(8));
+        var proposerIds = new HashSet<string>();
+        _scenario.Cluster.Network.OnRequestSending = (from, _, request) => proposerIds.UnionWith(request is PrepareRequest ? [from] : []);
+
+        _scenario.Run(TimeSpan.FromSeconds(8));
+
+        Assert.Equal([First.NodeId], proposerIds);
+    }
+
+    [Fact]
     public void Committed_proposal_that_is_still_tracked_is_not_recovered()
     {
         var ballot = new Ballot(1, 1);
