@@ -122,10 +122,15 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public string? NotReadyReason => _health.Readiness.NotReadyReason;
 
     /// <summary>
-    /// The cluster time, by which values expire, in milliseconds since 1970; null until enough members have confirmed it after a start, a
-    /// suspend or a jump of this node's clock.
+    /// The latest that the cluster time can be, in milliseconds since 1970. TTLs start at it. Null until enough members have confirmed the
+    /// time after a start, a suspend or a jump of this node's clock.
     /// </summary>
-    public long? ClusterTimeMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null;
+    public long? ClusterTimeMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.LatestMs : null;
+
+    /// <summary>
+    /// The time up to which values have expired. It trails <see cref="ClusterTimeMs"/> while clocks disagree, and is null when that is.
+    /// </summary>
+    public long? ExpiredUpToMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null;
 
     /// <summary>Creates a node and starts its background work. It serves clients once <see cref="NotServingReason"/> is null.</summary>
     /// <param name="options">The engine's settings.</param>

@@ -21,8 +21,8 @@ internal readonly record struct LeaseTerm(TimeSpan SentAt, TimeSpan Ttl)
     /// </summary>
     internal static readonly TimeSpan MaxTtl = TimeSpan.FromDays(1);
 
-    // How much too early the store may expire a value, such as a lock. It guarantees expiry times only to within two seconds.
-    private static readonly TimeSpan ExpiryTolerance = TimeSpan.FromSeconds(2);
+    // How much too early the store may expire a value, such as a lock. The nodes derive their clock limits from the same bound.
+    internal static readonly TimeSpan ExpiryTolerance = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// When the holder must stop relying on the lock. This is earlier than the end of the TTL, by the store's expiry tolerance plus a tenth

@@ -16,8 +16,8 @@ internal sealed class HeartbeatSender(
     /// <summary>How long the node keeps waiting for a late heartbeat response, as a multiple of the heartbeat timeout.</summary>
     private const int LateResponseTimeoutMultiplier = 5;
 
-    /// <summary>The node logs a warning if its clock differs from the cluster time by more than this.</summary>
-    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(10);
+    /// <summary>The node logs a warning if its clock differs from the cluster time, or that time is uncertain, by more than this.</summary>
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMilliseconds(ClusterTime.ToleranceMs);
 
     /// <summary>
     /// How long the cluster time may stay unknown before the node logs a warning. It is briefly unknown after every start and clock jump.
@@ -81,12 +81,13 @@ internal sealed class HeartbeatSender(
     }
 
     /// <summary>
-    /// Warns if the local clock is far from the cluster time. TTLs are unaffected by a wrong local clock, but log timestamps and
-    /// certificate checks are not.
+    /// Warns if the local clock is far from the cluster time, which affects log timestamps and certificate checks, or if the clocks
+    /// disagree so that values expire late.
     /// </summary>
     private void ReportClockSkew()
     {
         var skew = node.ClusterTime.LocalSkew;
+        var uncertainty = TimeSpan.FromMilliseconds(node.ClusterTime.Read().UncertaintyMs);
         if (skew.Duration() > MaxClockSkew)
         {
             node.Alerts.Warn(
@@ -94,6 +95,13 @@ internal sealed class HeartbeatSender(
                 $"The clock of {node.SelfId} is {skew.Duration():d'.'hh':'mm':'ss} {(skew > TimeSpan.Zero ? "ahead of" : "behind")} "
                 + "the cluster time (the median of the members' clocks). TTLs use the cluster time, not this clock. "
                 + "Correct this machine's clock.");
+        }
+        else if (uncertainty > MaxClockSkew)
+        {
+            node.Alerts.Warn(
+                "clock",
+                $"The clocks of the running members are {uncertainty.TotalSeconds:F0} seconds apart, and {node.SelfId} cannot determine "
+                + "which is right. Values with a TTL expire up to that much later. Correct the clocks, and start any missing members.");
         }
         else
         {

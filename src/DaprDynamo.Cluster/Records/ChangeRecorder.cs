@@ -18,7 +18,7 @@ internal sealed class ChangeRecorder
     /// A TTL extension that arrives within this time of the old expiry is logged as a write, not as a renewal. Another node, whose clock is
     /// slightly ahead, may already have reported the value as expired.
     /// </summary>
-    private const long MaxClockSkewMs = 1000;
+    private const long MaxClockSkewMs = ClusterTime.ToleranceMs / 2;
 
     private readonly ClusterTime _clusterTime;
 
@@ -77,13 +77,14 @@ internal sealed class ChangeRecorder
     private void Append(Key key, DottedVersionVectorSet before, DottedVersionVectorSet after, ulong digest, long loggedUpToMs)
     {
         var mayExpire = before.EarliestExpiresAtMs != 0 || after.EarliestExpiresAtMs != 0;
-        var nowMs = mayExpire && _clusterTime.Read() is { IsKnown: true } time ? time.UnixTimeMs : 0;
+        var now = mayExpire ? _clusterTime.Read() : default;
+        var nowMs = now.IsKnown ? now.UnixTimeMs : 0;
         var previous = before.WithoutExpired(nowMs);
         var hasNewWrites = !after.IsEmpty && !after.Context.Equals(before.Context);
         if (after.WithoutExpired(nowMs).IsLive)
         {
             var hasSameValues = !hasNewWrites && before.Siblings.Length == after.Siblings.Length;
-            var isRenewal = hasSameValues && nowMs != 0 && before.EarliestExpiresAtMs > nowMs + MaxClockSkewMs;
+            var isRenewal = hasSameValues && now.IsKnown && before.EarliestExpiresAtMs > now.LatestMs + MaxClockSkewMs;
             var traits = ChangeTraits.HasValue | FlagIf(previous.IsLive, ChangeTraits.WasLive) | FlagIf(isRenewal, ChangeTraits.IsRenewal);
             Log.Add(key, digest, traits);
         }

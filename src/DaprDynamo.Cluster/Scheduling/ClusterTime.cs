@@ -3,11 +3,12 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Scheduling;
 
 /// <summary>
-/// The time by which values expire: the median of the members' wall clocks, so that a minority of wrong clocks does no harm. Heartbeats
-/// sample each peer's offset from the local wall clock. Thread-safe.
+/// The time by which values expire: a <see cref="ClockRange"/> that contains the right time even if a minority of the members' clocks is
+/// wrong. TTLs start at its latest bound and expire by its earliest, so a value does not expire early, whichever clocks the two nodes
+/// involved can sample. Heartbeats sample the peers' wall clocks. Thread-safe.
 /// <list type="bullet">
-/// <item>The time becomes known once all clocks have been sampled, or a majority of them agree.</item>
-/// <item>It stays known when peers fail or join. The node keeps the last agreed offset until enough clocks agree again.</item>
+/// <item>The time becomes known once the sampled clocks yield a range.</item>
+/// <item>It stays known when peers fail or join. The node keeps the last range until the clocks yield a new one.</item>
 /// <item>It becomes unknown when the local wall clock jumps relative to the monotonic clock. Either the clock was set, or the machine was
 /// suspended, and only new samples can show which. Every reading checks for a jump, so a stale offset is never used.</item>
 /// </list>
@@ -15,15 +16,19 @@ namespace DaprDynamo.Cluster.Scheduling;
 internal sealed class ClusterTime
 {
     /// <summary>
-    /// A member's clock counts as agreeing on the cluster time if it is within this many milliseconds of the median of the members' clocks.
+    /// How much too early a value may expire, which is what clients' leases allow for. The limits on measurement errors derive from it:
+    /// half is for the samples of the node that starts a TTL and the node that ends it, and half for an undetected jump of a clock.
     /// </summary>
-    private const long ClockAgreementToleranceMs = 10_000;
+    internal const long ToleranceMs = 2_000;
 
     /// <summary>
     /// The largest change of the wall clock relative to the monotonic clock that counts as drift. A larger change is a jump, which makes
     /// the cluster time unknown.
     /// </summary>
-    private const long MaxDriftMs = 1_000;
+    private const long MaxDriftMs = ToleranceMs / 2;
+
+    /// <summary>How fast the monotonic clock may gain on the right time: 500 ppm, ten times the error of an ordinary quartz.</summary>
+    private const double MaxDriftRate = 0.0005;
 
     private const int MaxClockReadAttempts = 3;
 
@@ -37,7 +42,7 @@ internal sealed class ClusterTime
     /// The longest heartbeat round trip that still yields a sample of the peer's clock. A slower one is too imprecise, because the peer may
     /// have read its clock at any moment of the round trip.
     /// </summary>
-    private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRoundTrip = TimeSpan.FromMilliseconds(ToleranceMs / 2);
 
     /// <summary>
     /// The age after which a sample of a peer's clock is discarded. Otherwise the last samples of failed peers could outvote the peers that
@@ -51,24 +56,26 @@ internal sealed class ClusterTime
     private readonly Dictionary<string, Sample> _samples = new(StringComparer.Ordinal);
     private IReadOnlyCollection<string>? _peers;
     private long _jumpDetectedAt = long.MinValue;
-    private bool _wasClusterTimeEverKnown;
     private volatile Estimate _estimate;
+
+    // The best lower bound that samples have established; null if the time was never known.
+    private Sample? _lowerBound;
 
     internal ClusterTime(TimeProvider time)
     {
         _time = time;
         _startedAt = time.GetTimestamp();
-        _estimate = new(ReadLocalClocks().WallOriginMs, OffsetMs: 0, IsKnown: false);
+        _estimate = new(ReadLocalClocks().WallOriginMs, Range: default, IsKnown: false);
     }
 
-    /// <summary>The time, in milliseconds since 1970. Only an estimate unless <see cref="IsKnown"/>.</summary>
+    /// <summary>The earliest that the time can be, in milliseconds since 1970. Only an estimate unless <see cref="IsKnown"/>.</summary>
     internal long NowMs => Read().UnixTimeMs;
 
     /// <summary>Whether the time may be used to assign and evaluate expiries.</summary>
     internal bool IsKnown => Read().IsKnown;
 
     /// <summary>How far the local wall clock is ahead of the cluster time; negative if it is behind.</summary>
-    internal TimeSpan LocalSkew => TimeSpan.FromMilliseconds(-_estimate.OffsetMs);
+    internal TimeSpan LocalSkew => TimeSpan.FromMilliseconds(_estimate.Range.SkewOf(0));
 
     internal TimeReading Read()
     {
@@ -79,12 +86,13 @@ internal sealed class ClusterTime
             lock (_lock)
             {
                 TrackWallClockDrift();
-                UpdateOffset();
+                UpdateRange();
                 estimate = _estimate;
             }
         }
 
-        return new(estimate.WallOriginMs + local.UptimeMs + estimate.OffsetMs, estimate.IsKnown);
+        var earliestMs = estimate.WallOriginMs + local.UptimeMs + estimate.Range.EarliestMs;
+        return new(earliestMs, estimate.IsKnown) { UncertaintyMs = estimate.Range.WidthMs };
     }
 
     /// <summary>Whether an expiry has certainly passed; false while the time is unknown.</summary>
@@ -114,7 +122,7 @@ internal sealed class ClusterTime
             if (utcMs > 0 && roundTrip <= MaxRoundTrip && sentAt >= _jumpDetectedAt)
             {
                 var peerNowMs = utcMs + ((long)roundTrip.TotalMilliseconds / 2);
-                _samples[nodeId] = new(peerNowMs - (local.WallOriginMs + local.UptimeMs), local.Timestamp);
+                _samples[nodeId] = new(peerNowMs - local.UptimeMs, local.Timestamp);
             }
         }
     }
@@ -138,11 +146,11 @@ internal sealed class ClusterTime
                 }
             }
 
-            UpdateOffset();
+            UpdateRange();
         }
     }
 
-    private void UpdateOffset()
+    private void UpdateRange()
     {
         if (_peers is null)
         {
@@ -150,34 +158,39 @@ internal sealed class ClusterTime
         }
 
         var members = _peers.Count + 1;
-        List<long> peerOffsets = [.. _peers.Where(_samples.ContainsKey).Select(nodeId => _samples[nodeId].OffsetMs)];
-        List<long> offsets = [.. peerOffsets.Append(0).Order()];
-
-        // With an even number of clocks, use the earlier of the two middle ones: expiring a value late is safer than expiring it early.
-        var median = offsets[(offsets.Count - 1) / 2];
-        if (_estimate.IsKnown && offsets.Count < members)
+        List<long> peerOffsets = [.. _peers.Where(_samples.ContainsKey).Select(id => _samples[id].OriginMs - _estimate.WallOriginMs)];
+        if (ClockRange.Of([.. peerOffsets.Append(0).Order()], members) is { } sampled)
         {
-            // Some members' clock offsets are unknown. Change the current estimate only if it lies outside the two middle offsets of the
-            // sorted list. Otherwise, the failure of one peer could move the median to a slower clock, and set the cluster time back.
-            median = Math.Clamp(_estimate.OffsetMs, median, offsets[offsets.Count / 2]);
-        }
-
-        var agreeing = offsets.Count(offset => Math.Abs(offset - median) <= ClockAgreementToleranceMs);
-        if (offsets.Count == members || agreeing * 2 > members)
-        {
-            _estimate = _estimate with { OffsetMs = median, IsKnown = true };
-            _wasClusterTimeEverKnown = true;
+            AdoptRange(sampled, hasAllClocks: peerOffsets.Count == _peers.Count);
             return;
         }
 
         // Too few clocks agree, perhaps because the local wall clock was set to a wrong time. The cluster time that was estimated before
         // that jump would then still be right. Count this node plus the peers whose clocks match that estimate, and accept the estimate if
         // they are a majority.
-        var confirming = 1 + peerOffsets.Count(offset => Math.Abs(offset - _estimate.OffsetMs) <= MaxDriftMs);
-        if (_wasClusterTimeEverKnown && confirming * 2 > members)
+        var confirming = 1 + peerOffsets.Count(offset => Math.Abs(_estimate.Range.SkewOf(offset)) <= MaxDriftMs);
+        if (_lowerBound is not null && confirming * 2 > members)
         {
             _estimate = _estimate with { IsKnown = true };
         }
+    }
+
+    /// <summary>
+    /// Makes a sampled range the estimate. While clocks are missing, the previous lower bound still applies, less the possible drift since.
+    /// Otherwise the failure of a peer could set the time back to a slow clock, and expired values would reappear.
+    /// </summary>
+    private void AdoptRange(ClockRange sampled, bool hasAllClocks)
+    {
+        var rememberedMs = !hasAllClocks && _lowerBound is { } bound
+            ? bound.OriginMs - _estimate.WallOriginMs - (long)(_time.GetElapsedTime(bound.ReceivedAt).TotalMilliseconds * MaxDriftRate)
+            : long.MinValue;
+        var earliestMs = Math.Clamp(rememberedMs, sampled.EarliestMs, sampled.LatestMs);
+        if (earliestMs != rememberedMs)
+        {
+            _lowerBound = new(_estimate.WallOriginMs + earliestMs, _time.GetTimestamp());
+        }
+
+        _estimate = _estimate with { Range = sampled with { EarliestMs = earliestMs }, IsKnown = true };
     }
 
     /// <summary>Tracks the drift of the local wall clock, or discards the samples if it has jumped. The caller holds the lock.</summary>
@@ -193,7 +206,7 @@ internal sealed class ClusterTime
 
         // The wall clock has jumped. Adjust the offset by the opposite amount, so that the estimated cluster time continues smoothly, and
         // mark it as unknown until new samples confirm it.
-        _estimate = new(local.WallOriginMs, _estimate.OffsetMs - changeMs, IsKnown: false);
+        _estimate = new(local.WallOriginMs, _estimate.Range.ShiftedBy(-changeMs), IsKnown: false);
         _samples.Clear();
         _jumpDetectedAt = local.Timestamp;
         return local;
@@ -220,14 +233,14 @@ internal sealed class ClusterTime
     /// <param name="WallOriginMs">The wall clock minus the uptime. It is constant unless the wall clock drifts or jumps.</param>
     private readonly record struct LocalClocks(long Timestamp, long UptimeMs, long WallOriginMs);
 
-    /// <summary>One measurement of a peer's wall clock, taken from a heartbeat response.</summary>
-    /// <param name="OffsetMs">The peer's wall clock minus the local one.</param>
-    /// <param name="ReceivedAt">The local timestamp at which the response arrived.</param>
-    private readonly record struct Sample(long OffsetMs, long ReceivedAt);
+    /// <summary>One measurement of a time, such as a peer's wall clock.</summary>
+    /// <param name="OriginMs">That time minus this node's uptime, so that a drifting local wall clock does not drag it along.</param>
+    /// <param name="ReceivedAt">The local timestamp of the measurement.</param>
+    private readonly record struct Sample(long OriginMs, long ReceivedAt);
 
     /// <summary>This node's current estimate of the cluster time, as an offset from its wall clock.</summary>
     /// <param name="WallOriginMs">The latest <see cref="LocalClocks.WallOriginMs"/>.</param>
-    /// <param name="OffsetMs">The cluster time minus the local wall clock.</param>
+    /// <param name="Range">The bounds of the cluster time, relative to the local wall clock.</param>
     /// <param name="IsKnown">Whether enough clocks have confirmed the offset since the start or the last jump.</param>
-    private sealed record Estimate(long WallOriginMs, long OffsetMs, bool IsKnown);
+    private sealed record Estimate(long WallOriginMs, ClockRange Range, bool IsKnown);
 }

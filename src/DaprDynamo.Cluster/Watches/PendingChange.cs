@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Watches;
 
@@ -20,7 +21,7 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     /// The assumed maximum difference between the members' cluster times. It is needed for change log entries from release 0.2.0, which
     /// report that a value expired but not when: the expiry is assumed to be no later than the current time plus this margin.
     /// </summary>
-    private const long MaxClockSkewMs = 2000;
+    private const long MaxClockSkewMs = ClusterTime.ToleranceMs;
 
     /// <summary>
     /// The hash of the key's record, if all the merged change log entries report the same one; 0 if they differ, or if one of them reports

@@ -1,4 +1,5 @@
 using System.Collections;
+using DaprDynamo.Client.Locks;
 using DaprDynamo.Cluster.Scheduling;
 using Xunit;
 
@@ -41,7 +42,49 @@ public class ClusterTimeTests
 
         Heartbeat(null, WallMs - 8_000);
 
-        Assert.Equal(new TimeReading(WallMs, IsKnown: true), _time.Read());
+        Assert.True(_time.IsKnown);
+        Assert.InRange(_time.NowMs, WallMs - 30, WallMs);
+    }
+
+    [Fact]
+    public void Leases_allow_for_the_tolerance_of_the_cluster_time() =>
+        Assert.Equal(TimeSpan.FromMilliseconds(ClusterTime.ToleranceMs), LeaseTerm.ExpiryTolerance);
+
+    [Theory]
+    [InlineData(2, 2)]
+    [InlineData(3, 2)]
+    [InlineData(3, 3)]
+    [InlineData(4, 3)]
+    [InlineData(5, 3)]
+    [InlineData(5, 4)]
+    public void Range_contains_the_right_time_if_one_clock_is_up_to_15_seconds_wrong(int members, int sampled)
+    {
+        for (var skewMs = -15_000; skewMs <= 15_000; skewMs += 1_000)
+        {
+            var range = Assert.NotNull(ClockRange.Of([.. Enumerable.Repeat(0L, sampled - 1).Append(skewMs).Order()], members));
+
+            Assert.InRange(0, range.EarliestMs, range.LatestMs);
+            Assert.InRange(range.WidthMs, 0, Math.Abs(skewMs));
+        }
+    }
+
+    [Theory]
+    [InlineData(900)]
+    [InlineData(-900)]
+    public void Local_clock_that_creeps_while_a_peer_is_down_does_not_drag_the_time_along(int stepMs)
+    {
+        var rightMs = WallMs;
+        Heartbeat(rightMs, rightMs);
+
+        for (var step = 0; step < 15; step++)
+        {
+            _clock.Advance(TimeSpan.FromSeconds(4));
+            _clock.Offset += TimeSpan.FromMilliseconds(stepMs);
+            rightMs += 4_000;
+            Heartbeat(rightMs, null);
+
+            Assert.InRange(rightMs, _time.NowMs, _time.Read().LatestMs);
+        }
     }
 
     [Fact]
@@ -87,9 +130,9 @@ public class ClusterTimeTests
         Assert.Equal(WallMs + 5_000, _time.NowMs);
         _clock.Advance(TimeSpan.FromMinutes(1));
 
-        Heartbeat(null, null, WallMs + 5_000, WallMs);
+        Heartbeat(null, null, WallMs + 9_000, WallMs);
 
-        Assert.Equal(WallMs, _time.NowMs);
+        Assert.Equal(WallMs + 9_000, _time.Read().LatestMs);
     }
 
     [Fact]

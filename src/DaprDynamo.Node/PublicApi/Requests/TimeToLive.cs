@@ -66,7 +66,8 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
 
         // Accept an expiry that has passed within the idempotency window. The request may be a retry of a write that succeeded, and a
         // rejection would tell the client that it did not.
-        if (expiryMs < nowMs - (options.IdempotencyWindowSeconds * 1000L) || expiryMs > nowMs + MaxExpiryAheadMs)
+        var oldestAcceptedMs = (running.Node.ExpiredUpToMs ?? nowMs) - (options.IdempotencyWindowSeconds * 1000L);
+        if (expiryMs < oldestAcceptedMs || expiryMs > nowMs + MaxExpiryAheadMs)
         {
             problem = ExpiryOutOfRange(expiryMs, nowMs);
             return false;

@@ -170,7 +170,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
         }
 
         // Wait until the value expires. If the cluster time is unknown, check again shortly, because the value may expire at any moment.
-        var delay = running.Node.ClusterTimeMs is { } nowMs
+        var delay = running.Node.ExpiredUpToMs is { } nowMs
             ? TimeSpan.FromMilliseconds(Math.Clamp(expiresAtMs - nowMs, 0, MaxWaitMs)) + WakeUpDelayAfterExpiry
             : ReadRetryDelay;
         var expiry = Deadline.After(delay, time);
