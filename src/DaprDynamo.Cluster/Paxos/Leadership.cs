@@ -18,7 +18,7 @@ internal sealed record Leadership(
 {
     /// <summary>
     /// The receipts (outcomes of idempotent writes) of earlier proposers that phase 1 found on fewer than a majority. This node adds them
-    /// to its proposals until one is committed, so that they reach a majority.
+    /// to its proposals until one is committed, so that they reach a majority. Until then, every lookup of receipts includes them.
     /// </summary>
     internal ImmutableArray<Receipt> InheritedReceipts { get; init; } = [];
 

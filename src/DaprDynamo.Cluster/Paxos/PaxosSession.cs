@@ -69,6 +69,9 @@ internal sealed class PaxosSession(
     {
         Context = new(view, key, node.Time.GetTimestamp(), deadline, traces);
         Receipts.RequestIdsToLookUp = requestIds;
+
+        // Phase 1 may have found receipts on one replica only. A later majority can miss that replica, and would execute a retry again.
+        Receipts.Add(state.Leadership?.InheritedReceipts ?? []);
         HasReadFromMajority = false;
         var stored = await records.ReadAsync(key, CancellationToken.None);
         MergedRecord = (stored?.Versions ?? DottedVersionVectorSet.Empty).Merge(_reapedTombstone);
