@@ -48,10 +48,10 @@ internal sealed class PeerRequestHandler(
         return request switch
         {
             ReadReplica read => local.HandleReadAsync(read, cancellationToken),
-            MergeReplica merge => local.HandleMergeAsync(merge),
-            PrepareRequest prepare => acceptor.PrepareAsync(prepare),
-            AcceptRequest accept => acceptor.AcceptAsync(accept),
-            CommitRequest commit => acceptor.CommitAsync(commit),
+            MergeReplica merge => gate.AcknowledgeUnlessFencedAsync(merge, local.HandleMergeAsync(merge)),
+            PrepareRequest prepare => gate.AcknowledgeUnlessFencedAsync(prepare, acceptor.PrepareAsync(prepare)),
+            AcceptRequest accept => gate.AcknowledgeUnlessFencedAsync(accept, acceptor.AcceptAsync(accept)),
+            CommitRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.CommitAsync(commit)),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
     }

@@ -30,7 +30,7 @@ internal sealed class RingMaintenance
         var copy = new PartitionCopier(node, local.Ledger, peers.Client, peers.Statuses, applier, ReceiptTransfer, barrier);
         var copyRepair = new IncompleteCopyRepair(node, local.Ledger, peers.Detector, copy);
         OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
-        TransferSource = new TransferSource(node, local.Ledger, local.Records, local.Registers);
+        TransferSource = new TransferSource(node, epochs, local.Ledger, local.Records, local.Registers);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
         var leader = new RingChangeLeader(node, peers.Client, peers.Detector, barrier, OwnershipTransfer, local.Hints);

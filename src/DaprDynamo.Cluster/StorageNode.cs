@@ -85,8 +85,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
+        var gate = new RingEpochGate(node.Members, ringEpochs, backupCheck);
         _peerRequestHandler = new PeerRequestHandler(
-            new RingEpochGate(node.Members, backupCheck), router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
+            gate, router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance,
             _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);

@@ -10,6 +10,8 @@ namespace DaprDynamo.Cluster.Gossip;
 /// <list type="bullet">
 /// <item>A sender that is further behind than its kind of request allows, for example after a pause or a network partition. It could count
 /// acknowledgements from replicas that reads no longer use.</item>
+/// <item>Even a sender that is one ring epoch behind, once this node's data is being copied for the ring change (see
+/// <see cref="RingEpochTracker"/>). By then, only members that count as down still send such requests.</item>
 /// <item>A read, listing or Paxos request when this node is more than one ring epoch behind the sender. Ring changes may have proceeded
 /// without this node, so it may lack data.</item>
 /// <item>A request to approve the reaping of tombstones, unless both nodes have the same ring epoch and no ring change is in
@@ -20,8 +22,11 @@ namespace DaprDynamo.Cluster.Gossip;
 /// <item>A request for stored records while the <see cref="RestoredBackupCheck"/> is pending.</item>
 /// </list>
 /// </summary>
-internal sealed class RingEpochGate(IMembership membership, RestoredBackupCheck backupCheck)
+internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epochs, RestoredBackupCheck backupCheck)
 {
+    private static readonly PeerFailure OutdatedRing =
+        new(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.");
+
     /// <summary>Checks a request against this node's view.</summary>
     /// <returns>The failure to respond with; null if the request may be executed.</returns>
     internal PeerFailure? Check(PeerRequest request)
@@ -48,8 +53,19 @@ internal sealed class RingEpochGate(IMembership membership, RestoredBackupCheck 
         }
 
         var isTooOld = request.RingEpoch + request.MaxRingEpochLag < view.RingEpoch
+            || (request.MaxRingEpochLag != uint.MaxValue && epochs.IsFenced(request.RingEpoch))
             || (request is ConfirmTombstones && (request.RingEpoch != view.RingEpoch || view.Ring.IsChanging));
-        return isTooOld ? new PeerFailure(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.") : null;
+        return isTooOld ? OutdatedRing : null;
+    }
+
+    /// <summary>
+    /// Withholds the acknowledgement of a write whose ring epoch was fenced off while it waited for the disk, because the copy may have
+    /// missed it. As after a lost response, the write stays stored but counts towards no quorum.
+    /// </summary>
+    internal async Task<PeerResponse> AcknowledgeUnlessFencedAsync(PeerRequest request, Task<PeerResponse> storing)
+    {
+        var response = await storing;
+        return epochs.IsFenced(request.RingEpoch) ? OutdatedRing : response;
     }
 
     /// <summary>

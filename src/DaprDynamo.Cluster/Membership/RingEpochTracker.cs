@@ -3,11 +3,18 @@ namespace DaprDynamo.Cluster.Membership;
 /// <summary>
 /// Counts this node's in-flight requests by the ring epoch that they use. A ring change takes its next step only when the requests that use
 /// older epochs have finished on every member that is not down. Members that are down are skipped; see <c>RingChangeBarrier</c>.
+/// <para>
+/// A skipped member may be alive, and still write to the old owners only. So a node fences off older ring epochs before its data is copied
+/// (<see cref="FenceEpochsBefore"/>). Every vote that it has given in those epochs is then part of the copy.
+/// </para>
 /// </summary>
 internal sealed class RingEpochTracker(IMembership membership)
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<ulong, int> _requestCountsByEpoch = [];
+
+    // After a restart during a ring change, assume that the previous process had set the fence.
+    private ulong _fenceEpoch = membership.Current.Ring.IsChanging ? membership.Current.RingEpoch : 0;
 
     /// <summary>
     /// The oldest ring epoch that an in-flight request on this node uses, or the current ring epoch if there is no such request.
@@ -37,6 +44,18 @@ internal sealed class RingEpochTracker(IMembership membership)
             return new ViewLease(this, view);
         }
     }
+
+    /// <summary>Stops this node from acknowledging its peers' reads and writes that use an older ring epoch than the given one.</summary>
+    internal void FenceEpochsBefore(ulong epoch)
+    {
+        lock (_lock)
+        {
+            Interlocked.Exchange(ref _fenceEpoch, Math.Max(_fenceEpoch, epoch));
+        }
+    }
+
+    /// <summary>Whether <see cref="FenceEpochsBefore"/> has fenced off a ring epoch.</summary>
+    internal bool IsFenced(ulong epoch) => epoch < Interlocked.Read(ref _fenceEpoch);
 
     private void ReleaseViewLease(ulong epoch)
     {

@@ -6,8 +6,8 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>
 /// Decides whether enough members have confirmed a step of a ring change. Every responsive member must confirm it. Members that are down
-/// are skipped, provided that a majority remains or an operator has forced the change. Skipping is safe, because the others reject requests
-/// that use an outdated ring view (see <see cref="RingEpochGate"/>).
+/// are skipped, provided that a majority remains or an operator has forced the change. Skipping is safe, because a replica stops
+/// acknowledging requests that use an older ring view before its data is copied (see <see cref="RingEpochGate"/>).
 /// </summary>
 internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detector, PeerStatusTable statuses, RingEpochTracker epochs)
 {

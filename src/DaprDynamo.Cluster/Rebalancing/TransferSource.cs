@@ -12,7 +12,8 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// Serves pages of a partition's records and Paxos registers to the members that copy it. To protect client requests, it limits the number
 /// of concurrent reads, and delays them while client latency is high.
 /// </summary>
-internal sealed class TransferSource(NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers)
+internal sealed class TransferSource(
+    NodeContext node, RingEpochTracker epochs, TransferLedger ledger, LocalRecords records, RegisterStore registers)
 {
     private static readonly TimeSpan DelayUnderClientLoad = TimeSpan.FromMilliseconds(20);
 
@@ -33,6 +34,15 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
                 "The node cannot send this partition, because it has not finished copying the partition from other nodes.");
         }
 
+        // This node's own operations bypass the fence, so wait until those that use a fenced ring epoch have finished.
+        var view = node.Members.Current;
+        var fenceEpoch = FenceEpochFor(view, request);
+        if (view.RingEpoch < request.RingEpoch || epochs.OldestActiveEpoch < fenceEpoch)
+        {
+            return new PeerFailure(PeerFailureKind.StaleView, $"{node.SelfId} still uses an older version of the ring.");
+        }
+
+        epochs.FenceEpochsBefore(fenceEpoch);
         var concurrentReads = Interlocked.Increment(ref _pagesBeingRead);
         if (concurrentReads > node.Options.MaxTransfers)
         {
@@ -48,6 +58,12 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
             }
 
             var page = await ReadPageAsync(request, cancellationToken);
+            if (view.Ring.IsChanging && node.Members.PersistedEpoch < fenceEpoch)
+            {
+                // A restart would lose the fence together with the unsaved ring. Make the requester copy from the other replicas too.
+                page = page with { MayLackRecords = true };
+            }
+
             return page.IsLastPage ? page with { HasReceipts = await HasReceiptsAsync(request.Partition, cancellationToken) } : page;
         }
         finally
@@ -55,6 +71,14 @@ internal sealed class TransferSource(NodeContext node, TransferLedger ledger, Lo
             Interlocked.Decrement(ref _pagesBeingRead);
         }
     }
+
+    /// <summary>
+    /// Returns the oldest ring epoch in which this node may still vote after it has served a page. A copy for a ring change starts when
+    /// the live members have finished their older requests, so its fence fails none of them. Refills and repairs start at any time, and
+    /// must leave the previous epoch open.
+    /// </summary>
+    private static ulong FenceEpochFor(ClusterView view, PullRecords request) =>
+        view.Ring.IsBeingAcquiredBy(request.SenderId, request.Partition) ? request.RingEpoch : Math.Max(request.RingEpoch, 1) - 1;
 
     private async Task<bool> HasReceiptsAsync(int partition, CancellationToken cancellationToken)
     {
