@@ -1,0 +1,194 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+/// <summary>Tests guarantees that only two coinciding faults can break. No test edits stored state.</summary>
+public class ConsensusEdgeTests
+{
+    private static readonly Key TheKey = Scenario.SomeKey;
+
+    [Fact]
+    public void Member_that_missed_a_join_cannot_make_two_writes_with_one_ETag_succeed()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var join = MissedJoin.Start(scenario);
+
+        var first = join.WriteWithOldRing(WriteKey.Linearizable(join.Key, null, "first"u8.ToArray(), IfMatch(join.Created)));
+        join.Finish();
+        var second = WriteLinearizable(scenario, join.Stays, join.Key, "second", IfMatch(join.Created));
+
+        Assert.NotEqual(first.HasWritten, second.HasWritten);
+        Assert.Equal([first.HasWritten ? "first" : "second"], ReadLinearizable(scenario, join.Stays, join.Key));
+    }
+
+    [Fact]
+    public void Quorum_write_by_a_member_that_missed_a_join_is_readable_if_acknowledged()
+    {
+        // Without hints and anti-entropy, only the transfer can bring the write to the new owners.
+        using var scenario = Scenario.Start(new StorageNodeOptions { SloppyQuorum = false, ExchangeIntervalMs = int.MaxValue }, nodes: 3);
+        var join = MissedJoin.Start(scenario);
+
+        var write = join.WriteWithOldRing(WriteKey.Put(join.Key, null, "new"u8.ToArray(), join.Created.CausalContext));
+        join.Finish();
+
+        var read = scenario.Execute(join.Stays, new ReadKey(join.Key, null));
+        Assert.Equal([write.HasWritten ? "new" : "old"], Scenario.ValuesOf(read.Versions));
+    }
+
+    [Fact]
+    public void Write_with_the_old_ring_is_not_acknowledged_if_the_copy_overtakes_it()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 4);
+        var (source, successor) = (scenario.PreferenceList[0], scenario.PreferenceList[3]);
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        scenario.Leave(source);
+        scenario.RunUntil(() => source.Engine!.Membership.Current.Ring.IsChanging, "the leave has started");
+        var epoch = source.Engine!.Membership.Current.RingEpoch;
+        Task<PeerResponse> SendAsync(PeerRequest request) => source.Engine.HandleAsync(request, Deadline.Never, CancellationToken.None);
+        var pong = (Pong)scenario.Invoke(source, _ => SendAsync(Ping.Instance));
+        var write = new MergeReplica(TheKey, ProposalOf(new(1, 1), "new").NewRecord, MergeCause.Write, pong.Clock);
+        var pull = new PullRecords(scenario.Cluster.Settings.Space.PartitionOf(TheKey), After: null) { SenderId = successor.NodeId };
+
+        // The write is admitted first, but still waits for the disk when the page is read.
+        var responses = scenario.Invoke(
+            source, _ => Task.WhenAll(SendAsync(write with { RingEpoch = epoch - 1 }), SendAsync(pull with { RingEpoch = epoch })));
+
+        Assert.Empty(Assert.IsType<RecordsPulled>(responses[1]).Records);
+        Assert.Equal(PeerFailureKind.StaleView, Assert.IsType<PeerFailure>(responses[0]).Kind);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Ring_change_fails_no_write(bool isLeave)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { SloppyQuorum = false }, nodes: 3);
+        var coordinators = scenario.Cluster.Nodes.Take(2).ToList();
+        var changing = isLeave ? scenario.Cluster.Nodes[2] : scenario.Join();
+        if (isLeave)
+        {
+            scenario.Leave(changing);
+        }
+
+        for (var round = 0; !coordinators.TrueForAll(SeesEnd); round++)
+        {
+            var results = scenario.ExecuteAll(coordinators.SelectMany(at => new (SimulatedNode, KeyOperation)[]
+            {
+                (at, WriteKey.Put(Key.FromText($"put {at.NodeId} {round}"), null, "1"u8.ToArray(), VersionVector.Empty)),
+                (at, WriteKey.Linearizable(Key.FromText($"overwrite {round % 20}"), null, "1"u8.ToArray(), Condition.None)),
+            }));
+
+            Assert.All(results, result => Assert.True(result.HasWritten, $"{result.Status} in round {round}"));
+            Assert.InRange(round, 0, 5_000);
+        }
+
+        bool SeesEnd(SimulatedNode node) => node.Engine!.Membership.Current.Members.GetValueOrDefault(changing.NodeId)
+            is { RingChangePhase: ChangePhase.None } member && member.State == (isLeave ? MemberState.Left : MemberState.Ready);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Second_retry_finds_a_receipt_that_only_one_replica_has_committed(bool isConditional)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var (a, b, c) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
+        var write = WriteKey.Linearizable(TheKey, null, Encoding.UTF8.GetBytes("new"), isConditional ? Condition.NoValue : Condition.None);
+        write = write with { IdempotencyIdentity = new(7, Fingerprint: 1, LegacyId: 7) };
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { a.NodeId });
+        scenario.Run(TimeSpan.FromSeconds(4));
+
+        // Nodes b and c accept the write. Then b's links fail, so that only b commits it.
+        var isCut = false;
+        FailRequests(scenario, (from, _, request) =>
+        {
+            isCut |= from == b.NodeId && request is CommitRequest;
+            return from == b.NodeId && isCut;
+        });
+        Assert.Equal(OperationStatus.QuorumNotReached, scenario.Execute(b, write).Status);
+        var original = Scenario.StoredAt(b).Siblings.Single().Dot;
+
+        // Node a returns. The first retry prepares with a and b, because c is slow. Then a's links fail, and the client gets 503.
+        scenario.Cluster.Network.Conditions.Isolate(null);
+        var restoreSpeed = scenario.Cluster.Network.Conditions.AddLatency(c.NodeId, TimeSpan.FromMilliseconds(20));
+        FailRequests(scenario, (from, _, request) =>
+            from == a.NodeId && request is PrepareRequest { Ballot.Number: 0 } or CoordinateOperation);
+        var firstRetry = scenario.Execute(a, write);
+        Assert.True(firstRetry.HadNoEffect || firstRetry.HasWritten);
+        restoreSpeed();
+
+        FailRequests(scenario, (_, _, _) => false);
+        b.Crash();
+        scenario.Run(TimeSpan.FromMilliseconds(50));
+        var secondRetry = scenario.Execute(a, write);
+
+        Assert.Equal(isConditional ? OperationStatus.Created : OperationStatus.Written, secondRetry.Status);
+        Assert.Equal(original, secondRetry.Versions.Siblings.Single().Dot);
+    }
+
+    private static void FailRequests(Scenario scenario, Func<string, string, PeerRequest, bool> fails) =>
+        scenario.Cluster.Network.OnRequestSending = (from, to, request) =>
+            scenario.Cluster.Network.Conditions.NodeWithoutOutboundLinks = fails(from, to, request) ? from : null;
+
+    /// <summary>A join that has copied one key while a replica of that key is cut off, and still uses the old ring.</summary>
+    private sealed record MissedJoin(
+        Scenario Scenario, Key Key, OperationResult Created, SimulatedNode Away, SimulatedNode Stays, SimulatedNode Other, Action Resume)
+    {
+        internal static MissedJoin Start(Scenario scenario)
+        {
+            var (cluster, away) = (scenario.Cluster, scenario.Cluster.Nodes[0]);
+            var keys = Enumerable.Range(0, 200).Select(i => Key.FromText($"key {i}"))
+                .Where(key => cluster.View.PreferenceListOf(key).ReplicaIds[0] == away.NodeId).ToList();
+            var created = keys.ToDictionary(key => key, key => WriteLinearizable(scenario, away, key, "old", Condition.NoValue));
+
+            // The slow disk leaves time to cut the member off one ring epoch before the copying starts.
+            var joiner = scenario.Join();
+            joiner.Disk.ExtraLatency = TimeSpan.FromMilliseconds(200);
+            scenario.RunUntil(() => away.Engine!.Membership.Current.Members.ContainsKey(joiner.NodeId), "the member knows the new node");
+            cluster.Network.Conditions.Isolate(new HashSet<string> { away.NodeId });
+            bool IsCopied(Key key) => StoredPages.RecordOf(joiner.Disk.DurableStore, key) is not null;
+            scenario.RunUntil(() => keys.Exists(IsCopied), "one partition is copied");
+            var moved = keys.Find(IsCopied)!;
+            scenario.Run(TimeSpan.FromSeconds(2));
+            var resume = cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+            joiner.Disk.ExtraLatency = TimeSpan.Zero;
+
+            var newOwners = cluster.View.Ring.NewRing.PreferenceListOf(cluster.Settings.Space.PartitionOf(moved)).ReplicaIds;
+            var stays = scenario.NodeOf(newOwners.First(id => id != away.NodeId && id != joiner.NodeId));
+            return new(scenario, moved, created[moved], away, stays, cluster.Nodes.Except([away, joiner, stays]).Single(), resume);
+        }
+
+        /// <summary>Lets the member reach one peer for one write, without learning of the join.</summary>
+        internal OperationResult WriteWithOldRing(WriteKey write)
+        {
+            var conditions = Scenario.Cluster.Network.Conditions;
+            var allowGossip = conditions.Block((_, _, request) => request is SyncMembers);
+            conditions.Isolate(new HashSet<string> { Away.NodeId, Other.NodeId });
+            var result = Scenario.Execute(Away, write);
+            conditions.Isolate(new HashSet<string> { Away.NodeId });
+            allowGossip();
+            return result;
+        }
+
+        /// <summary>Completes the join, and then cuts off both nodes that may have stored the write.</summary>
+        internal void Finish()
+        {
+            Resume();
+            Scenario.RunUntil(() => !Stays.Engine!.Membership.Current.Ring.IsChanging, "the join is complete");
+            Assert.All(Stays.Engine!.Membership.Current.Members.Values, member => Assert.Equal(MemberState.Ready, member.State));
+            Scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { Away.NodeId, Other.NodeId });
+            Scenario.Run(TimeSpan.FromSeconds(4));
+        }
+    }
+}
