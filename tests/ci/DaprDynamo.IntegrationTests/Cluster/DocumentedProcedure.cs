@@ -12,6 +12,8 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// </summary>
 internal sealed class DocumentedProcedure(string heading)
 {
+    private readonly Dictionary<NodeProcess, Dictionary<string, string>> _environmentFiles = [];
+
     /// <summary>The procedure's code blocks in the manual, each as an array of lines.</summary>
     internal IReadOnlyList<string[]> Blocks { get; } =
     [
@@ -24,14 +26,18 @@ internal sealed class DocumentedProcedure(string heading)
     /// </summary>
     internal bool ReliesOnReadinessAlone { get; init; }
 
+    /// <summary>Where a test must put the copy of a data directory that the procedure restores.</summary>
+    internal static string CopyPathOf(NodeProcess node) => node.DataDirectory + ".copy";
+
     /// <summary>Runs every command of the procedure against one node.</summary>
     /// <param name="node">The node that replaces <c>node-2</c> in the manual's commands.</param>
     /// <param name="contact">The node to which the command-line tool connects.</param>
-    internal async Task RunAsync(NodeProcess node, NodeProcess contact)
+    /// <param name="blocks">The code blocks to run; null for all.</param>
+    internal async Task RunAsync(NodeProcess node, NodeProcess contact, Range? blocks = null)
     {
         Assert.NotEmpty(Blocks);
         using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, contact.Address.ToString()));
-        foreach (var command in Blocks.SelectMany(lines => lines).Select(line => line.TrimEnd('&', ' ')))
+        foreach (var command in Blocks.Take(blocks ?? Range.All).SelectMany(lines => lines).Select(line => line.TrimEnd('&', ' ')))
         {
             await RunAsync(command.Replace("node-2", node.Id, StringComparison.Ordinal).Split(' '), node, tool);
         }
@@ -53,7 +59,7 @@ internal sealed class DocumentedProcedure(string heading)
                 Assert.Equal(0, await node.StopAsync());
                 break;
             case ["systemctl", "start", _]:
-                node.Start();
+                node.Start(_environmentFiles.GetValueOrDefault(node));
                 break;
             case ["systemctl", "restart", _]:
                 Assert.Equal(0, await node.StopAsync());
@@ -61,6 +67,19 @@ internal sealed class DocumentedProcedure(string heading)
                 break;
             case ["sudo", "-iu", _, "dotnet", "tool", "update", ..]:
                 node.Program = NodeClusterOptions.CurrentNodeProgram;
+                break;
+            case ["echo", var setting, ">>", "/etc/daprdynamo.env"] when setting.Split('=') is [var name, var value]:
+                _environmentFiles[node] = new() { [name] = value };
+                break;
+            case ["sed", "-i", var script, "/etc/daprdynamo.env"] when script.Split('/') is ["", var pattern, "d"]:
+                Assert.Matches(pattern, Assert.Single(_environmentFiles[node].Keys));
+                _environmentFiles.Remove(node);
+                break;
+            case ["mv", "-T", "/var/lib/daprdynamo/data", _]:
+                Directory.Move(node.DataDirectory, node.DataDirectory + ".replaced");
+                break;
+            case ["cp", "-a", "/path/to/copy", "/var/lib/daprdynamo/data"]:
+                Directory.Move(CopyPathOf(node), node.DataDirectory);
                 break;
             case ["rm", "-r", _]:
                 Directory.Delete(node.DataDirectory, recursive: true);
