@@ -85,9 +85,8 @@ internal sealed class PeerRequestHandler(
                 PrepareChange prepare => ring.Leases.Respond(prepare),
                 WithdrawChange => ring.Leases.Release(request.SenderId),
                 BeginRebalance => await ring.Coordinator.BeginRebalanceAsync(),
-                PullRecords pull => await ring.TransferSource.ReadAsync(pull, cancellationToken),
-                PullReceipts pull => await ring.ReceiptTransfer.ReadAsync(pull, cancellationToken),
-                PushReceipts push => await ring.ReceiptTransfer.StoreAsync(push, cancellationToken),
+                PullRecords or PullReceipts => await ring.TransferSource.ReadAsync(request, cancellationToken),
+                PushPaxosState push => await ring.Merger.HandlePushAsync(push, cancellationToken),
                 _ => throw new ArgumentException($"Unknown request {request.GetType().Name}.", nameof(request)),
             };
         }

@@ -19,7 +19,8 @@ internal sealed class ReplicaMaintenance
     {
         ExchangeResponder = new ExchangeResponder(node, local.Records, local.Records.Trees);
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences);
-        var registerRepair = new RegisterRepair(node, local.Registers, peers.Client, peers.Detector);
+        var merger = new KeyStateMerger(node, local.Registers, peers.Client);
+        var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, registerRepair, peers.Client, peers.Detector);
         ExchangeScheduler = new ExchangeScheduler(
             node, local.Ledger, local.Records, local.Records.Trees, peers.Client, peers.Detector, peers.Statuses, random);

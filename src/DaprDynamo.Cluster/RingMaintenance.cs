@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Replication;
 
 namespace DaprDynamo.Cluster;
 
@@ -24,13 +25,13 @@ internal sealed class RingMaintenance
         _ringEpochTracker = epochs;
         _transferLedger = local.Ledger;
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
-        ReceiptTransfer = new ReceiptTransfer(node, local.Registers, peers.Client);
-        var leaveHandoff = new LeaveHandoff(node, barrier, handoff, ReceiptTransfer);
-        var applier = new TransferPageApplier(node, local.Registers, peers.Client);
-        var copy = new PartitionCopier(node, local.Ledger, peers.Client, peers.Statuses, applier, ReceiptTransfer, barrier);
-        var copyRepair = new IncompleteCopyRepair(node, local.Ledger, peers.Detector, copy);
-        OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         TransferSource = new TransferSource(node, epochs, local.Ledger, local.Records, local.Registers);
+        Merger = new KeyStateMerger(node, local.Registers, peers.Client);
+        var transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
+        var leaveHandoff = new LeaveHandoff(node, barrier, transfer);
+        var copy = new PartitionCopier(node, local.Ledger, peers.Statuses, transfer, barrier);
+        var copyRepair = new IncompleteCopyRepair(node, local.Ledger, peers.Detector, transfer);
+        OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
         var leader = new RingChangeLeader(node, peers.Client, peers.Detector, barrier, OwnershipTransfer, local.Hints);
@@ -53,8 +54,8 @@ internal sealed class RingMaintenance
     /// <summary>Serves pages of this node's partitions to the members that copy them.</summary>
     internal TransferSource TransferSource { get; }
 
-    /// <summary>Copies the stored outcomes of idempotent writes (receipts) when their ring partition moves to another node.</summary>
-    internal ReceiptTransfer ReceiptTransfer { get; }
+    /// <summary>Stores the state of keys that other members hand over.</summary>
+    internal KeyStateMerger Merger { get; }
 
     /// <summary>The background loops, which run until the node stops.</summary>
     internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }

@@ -56,8 +56,8 @@ internal sealed record PullReceipts(int Partition, ulong AfterPosition, ulong Af
     : PeerRequest(maxEpochLag: 0, readsStoredData: true);
 
 /// <summary>
-/// Asks a replica to store receipts (outcomes of idempotent writes) that the sender is about to drop. The response is
-/// <see cref="ReplicaMerged"/>.
+/// Asks a replica to merge the Paxos state of a <see cref="KeyStates"/>, whose records it has already confirmed. The response is
+/// <see cref="ReplicaMerged"/>. Release 0.3.0 stores only the receipts.
 /// </summary>
-/// <param name="Receipts">The receipts, each with the ring position of its key.</param>
-internal sealed record PushReceipts(ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts) : PeerRequest(maxEpochLag: 0);
+/// <param name="States">The state. Its records are not sent.</param>
+internal sealed record PushPaxosState(KeyStates States) : PeerRequest(maxEpochLag: 0, readsStoredData: true);

@@ -154,7 +154,12 @@ public abstract record PeerRequest
                 new(f.Fixed64(1, m?.FeedId), f.SignedNumber(2, m?.AfterEntryNumber), f.OptionalKey(3, m?.Prefix), f.Number(4, m?.WaitMs)))
             ?? VariantField(ref f, 29, m as PullReceipts, (ref f, m) =>
                 new(f.Number(1, m?.Partition), f.Fixed64(2, m?.AfterPosition), f.Fixed64(3, m?.AfterRequestId)))
-            ?? VariantField(ref f, 30, m as PushReceipts, (ref f, m) => new(f.List(1, m?.Receipts, PeerResponse.PositionedReceiptFields)))
+            ?? VariantField(ref f, 30, m as PushPaxosState, (ref f, m) => new(new KeyStates
+            {
+                Receipts = f.List(1, m?.States.Receipts, PeerResponse.PositionedReceiptFields),
+                Registers = f.List(2, m?.States.Registers, PeerResponse.KeyedRegisterFields),
+                HighestDroppedBallotNumber = f.Number(3, m?.States.HighestDroppedBallotNumber),
+            }))
             ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
             ?? throw new InvalidDataException("Unknown request from a peer.");
         return m ?? request with { TraceParent = traceParent, RingEpoch = epoch };

@@ -58,8 +58,7 @@ public abstract record PeerResponse
             new(IsLastPage: f.Flag(1, m?.IsLastPage), Records: PackedRecords.Fields(ref f, m?.Records))
             {
                 MayLackRecords = f.Flag(4, m?.MayLackRecords),
-                Registers = f.List<KeyValuePair<Key, Register>>(
-                    5, m?.Registers, (ref f, m) => new(f.Key(1, m.Key), f.Register(2, m.Value))),
+                Registers = f.List(5, m?.Registers, KeyedRegisterFields),
                 HighestDroppedBallotNumber = f.Number(6, m?.HighestDroppedBallotNumber),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
             })
@@ -110,6 +109,9 @@ public abstract record PeerResponse
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>
         new(f.Fixed64(1, m.Key), f.LengthDelimitedField(2, m.Value, CoreTypeCodecs.Receipt));
+
+    internal static KeyValuePair<Key, Register> KeyedRegisterFields(ref FieldCodec f, KeyValuePair<Key, Register> m) =>
+        new(f.Key(1, m.Key), f.Register(2, m.Value));
 
     private static MemberStatus MemberStatusFields(ref FieldCodec f, MemberStatus? m) => new(
         ViewDigest: f.Fixed64(2, m?.ViewDigest),

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Peers;
 
@@ -121,11 +123,14 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     }
 
     /// <summary>
-    /// Returns whether some partition loses a replica in the ring change without gaining one, and all of its remaining replicas are down.
+    /// Returns whether some partition loses a replica in the ring change without gaining one, and its remaining replicas lack a majority.
     /// </summary>
     internal bool AreRemainingOwnersDown(ClusterView view) =>
         view.Ring.ReplicaMoves.PartitionsWithFewerReplicas.Any(
-            partition => view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.All(IsDown));
+            partition => LacksMajority(view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds));
+
+    /// <summary>Whether at least half of a partition's replicas are down.</summary>
+    internal bool LacksMajority(ImmutableArray<string> replicaIds) => !Majority.IsReachedBy([replicaIds], nodeId => !IsDown(nodeId));
 
     /// <summary>
     /// Returns the members that must confirm a ring change: all except the dead ones that the change removes or replaces.

@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <see cref="CopySources"/>). It pulls from those owners when they return. An owner may be permanently lost, or may lack writes itself, so
 /// a copy also counts as complete once the node has pulled from every member.
 /// </summary>
-internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledger, FailureDetector detector, PartitionCopier copy)
+internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledger, FailureDetector detector, KeyStateTransfer transfer)
 {
     private const string AlertName = "incomplete copies";
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
@@ -82,7 +82,7 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
             // Note whether the other member's own copy of the partition was incomplete when this node last pulled from it. If so, end this
             // pull as soon as the member reports that again, because it has nothing new to offer until its copy is complete.
             var wasIncomplete = wasPulled && last.Result == PullResult.Incomplete;
-            var (result, _) = await copy.PullAsync(view, otherId, partition, stopping, stopIfIncomplete: wasIncomplete);
+            var (result, _) = await transfer.PullAsync(view, otherId, partition, stopping, stopIfIncomplete: wasIncomplete);
             _lastPulls[(partition, otherId)] = (result, node.Time.GetTimestamp());
             if (result == PullResult.Complete && awaited.Contains(otherId))
             {

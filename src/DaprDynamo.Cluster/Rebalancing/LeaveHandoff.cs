@@ -1,29 +1,33 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Rebalancing;
 
 /// <summary>
-/// During a ring change, pushes data that no new owner will pull from this node, and of which this node may hold the only copy:
+/// During a leave or removal, pushes the partitions that no new owner will pull from this node:
 /// <list type="bullet">
-/// <item>Partitions for which no new replica replaces this node, because the cluster has at most N members. Relying on another replica's
-/// copy is not enough, because that replica might leave next.</item>
-/// <item>If this node is leaving, leftover records of partitions that it no longer owns. These can exist if the ring changed while the node
-/// was disconnected.</item>
+/// <item>Partitions that lose a replica without gaining one, because the cluster has at most N members. What a majority of the old replicas
+/// holds may be on a minority of the remaining ones, where a chosen proposal would look abandoned. Every replica pushes, because the
+/// departing one may be dead.</item>
+/// <item>If this node is leaving, leftovers of partitions that it no longer owns. These can exist if the ring changed while the node was
+/// disconnected.</item>
 /// </list>
 /// </summary>
-internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, RecordHandoff handoff, ReceiptTransfer receipts)
+internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, KeyStateTransfer transfer)
 {
-    private readonly BackgroundThrottle _throttle = new(node.Time);
-    private readonly HashSet<int> _pushedPartitions = [];
+    private readonly HashSet<(int Partition, string OwnerId)> _pushed = [];
     private ulong _ringEpoch;
 
+    /// <summary>Returns the members whose pushes a ring change must wait for, unless they are down.</summary>
+    internal static IEnumerable<string> SendersIn(ClusterView view) => view.Ring.ReplicaMoves.PartitionsWithFewerReplicas
+        .SelectMany(partition => view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds)
+        .Intersect(RingChangeBarrier.MembersThatMustConfirm(view), StringComparer.Ordinal);
+
     /// <summary>
-    /// Sends the remaining owners the records and receipts (outcomes of idempotent writes) that they lack. Call it only after the requests
-    /// that use an older ring view have finished, so that every new write reaches those owners directly.
+    /// Sends the remaining owners the state that they lack. Call it only after the requests that use an older ring view have finished, so
+    /// that every new write reaches those owners directly.
     /// </summary>
     /// <returns>True if the owners have everything; false if the handoff must be retried.</returns>
     internal async Task<bool> PushAsync(ClusterView view, CancellationToken stopping)
@@ -31,39 +35,43 @@ internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, 
         if (_ringEpoch != view.RingEpoch)
         {
             _ringEpoch = view.RingEpoch;
-            _pushedPartitions.Clear();
+            _pushed.Clear();
         }
 
-        foreach (var partition in GetPartitionsToPush(view).Where(partition => !_pushedPartitions.Contains(partition)))
+        foreach (var partition in GetPartitionsToPush(view))
         {
-            var ownerIds = view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.RemoveAll(barrier.IsDown);
-            var pushed = await handoff.PushAsync(view, partition, ownerIds, deleteAsync: null, _throttle, stopping);
-            if (!pushed.IsComplete)
+            var owners = view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds;
+            var liveOwners = owners.RemoveAll(barrier.IsDown);
+            if (barrier.LacksMajority(owners) && IsShrinking(view, partition) && !RingChangeBarrier.IsRingChangeForced(view))
             {
                 return false;
             }
 
-            var hasPushedReceipts = await receipts.PushAsync(view, partition, ownerIds, _throttle, stopping);
-            if (!hasPushedReceipts)
+            // Try owners that are down only if there is no other. That succeeds if this node has nothing to send.
+            var targetIds = (liveOwners.IsEmpty ? owners : liveOwners).Remove(node.SelfId);
+            foreach (var ownerId in targetIds.Where(ownerId => !_pushed.Contains((partition, ownerId))))
             {
-                return false;
-            }
+                var isPushed = await transfer.PushAsync(view, ownerId, partition, stopping);
+                if (!isPushed)
+                {
+                    return false;
+                }
 
-            _pushedPartitions.Add(partition);
+                _pushed.Add((partition, ownerId));
+            }
         }
 
         return true;
     }
 
+    private static bool IsShrinking(ClusterView view, int partition) =>
+        view.Ring.ReplicaMoves.PartitionsWithFewerReplicas.Contains(partition);
+
     private IEnumerable<int> GetPartitionsToPush(ClusterView view)
     {
         var isLeaving = view.Members[node.SelfId].State == MemberState.Leaving;
-        return Enumerable.Range(0, view.Settings.Space.Count)
-            .Where(partition => !IsOwnerIn(view.Ring.NewRing, partition))
-            .Where(partition =>
-                IsOwnerIn(view.Ring.OldRing, partition)
-                    ? view.Ring.ReplicaMoves.PartitionsWithFewerReplicas.Contains(partition)
-                    : isLeaving);
+        return Enumerable.Range(0, view.Settings.Space.Count).Where(partition =>
+            IsOwnerIn(view.Ring.OldRing, partition) ? IsShrinking(view, partition) : isLeaving && !IsOwnerIn(view.Ring.NewRing, partition));
 
         bool IsOwnerIn(Placement ring, int partition) => ring.PreferenceListOf(partition).ReplicaIds.Contains(node.SelfId);
     }

@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Rebalancing;
 
@@ -19,15 +20,14 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
     private const ulong AllLeaves = ulong.MaxValue;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Pushes a partition's records to the owners that lack them.</summary>
+    /// <summary>Pushes a partition's records to the owners that lack them, so that the local copies can be deleted.</summary>
     /// <param name="view">The view that the handoff uses.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="ownerIds">
     /// The owners that must hold the records. If this is empty, the handoff fails unless there are no records.
     /// </param>
     /// <param name="deleteAsync">
-    /// Deletes the local copies of one page's records that all those owners have confirmed, and returns how many it deleted. Null keeps
-    /// the local copies.
+    /// Deletes the local copies of one page's records that all those owners have confirmed, and returns how many it deleted.
     /// </param>
     /// <param name="throttle">The calling loop's throttle.</param>
     /// <param name="stopping">Cancels the operation.</param>
@@ -35,7 +35,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         ClusterView view,
         int partition,
         ImmutableArray<string> ownerIds,
-        Func<IReadOnlyList<KeyValuePair<Key, StoredRecord>>, Task<int>>? deleteAsync,
+        Func<IReadOnlyList<KeyValuePair<Key, StoredRecord>>, Task<int>> deleteAsync,
         BackgroundThrottle throttle,
         CancellationToken stopping)
     {
@@ -57,11 +57,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
 
                 var confirmed = await PushPageAsync(view, ownerIds, partition, after, page, stopping);
                 confirmedCount += confirmed.Count;
-                if (deleteAsync is not null)
-                {
-                    deletedCount += await deleteAsync(confirmed);
-                }
-
+                deletedCount += await deleteAsync(confirmed);
                 areAllConfirmed &= confirmed.Count == page.Count;
                 await throttle.PauseAfterStepAsync(started, stopping);
             }
@@ -81,29 +77,40 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         ClusterView view, ImmutableArray<string> ownerIds, int partition, Key? after, IReadOnlyList<KeyValuePair<Key, StoredRecord>> page,
         CancellationToken stopping)
     {
-        var digests = page.Select(pair => new KeyDigest(pair.Key, RecordDigest.Of(pair.Key, pair.Value.Versions))).ToImmutableArray();
-        var request = new CompareKeys(partition, AllLeaves, after, UpTo: page[^1].Key, digests);
+        var versions = page.Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Versions)).ToArray();
         var confirmedByAll = page;
         foreach (var ownerId in ownerIds)
         {
-            var response = await replicas.RequestAsync(view, ownerId, request, Deadline.After(RequestTimeout, node.Time), stopping);
-            if (response is not KeysCompared compared)
-            {
-                return [];
-            }
-
-            var confirmed = compared.SelectKeysInSync(page.Select(pair => pair.Key)).ToHashSet();
-            var unconfirmed = page.Select(pair => pair.Key).Where(key => !confirmed.Contains(key)).ToList();
-            foreach (var batch in unconfirmed.Chunk(node.Options.MaxHandoffInFlight))
-            {
-                var arrived = await Task.WhenAll(batch.Select(key => SendAsync(view, ownerId, key, stopping)));
-                confirmed.UnionWith(batch.Where((_, i) => arrived[i]));
-            }
-
+            var confirmed = await SendMissingAsync(view, ownerId, partition, after, versions, stopping);
             confirmedByAll = [.. confirmedByAll.Where(pair => confirmed.Contains(pair.Key))];
         }
 
         return confirmedByAll;
+    }
+
+    /// <summary>Sends an owner those records that it lacks, of a page that starts after the given key.</summary>
+    /// <returns>The keys of the page whose records the owner now holds.</returns>
+    internal async Task<HashSet<Key>> SendMissingAsync(
+        ClusterView view, string ownerId, int partition, Key? after, KeyValuePair<Key, DottedVersionVectorSet>[] page,
+        CancellationToken stopping)
+    {
+        var digests = page.Select(pair => new KeyDigest(pair.Key, RecordDigest.Of(pair.Key, pair.Value))).ToImmutableArray();
+        var request = new CompareKeys(partition, AllLeaves, after, UpTo: page[^1].Key, digests);
+        var response = await replicas.RequestAsync(view, ownerId, request, Deadline.After(RequestTimeout, node.Time), stopping);
+        if (response is not KeysCompared compared)
+        {
+            return [];
+        }
+
+        var confirmed = compared.SelectKeysInSync(page.Select(pair => pair.Key)).ToHashSet();
+        var unconfirmed = page.Select(pair => pair.Key).Where(key => !confirmed.Contains(key)).ToList();
+        foreach (var batch in unconfirmed.Chunk(node.Options.MaxHandoffInFlight))
+        {
+            var arrived = await Task.WhenAll(batch.Select(key => SendAsync(view, ownerId, key, stopping)));
+            confirmed.UnionWith(batch.Where((_, i) => arrived[i]));
+        }
+
+        return confirmed;
     }
 
     /// <summary>

@@ -87,7 +87,7 @@ internal sealed class RingChangeLeader(
 
     /// <summary>
     /// Returns whether a ring change must be aborted because its data cannot be copied. That is the case if a new owner is down, or if all
-    /// previous owners or all remaining owners of a partition are down. Aborting allows a new plan without those members. The removal of a
+    /// previous owners of a partition or half of the remaining are down. Aborting allows a new plan without those members. The removal of a
     /// member is never aborted: it is the remedy for dead members, and several nodes may drive it concurrently and must all reach the same
     /// outcome.
     /// </summary>
@@ -128,12 +128,13 @@ internal sealed class RingChangeLeader(
     /// </summary>
     private Task<PeerResponse[]> PingUnconfirmedMembersAsync(ClusterView view)
     {
+        var transferring = view.Ring.ReplicaMoves.NewOwners.Concat(LeaveHandoff.SendersIn(view)).ToList();
         return Task.WhenAll(RingChangeBarrier.MembersThatMustConfirm(view)
             .Where(nodeId => nodeId != node.SelfId && !detector.IsSuspect(nodeId) && !HasConfirmed(nodeId))
             .Select(nodeId => replicas.PingAsync(view, nodeId, CancellationToken.None)));
 
         bool HasConfirmed(string nodeId) => barrier.HasFinishedOlderRequests(nodeId, view.RingEpoch)
-            && (!view.Ring.ReplicaMoves.NewOwners.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch));
+            && (!transferring.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch));
     }
 
     private async Task<Approval> ApproveNextPhaseAsync(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners)
@@ -164,6 +165,12 @@ internal sealed class RingChangeLeader(
         if (view.Ring.ReplicaMoves.NewOwners.Except(downOwners).FirstOrDefault(nodeId => !HasCopied(nodeId)) is { } copyingId)
         {
             return Approval.Denied($"{copyingId} is still copying its partitions.");
+        }
+
+        if (!change.IsRemovalForced
+            && LeaveHandoff.SendersIn(view).FirstOrDefault(nodeId => !HasCopied(nodeId) && !barrier.IsDown(nodeId)) is { } senderId)
+        {
+            return Approval.Denied($"{senderId} is still sending records that are missing on other replicas.");
         }
 
         return change.NodeId == node.SelfId && !HasCopied(node.SelfId)

@@ -9,7 +9,7 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Rebalancing;
 
 /// <summary>
-/// Serves pages of a partition's records and Paxos registers to the members that copy it. To protect client requests, it limits the number
+/// Reads the pages of a partition's state for a <see cref="KeyStateTransfer"/>. To protect client requests, it limits the number
 /// of concurrent reads, and delays them while client latency is high.
 /// </summary>
 internal sealed class TransferSource(
@@ -19,15 +19,28 @@ internal sealed class TransferSource(
 
     private int _pagesBeingRead;
 
-    /// <summary>Reads one page of a partition's records and Paxos registers for a member that is copying the partition.</summary>
-    /// <exception cref="StoreException">The node's records cannot be read.</exception>
-    internal async Task<PeerResponse> ReadAsync(PullRecords request, CancellationToken cancellationToken)
+    /// <summary>Reads the <see cref="TransferPage"/> that a <see cref="PullRecords"/> or <see cref="PullReceipts"/> asks for.</summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    internal async Task<PeerResponse> ReadAsync(PeerRequest request, CancellationToken cancellationToken) => request switch
     {
-        if (request.Partition < 0 || request.Partition >= node.Space.Count)
-        {
-            return new PeerFailure(PeerFailureKind.Refused, "Unknown partition.");
-        }
+        PullRecords pull when IsPartition(pull.Partition) => await ReadKeysAsync(pull, cancellationToken),
+        PullReceipts pull when IsPartition(pull.Partition) => await ReadReceiptsAsync(pull, cancellationToken),
+        _ => new PeerFailure(PeerFailureKind.Refused, "Unknown partition."),
+    };
 
+    private bool IsPartition(int partition) => partition >= 0 && partition < node.Space.Count;
+
+    private async Task<ReceiptsPulled> ReadReceiptsAsync(PullReceipts request, CancellationToken cancellationToken)
+    {
+        var (first, last) = node.Space.RingPositionRangeOf(request.Partition);
+        var after = new ReceiptKey(Math.Max(first, request.AfterPosition), request.AfterRequestId);
+        var limit = node.Options.Paxos.ReceiptsPerPage;
+        var page = await registers.Receipts.ReadPageAsync(after, last, limit, cancellationToken);
+        return new([.. page.Select(static row => KeyValuePair.Create(row.Position, row.Receipt))], IsLastPage: page.Count < limit);
+    }
+
+    private async Task<PeerResponse> ReadKeysAsync(PullRecords request, CancellationToken cancellationToken)
+    {
         if (ledger.NeedsRefillAfterDataLoss(request.Partition))
         {
             return new PeerFailure(PeerFailureKind.NotCopied,
@@ -77,8 +90,10 @@ internal sealed class TransferSource(
     /// the live members have finished their older requests, so its fence fails none of them. Refills and repairs start at any time, and
     /// must leave the previous epoch open.
     /// </summary>
-    private static ulong FenceEpochFor(ClusterView view, PullRecords request) =>
-        view.Ring.IsBeingAcquiredBy(request.SenderId, request.Partition) ? request.RingEpoch : Math.Max(request.RingEpoch, 1) - 1;
+    private ulong FenceEpochFor(ClusterView view, PullRecords request) =>
+        request.SenderId == node.SelfId || view.Ring.IsBeingAcquiredBy(request.SenderId, request.Partition)
+            ? request.RingEpoch
+            : Math.Max(request.RingEpoch, 1) - 1;
 
     private async Task<bool> HasReceiptsAsync(int partition, CancellationToken cancellationToken)
     {

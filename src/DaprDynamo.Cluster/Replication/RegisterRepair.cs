@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Replication;
@@ -13,14 +14,15 @@ namespace DaprDynamo.Cluster.Replication;
 /// Rebuilds this node's corrupt Paxos acceptor state for a key (its register) from the registers of all other replicas. Until then this
 /// node does not vote on the key, because it may have accepted a proposal that only one other replica also holds. A proposer may still be
 /// counting this node's lost vote, so the other replicas first promise a higher ballot, which makes them reject all current proposers.
-/// Their registers then contain every proposal that can have been chosen.
+/// Their registers and records then contain every proposal that can have been chosen.
 /// <para>
 /// If a majority of the registers is corrupt, a chosen but uncommitted proposal may be permanently lost. The register is then rebuilt from
 /// the intact ones, and an error is logged for the operator. Acknowledged writes are safe even then, because they have been committed to
 /// the key's stored values.
 /// </para>
 /// </summary>
-internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, ReplicaClient replicas, FailureDetector detector)
+internal sealed class RegisterRepair(
+    NodeContext node, RegisterStore registers, KeyStateMerger merger, ReplicaClient replicas, FailureDetector detector)
 {
     /// <summary>
     /// How many ballot numbers a repair skips if a key's Paxos state is corrupt on a majority of its replicas. The latest ballot may then
@@ -47,6 +49,7 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
 
         var highest = Math.Max(first.MergedRegister.PromisedBallot.Number, registers.HighestDroppedBallotNumber);
         var fence = Ballot.HighestWithNumber(first.IsMajorityCorrupt ? highest + BallotsSkippedIfMajorityCorrupt : highest);
+        var readAt = node.Time.GetTimestamp();
         var second = await CollectRegistersAsync(view, new(key, fence), deadline, stopping);
         if (second is null || second.IsMajorityCorrupt != first.IsMajorityCorrupt)
         {
@@ -62,9 +65,14 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
             restored = restored.Commit(new(fence, Step: 0), receipts: []);
         }
 
-        await registers.ReplaceCorruptAsync(key, restored);
-        LogRepair(key, first.IsMajorityCorrupt);
-        return true;
+        var states = new KeyStates { Records = [new(key, second.MergedRecord)], Registers = [new(key, restored)] };
+        var isRepaired = await merger.MergeAsync(view, states, readAt, stopping, replacesCorruptRegisters: true);
+        if (isRepaired)
+        {
+            LogRepair(key, first.IsMajorityCorrupt);
+        }
+
+        return isRepaired;
     }
 
     private async Task<bool> IsCorruptAsync(Key key, CancellationToken stopping)
@@ -96,6 +104,7 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
         var responses = await Task.WhenAll(others.Select(nodeId => replicas.RequestAsync(view, nodeId, request, deadline, stopping)));
         var partition = view.Settings.Space.PartitionOf(request.Key);
         var joined = Register.Empty;
+        var record = DottedVersionVectorSet.Empty;
         var corrupt = new HashSet<string>(StringComparer.Ordinal) { node.SelfId };
         foreach (var (nodeId, response) in others.Zip(responses))
         {
@@ -106,6 +115,7 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
                 case AcceptorResponse { IsGranted: true } grant when grant.HasCompletePartitionCopy
                     || view.Ring.IsBeingAcquiredBy(nodeId, partition):
                     joined = joined.Merge(grant.Register);
+                    record = record.Merge(grant.Versions);
                     break;
                 case PeerFailure { IsRegisterCorrupt: true }:
                     corrupt.Add(nodeId);
@@ -115,7 +125,7 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
             }
         }
 
-        return new(joined, view.WriteGroupsOf(request.Key).Any(group => Majority.IsReachedBy([group], corrupt.Contains)));
+        return new(joined, record, view.WriteGroupsOf(request.Key).Any(group => Majority.IsReachedBy([group], corrupt.Contains)));
     }
 
     private void LogRepair(Key key, bool isMajorityCorrupt)
@@ -140,5 +150,5 @@ internal sealed class RegisterRepair(NodeContext node, RegisterStore registers, 
             node.SelfId);
     }
 
-    private sealed record CollectedRegisters(Register MergedRegister, bool IsMajorityCorrupt);
+    private sealed record CollectedRegisters(Register MergedRegister, DottedVersionVectorSet MergedRecord, bool IsMajorityCorrupt);
 }

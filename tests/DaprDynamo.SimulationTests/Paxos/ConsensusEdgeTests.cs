@@ -68,6 +68,25 @@ public class ConsensusEdgeTests
         Assert.Equal(PeerFailureKind.StaleView, Assert.IsType<PeerFailure>(responses[0]).Kind);
     }
 
+    [Fact]
+    public void Replica_that_restarts_during_a_ring_change_rejects_the_old_ring()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 4);
+        var (leaver, source) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        var prepare = new PrepareRequest(TheKey, new(9, 1)) { RingEpoch = scenario.Cluster.View.RingEpoch };
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => source.Engine!.Membership.Current.Ring.IsChanging, "the leave has started");
+        source.Crash();
+        source.Start();
+        scenario.RunUntil(() => source.Engine is { NotServingReason: null }, "the replica has restarted");
+
+        var response = scenario.Invoke(source, node => node.Engine!.HandleAsync(prepare, Deadline.Never, CancellationToken.None));
+
+        Assert.Equal(prepare.RingEpoch + 1, source.Engine!.Membership.Current.RingEpoch);
+        Assert.Equal(PeerFailureKind.StaleView, Assert.IsType<PeerFailure>(response).Kind);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -137,6 +156,80 @@ public class ConsensusEdgeTests
         Assert.Equal(original, secondRetry.Versions.Siblings.Single().Dot);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Chosen_write_survives_shrinking_from_three_nodes_to_two(bool isRemoval)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var (a, b) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        var (shown, allowRecovery) = ChooseWithoutCommit(scenario);
+
+        if (isRemoval)
+        {
+            scenario.Destroy(a);
+            scenario.Run(TimeSpan.FromSeconds(15));
+            scenario.Remove(b, a.NodeId);
+        }
+        else
+        {
+            scenario.Leave(a);
+        }
+
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(node => node.Engine!.Membership.Current.MemberIds.Length == 2), "two remain");
+        allowRecovery();
+
+        Assert.Equal(shown, ReadLinearizable(scenario, b, TheKey));
+    }
+
+    [Fact]
+    public void Chosen_write_survives_a_leave_during_which_a_remaining_replica_is_down()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var (a, b) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        var (shown, allowRecovery) = ChooseWithoutCommit(scenario);
+
+        scenario.Leave(a);
+        scenario.RunUntil(() => a.Engine!.Membership.Current.Ring.IsChanging, "the leave has started");
+        b.Crash();
+        scenario.RunUntil(() => !a.Engine!.Membership.Current.Ring.IsChanging, "the ring change has ended");
+        b.Start();
+        scenario.RunUntil(() => a.Engine!.Admin.HasLeftCluster && b.Engine is { NotReadyReason: null }, "the node has left");
+        allowRecovery();
+
+        Assert.Equal(shown, ReadLinearizable(scenario, b, TheKey));
+    }
+
+    /// <summary>Has the first and the third replica accept a write that no replica commits.</summary>
+    /// <returns>The value, which a client has seen, and an action that lets the replicas recover the proposal.</returns>
+    private static (string[] Shown, Action AllowRecovery) ChooseWithoutCommit(Scenario scenario)
+    {
+        var (a, b, c) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
+        var old = WriteLinearizable(scenario, a, TheKey, "old", Condition.None);
+        scenario.Run(TimeSpan.FromSeconds(1));
+
+        // Two writes with one ETag share a proposal, which a and c accept. The loser gets 412 with the winner's value.
+        var isCut = false;
+        FailRequests(scenario, (from, to, request) =>
+            from == a.NodeId && request is AcceptRequest or CommitRequest or PrepareRequest && (isCut || to == b.NodeId));
+        scenario.Cluster.Network.OnResponseSending = (_, request, _) =>
+        {
+            isCut |= request is AcceptRequest;
+            a.Disk.IsFull = isCut;
+        };
+        scenario.Cluster.Network.Conditions.AddLatency(c.NodeId, TimeSpan.FromMilliseconds(10));
+        KeyOperation Write(string value) => WriteKey.Linearizable(TheKey, null, Encoding.UTF8.GetBytes(value), IfMatch(old));
+        var results = scenario.Invoke(a, node => Task.WhenAll(
+            new[] { new ReadKey(TheKey, null) { IsLinearizable = true }, Write("x"), Write("y") }.Select(operation =>
+                node.Engine!.Keys.ExecuteAsync(operation, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default))));
+        var shown = Scenario.ValuesOf(results.Single(result => result.Status == OperationStatus.ConditionFailed).Versions);
+        scenario.Cluster.Network.OnResponseSending = null;
+        scenario.Cluster.Network.Conditions.Heal();
+        FailRequests(scenario, (_, _, _) => false);
+        a.Disk.IsFull = false;
+        return (shown, scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PrepareRequest));
+    }
+
     private static void FailRequests(Scenario scenario, Func<string, string, PeerRequest, bool> fails) =>
         scenario.Cluster.Network.OnRequestSending = (from, to, request) =>
             scenario.Cluster.Network.Conditions.NodeWithoutOutboundLinks = fails(from, to, request) ? from : null;
@@ -160,11 +253,12 @@ public class ConsensusEdgeTests
             bool IsCopied(Key key) => StoredPages.RecordOf(joiner.Disk.DurableStore, key) is not null;
             scenario.RunUntil(() => keys.Exists(IsCopied), "one partition is copied");
             var moved = keys.Find(IsCopied)!;
+            var partition = cluster.Settings.Space.PartitionOf(moved);
+            var resume = cluster.Network.Conditions.Block((_, _, request) => request is PullRecords pull && pull.Partition != partition);
             scenario.Run(TimeSpan.FromSeconds(2));
-            var resume = cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
             joiner.Disk.ExtraLatency = TimeSpan.Zero;
 
-            var newOwners = cluster.View.Ring.NewRing.PreferenceListOf(cluster.Settings.Space.PartitionOf(moved)).ReplicaIds;
+            var newOwners = cluster.View.Ring.NewRing.PreferenceListOf(partition).ReplicaIds;
             var stays = scenario.NodeOf(newOwners.First(id => id != away.NodeId && id != joiner.NodeId));
             return new(scenario, moved, created[moved], away, stays, cluster.Nodes.Except([away, joiner, stays]).Single(), resume);
         }

@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
@@ -51,6 +52,22 @@ public class RegisterHandoverTests
         acceptor.Crash();
 
         Assert.Equal(["decided"], ReadLinearizable(scenario, newOwner, Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Repaired_register_comes_with_the_write_that_it_marks_as_committed()
+    {
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = int.MaxValue }, nodes: 3);
+        var (proposer, corrupt, key) = (scenario.PreferenceList[0], scenario.PreferenceList[2], Scenario.SomeKey);
+        scenario.Cluster.Network.Conditions.Block((_, to, request) => to == corrupt.NodeId && request is CommitRequest);
+        WriteLinearizable(scenario, proposer, key, "decided", Condition.None);
+        scenario.Run(TimeSpan.FromMilliseconds(100));
+        Put(corrupt, key, StoredRegister.Corrupt);
+
+        SendPrepare(scenario, corrupt, Ballot.None);
+        scenario.RunUntil(() => RegisterStore.TryDecode(StoredAt(corrupt, key)!) is not null, "the register is repaired");
+
+        Assert.Equal(["decided"], Scenario.ValuesOf(Scenario.StoredAt(corrupt)));
     }
 
     [Fact]

@@ -120,7 +120,12 @@ internal sealed class MessageGenerator(ulong seed)
         new AcceptRequest(Key(), Proposal() with { Receipts = ListOf(Receipt) }, new(Record().Context, Record().Context), Echo()),
         new AcceptorResponse(Flag(), Ballot()) { Receipts = ListOf(Receipt), HasReceipts = Flag() },
         new PullReceipts(Small(), Number(), Number()),
-        new PushReceipts(ListOf(() => KeyValuePair.Create(Number(), Receipt()))),
+        new PushPaxosState(new KeyStates
+        {
+            Receipts = ListOf(() => KeyValuePair.Create(Number(), Receipt())),
+            Registers = ListOf(() => KeyValuePair.Create(Key(), Register())),
+            HighestDroppedBallotNumber = Number(),
+        }),
         new ReceiptsPulled(ListOf(() => KeyValuePair.Create(Number(), Receipt())), Flag()),
         new RequestBundle([new ReadReplica(Key()) { RingEpoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
         new ResponseBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], ListOf(Small)),

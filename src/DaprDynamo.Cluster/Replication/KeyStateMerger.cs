@@ -7,42 +7,59 @@ using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Cluster.Rebalancing;
+namespace DaprDynamo.Cluster.Replication;
 
-/// <summary>Merges the pages of a partition transfer into the local store. Reduces its concurrency when the store is overloaded.</summary>
-internal sealed class TransferPageApplier(NodeContext node, RegisterStore registers, ReplicaClient replicas)
+/// <summary>
+/// Merges another replica's state of some keys into the local store, so that this node can replace that replica in any majority. Reduces
+/// its concurrency when the store is overloaded.
+/// </summary>
+internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, ReplicaClient replicas)
 {
     private static readonly TimeSpan MergeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Merges a page's records and Paxos registers.</summary>
-    /// <param name="view">The view that the transfer uses.</param>
-    /// <param name="page">The page that the source sent.</param>
-    /// <param name="pulledAt">A timestamp from before the page was requested, which bounds the age of its records.</param>
-    /// <param name="stopping">Cancels the operation.</param>
-    /// <returns>True if the whole page is durable; false if it must be retried.</returns>
-    internal async Task<bool> ApplyAsync(ClusterView view, RecordsPulled page, long pulledAt, CancellationToken stopping)
+    /// <summary>Merges state that a peer has pushed.</summary>
+    internal async Task<PeerResponse> HandlePushAsync(PushPaxosState push, CancellationToken cancellationToken)
     {
-        // Merge the page's stored values (records) before its Paxos state (registers). A key's Paxos state must never mark a proposal as
-        // committed before the key's stored value contains that proposal's write.
-        var hasMergedRecords = await MergeInBatchesAsync(
-            page.Records, (key, versions) => MergeRecordAsync(view, key, versions, pulledAt), stopping);
-        if (!hasMergedRecords)
+        var isMerged = await MergeAsync(node.Members.Current, push.States, node.Time.GetTimestamp(), cancellationToken);
+        return isMerged ? ReplicaMerged.Instance : new PeerFailure(PeerFailureKind.Overloaded, "The node's store is busy.");
+    }
+
+    /// <summary>Merges records, registers and receipts.</summary>
+    /// <param name="view">The view that the transfer uses.</param>
+    /// <param name="states">The state to merge.</param>
+    /// <param name="readAt">A timestamp from before the state was requested, which bounds the age of its records.</param>
+    /// <param name="stopping">Cancels the operation.</param>
+    /// <param name="replacesCorruptRegisters">Whether the registers were merged from all other replicas, and so replace lost votes.</param>
+    /// <returns>True if everything is durable; false if the merge must be retried.</returns>
+    internal async Task<bool> MergeAsync(
+        ClusterView view, KeyStates states, long readAt, CancellationToken stopping, bool replacesCorruptRegisters = false)
+    {
+        // Records come first, because a register must never mark a proposal as committed before the record contains its write.
+        var hasRecords = await MergeInBatchesAsync(
+            states.Records, (key, versions) => MergeRecordAsync(view, key, versions, readAt), stopping);
+        if (!hasRecords)
         {
             return false;
         }
 
-        return await MergeRegistersAsync(page, stopping);
-    }
+        await registers.RaiseHighestDroppedBallotAsync(states.HighestDroppedBallotNumber);
+        var hasRegisters = await MergeInBatchesAsync(
+            states.Registers, (key, register) => MergeRegisterAsync(key, register, replacesCorruptRegisters), stopping);
+        if (!hasRegisters || states.Receipts.IsEmpty)
+        {
+            return hasRegisters;
+        }
 
-    /// <summary>
-    /// Returns the last key, in sort order, for which a transferred page holds a record or Paxos state; null if the page is empty.
-    /// </summary>
-    internal static Key? LastKeyOf(RecordsPulled page)
-    {
-        var record = page.Records.LastOrDefault().Key;
-        var register = page.Registers.LastOrDefault().Key;
-        return record is null || (register is not null && register > record) ? register : record;
+        try
+        {
+            await registers.AddReceiptsAsync(states.Receipts, stopping);
+            return true;
+        }
+        catch (StoreBusyException)
+        {
+            return false;
+        }
     }
 
     private async Task<MergeResult> MergeRecordAsync(ClusterView view, Key key, DottedVersionVectorSet versions, long pulledAt)
@@ -59,25 +76,14 @@ internal sealed class TransferPageApplier(NodeContext node, RegisterStore regist
         };
     }
 
-    /// <summary>
-    /// Merges the Paxos promises and accepted proposals of the member that sent the page, so that this node can replace that member in any
-    /// majority. The member no longer has the promises of keys whose Paxos state it deleted, so this node also adopts the highest ballot
-    /// number among those.
-    /// </summary>
-    private async Task<bool> MergeRegistersAsync(RecordsPulled page, CancellationToken stopping)
-    {
-        await registers.RaiseHighestDroppedBallotAsync(page.HighestDroppedBallotNumber);
-        return await MergeInBatchesAsync(page.Registers, ApplyAsync, stopping);
-    }
-
-    private async Task<MergeResult> ApplyAsync(Key key, Register register)
+    private async Task<MergeResult> MergeRegisterAsync(Key key, Register register, bool replacesCorrupt)
     {
         try
         {
-            await registers.MergeAsync(key, register);
+            await (replacesCorrupt ? registers.ReplaceCorruptAsync(key, register) : registers.MergeAsync(key, register));
             return MergeResult.Merged;
         }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        catch (StoreCorruptException corruption) when (corruption.Key is not null && !replacesCorrupt)
         {
             // This node's own Paxos state of the key is corrupt. Report the merge as successful, so that it does not block the partition
             // transfer. RegisterRepair later rebuilds the state from all other replicas.
