@@ -96,6 +96,15 @@ public static class Needs
         }
     }
 
+    /// <summary>Skips the test if Spin or its C compiler is not installed.</summary>
+    public static void Spin()
+    {
+        if (Programs.Spin is null || Programs.Gcc is null)
+        {
+            throw Missing("There is no 'spin' or no 'gcc' on the path. Debian has them in the packages spin and build-essential.");
+        }
+    }
+
     /// <summary>Skips the test if promtool is not installed.</summary>
     public static void Promtool()
     {

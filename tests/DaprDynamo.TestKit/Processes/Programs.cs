@@ -12,6 +12,12 @@ public static class Programs
     /// <summary>The path of promtool, which tests Prometheus queries and alert rules; null if it is not installed.</summary>
     public static string? Promtool { get; } = Find("promtool");
 
+    /// <summary>The path of the Spin model checker; null if it is not installed.</summary>
+    public static string? Spin { get; } = Find("spin");
+
+    /// <summary>The path of the C compiler that builds Spin's verifiers; null if it is not installed.</summary>
+    public static string? Gcc { get; } = Find("gcc");
+
     /// <summary>The path of Helm; null if it is not installed.</summary>
     public static string? Helm { get; } = Find("helm");
 
