@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Health;
 
@@ -100,7 +101,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         var forQuorum = (isSloppy ? list.AllMemberIds : replicas).Remove(selfId);
         if (replicas.Contains(selfId))
         {
-            return RisksOfLosingQuorum(partition, (replicas.Length / 2) + 1, replicas.Remove(selfId))
+            return RisksOfLosingQuorum(partition, Majority.Of(replicas.Length), replicas.Remove(selfId))
                 .Concat(RisksOfLosingQuorum(partition, quorum, forQuorum));
         }
 
@@ -155,7 +156,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
         // Replacing a disk also stops the node, so a peer that needs this node for its majority does not count.
         PeerSafety Holds(string nodeId)
         {
-            var peer = EvaluateAsCoordinator(nodeId, (replicas.Length / 2) + 1, replicas.Remove(selfId));
+            var peer = EvaluateAsCoordinator(nodeId, Majority.Of(replicas.Length), replicas.Remove(selfId));
             return peer.Safety == Safety.Safe ? compare(nodeId, partition) : peer;
         }
     }

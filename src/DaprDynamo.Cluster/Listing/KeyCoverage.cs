@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Listing;
@@ -71,7 +72,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         var quorum = Math.Min(consistency.Quorum ?? view.Settings.Quorum.ReadQuorum, replicaCount);
 
         // Only a majority is certain to include a replica that has stored each completed linearizable write.
-        var minimum = consistency.IsStrong ? (replicaCount / 2) + 1 : 1;
+        var minimum = consistency.IsStrong ? Majority.Of(replicaCount) : 1;
         return Math.Max(minimum, quorum);
     }
 

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
@@ -121,7 +122,7 @@ internal sealed class OrphanedRecordCleaner(
     {
         var owners = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
         var notDown = owners.RemoveAll(barrier.IsDown);
-        var needed = Math.Max((owners.Length / 2) + 1, Math.Min(owners.Length, view.Settings.Quorum.WriteQuorum));
+        var needed = Math.Max(Majority.Of(owners.Length), Math.Min(owners.Length, view.Settings.Quorum.WriteQuorum));
         return notDown.Length < needed || notDown.Any(detector.IsSuspect) ? [] : notDown;
     }
 }

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -32,7 +33,7 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
         var time = node.ClusterTime.Read();
         var deadline = Deadline.After(Timeout, node.Time);
         var primaries = view.PreferenceListOf(key).ReplicaIds;
-        var majority = (primaries.Length / 2) + 1;
+        var majority = Majority.Of(primaries.Length);
 
         // Wait briefly for all replicas, and then as long as necessary for a majority.
         var candidates = node.Options.SloppyQuorum ? view.PreferenceListOf(key).AllMemberIds : primaries;

@@ -8,6 +8,9 @@ namespace DaprDynamo.Core.Paxos;
 /// </summary>
 public static class Majority
 {
+    /// <summary>Returns the size of the smallest majority of this many replicas.</summary>
+    public static int Of(int count) => (count / 2) + 1;
+
     /// <summary>Returns whether the selected members form a majority of every one of a key's replica sets.</summary>
     /// <param name="replicaSets">The key's replica sets: normally one, or the old and the new set during a ring change.</param>
     /// <param name="includes">Selects the members to count, by node ID.</param>
@@ -33,7 +36,7 @@ public static class Majority
                 count += includes(state, nodeId) ? 1 : 0;
             }
 
-            if (count * 2 <= group.Length || count < Math.Min(quorumSize, group.Length))
+            if (count < Of(group.Length) || count < Math.Min(quorumSize, group.Length))
             {
                 return false;
             }
