@@ -241,6 +241,10 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) =>
+        _components.Readers.ReadAsync(_ => GrowthLimit.IsNearlyReached(_components.File), cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) =>
         ReadCountsIfOpenAsync(
             () => _components.RecordWriter.Session.CommittedCounts.ToStatistics(

@@ -6,8 +6,8 @@ using DaprDynamo.Cluster.Records;
 namespace DaprDynamo.Cluster.Health;
 
 /// <summary>
-/// Detects a stalled disk and the recovery of a failing one, and logs alerts for this node's disk and for those of its peers. A periodic
-/// probe reads and writes a few bytes, so that a node without traffic notices faults too.
+/// Detects a stalled or full disk and the recovery of a failing one, and logs alerts for this node's disk and for those of its peers. A
+/// periodic probe reads and writes a few bytes, so that a node without traffic notices faults too.
 /// </summary>
 internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStatusTable peers)
 {
@@ -28,6 +28,7 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
             MinStallDurationMs, HeartbeatTimeoutsUntilStalled * node.Options.HeartbeatTimeoutMs) / (int)SampleInterval.TotalMilliseconds;
 
     private Task _probe = Task.CompletedTask;
+    private Task _spaceCheck = Task.CompletedTask;
     private long _probedAt = node.Time.GetTimestamp();
 
     internal async Task RunAsync(CancellationToken stopping)
@@ -45,6 +46,11 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
                 // Start the probe without awaiting it, because on a stalled disk it never completes.
                 _probedAt = node.Time.GetTimestamp();
                 _probe = ProbeAsync(stopping);
+            }
+
+            if (_spaceCheck.IsCompleted)
+            {
+                _spaceCheck = CheckSpaceAsync(stopping);
             }
 
             UpdateAlerts();
@@ -80,6 +86,22 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
         if (mayHaveRecovered)
         {
             node.Disk.ClearFailure(failure!);
+        }
+    }
+
+    /// <summary>Asks the store for its space. The probe misses a full disk, because it overwrites bytes that are allocated.</summary>
+    private async Task CheckSpaceAsync(CancellationToken stopping)
+    {
+        try
+        {
+            if (await store.IsFullAsync(stopping))
+            {
+                node.Disk.RecordDiskFull();
+            }
+        }
+        catch (Exception error) when (error is StoreException or OperationCanceledException)
+        {
+            // The next sample checks again, unless the node is stopping.
         }
     }
 

@@ -23,7 +23,7 @@ public enum DiskState
     /// <summary>Reads and writes succeed.</summary>
     Healthy = 0,
 
-    /// <summary>A recent write found no free space. Reads succeed.</summary>
+    /// <summary>There is no space for more values. Reads succeed.</summary>
     Full = 1,
 
     /// <summary>Reads or writes are waiting, and none has completed for several seconds.</summary>

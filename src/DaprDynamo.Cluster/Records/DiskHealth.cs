@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Records;
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer and no wait handle, and callers may hold its token.")]
 internal sealed class DiskHealth(TimeProvider time)
 {
-    /// <summary>How long a disk counts as full after a write found no space.</summary>
+    /// <summary>How long a disk counts as full after a write or a check found no space.</summary>
     private static readonly TimeSpan DiskFullStateDuration = TimeSpan.FromSeconds(6);
 
     private volatile CancellationTokenSource _stallTokenSource = new();
@@ -81,7 +81,7 @@ internal sealed class DiskHealth(TimeProvider time)
         Interlocked.Increment(ref _faultCount);
     }
 
-    internal void RecordDiskFull(string message) => _lastDiskFullError = new Error(message, time.GetTimestamp());
+    internal void RecordDiskFull() => _lastDiskFullError = new Error("The disk is full.", time.GetTimestamp());
 
     /// <summary>
     /// Clears the given disk failure, so that the disk no longer counts as failing. Does nothing if a newer failure has been recorded.

@@ -44,6 +44,9 @@ public interface IRecordStore : IAsyncDisposable
     /// </summary>
     long CompletedMaintenanceStepCount => 0;
 
+    /// <summary>Returns whether the store has so little space left that writes of values fail, or are about to. Writes nothing.</summary>
+    ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) => ValueTask.FromResult(false);
+
     /// <summary>
     /// Replaces the <see cref="StorageGeneration"/>, and completes when the new one is durable. It takes effect immediately, even if the
     /// write then fails.

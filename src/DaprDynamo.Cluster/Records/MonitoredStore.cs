@@ -76,6 +76,9 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
     public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadMetadataAsync(name, cancellationToken), disk.ReadActivity);
 
+    // Not monitored, because the system can report the free space of a stalled disk, which would look like progress.
+    public ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) => store.IsFullAsync(cancellationToken);
+
     // Counts the hints without monitoring the call for disk faults, because the counts come from memory.
     public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync(CancellationToken cancellationToken) =>
         store.CountHintsAsync(cancellationToken);
@@ -115,9 +118,9 @@ internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRec
             hasReachedDisk = false;
             throw;
         }
-        catch (StoreFullException full)
+        catch (StoreFullException)
         {
-            disk.RecordDiskFull(full.Message);
+            disk.RecordDiskFull();
             throw;
         }
         catch (StoreCorruptException failure) when (failure.Key is null)

@@ -33,9 +33,23 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
             return;
         }
 
-        var reserveBytes = Math.Min(ReserveSizeBytes, volume.TotalBytes / MinVolumeSizePerReserve) / (storesValues ? 1 : 2);
-        var missingReserveBytes = Math.Max(reserveBytes - file.WalSizeBytes, 0);
-        Set(Math.Min(file.MaxSizeBytes, file.DatabaseSizeBytes + volume.FreeBytes - missingReserveBytes));
+        var reserveBytes = ReserveOf(volume.TotalBytes) / (storesValues ? 1 : 2);
+        Set(MaxSizeBytesOf(file, volume.FreeBytes, reserveBytes));
+    }
+
+    /// <summary>
+    /// Returns whether the space for values is down to half the size of the reserve, which a few large writes would use up. Thread-safe.
+    /// </summary>
+    public static bool IsNearlyReached(SqliteFile file)
+    {
+        if (file.ReadVolumeSpace() is not { } volume)
+        {
+            return false;
+        }
+
+        var reserveBytes = ReserveOf(volume.TotalBytes);
+        var usedBytes = file.DatabaseSizeBytes - file.UnusedSizeBytes;
+        return MaxSizeBytesOf(file, volume.FreeBytes, reserveBytes) - usedBytes < reserveBytes / 2;
     }
 
     /// <summary>Lets a new transaction use the reserve, as the flush of acknowledged writes must be able to.</summary>
@@ -51,6 +65,14 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
         var pageSizeBytes = (long)SqliteFile.ExecuteScalar(connection, "PRAGMA page_size")!;
         var maxPages = Math.Clamp(maxSizeBytes / pageSizeBytes, 1, uint.MaxValue - 1);
         SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {maxPages}"));
+    }
+
+    private static long ReserveOf(long volumeSizeBytes) => Math.Min(ReserveSizeBytes, volumeSizeBytes / MinVolumeSizePerReserve);
+
+    private static long MaxSizeBytesOf(SqliteFile file, long freeBytes, long reserveBytes)
+    {
+        var missingReserveBytes = Math.Max(reserveBytes - file.WalSizeBytes, 0);
+        return Math.Min(file.MaxSizeBytes, file.DatabaseSizeBytes + freeBytes - missingReserveBytes);
     }
 
     private void Set(long maxSizeBytes)

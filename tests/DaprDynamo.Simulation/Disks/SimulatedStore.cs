@@ -39,6 +39,8 @@ internal sealed partial class SimulatedStore(
         },
         cancellationToken);
 
+    public ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) => ValueTask.FromResult(disk.IsFull);
+
     public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
         Read(() => disk.DurableStore.HasRecordAsync(key, CancellationToken.None), cancellationToken);
 

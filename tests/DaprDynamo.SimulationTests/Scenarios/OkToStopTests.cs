@@ -34,6 +34,21 @@ public class OkToStopTests
     }
 
     [Fact]
+    public void Node_is_unsafe_to_stop_while_the_disk_of_a_quiet_peer_is_full()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (asked, peer) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+
+        peer.Disk.IsFull = true;
+        scenario.Run(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(Safety.Unsafe, Check(scenario, asked).Stop.Safety);
+        peer.Disk.IsFull = false;
+        scenario.Run(TimeSpan.FromSeconds(10));
+        Assert.Equal(Safety.Safe, Check(scenario, asked).Stop.Safety);
+    }
+
+    [Fact]
     public void Node_is_unsafe_to_stop_for_exactly_the_partitions_it_shares_with_a_dead_peer()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);

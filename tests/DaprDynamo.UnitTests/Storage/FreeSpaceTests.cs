@@ -1,6 +1,8 @@
+using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Disk;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Storage;
@@ -11,6 +13,20 @@ namespace DaprDynamo.UnitTests.Storage;
 /// </summary>
 public class FreeSpaceTests
 {
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(17, true)]
+    [InlineData(32, false)]
+    public async Task Store_reports_a_full_volume_without_a_failed_write(long freeMiB, bool isFull)
+    {
+        using var folder = new StoreFolder();
+        await using var store = SqliteStoreFactory.Open(
+            new() { Folder = folder.FullPath }, new(1), TimeProvider.System, NullLogger.Instance,
+            readVolumeSpace: _ => (freeMiB << 20, 1L << 30));
+
+        Assert.Equal(isFull, await store.IsFullAsync(CancellationToken.None));
+    }
+
     [Fact]
     public void Free_disk_space_is_measured_for_a_data_folder_with_a_relative_path()
     {
