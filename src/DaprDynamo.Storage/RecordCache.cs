@@ -122,6 +122,18 @@ internal sealed class RecordCache(long maxSizeBytes)
         }
     }
 
+    /// <summary>Drops all entries, and rejects the offers of reads in progress. Only the thread that commits may call it.</summary>
+    public void Clear()
+    {
+        foreach (var shard in _shards)
+        {
+            lock (shard)
+            {
+                shard.Clear();
+            }
+        }
+    }
+
     private Shard ShardOf(Key key) => _shards[(int)(key.RingPosition % ShardCount)];
 
     /// <summary>
@@ -157,6 +169,14 @@ internal sealed class RecordCache(long maxSizeBytes)
             }
 
             return state;
+        }
+
+        public void Clear()
+        {
+            WriteCount++;
+            _youngGeneration = [];
+            _oldGeneration = [];
+            _youngGenerationSizeBytes = 0;
         }
 
         public void Set(Key key, CachedKeyState newer)

@@ -162,6 +162,17 @@ internal sealed class RecordSession(
         }
     }
 
+    /// <summary>Runs a <see cref="PartitionRewrite"/>, which commits independently of the current transaction.</summary>
+    public void RewritePartition(int partition)
+    {
+        var change = log.RewritePartition(partition);
+        _uncommittedCounts = _uncommittedCounts.Add(change);
+        Volatile.Write(ref _committedCounts, _committedCounts.Add(change));
+
+        // Rows that the corrupt key had hidden may be cached as absent.
+        cache.Clear();
+    }
+
     /// <inheritdoc cref="WriteAheadLog.StartFlushOfDeletes"/>
     public void StartFlushOfDeletes() => log.StartFlushOfDeletes();
 

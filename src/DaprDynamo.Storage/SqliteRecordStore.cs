@@ -161,11 +161,23 @@ public sealed class SqliteRecordStore : IRecordStore
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null)
     {
         ValidatePageArguments(partition, limit);
-        return _components.Readers.ReadAsync<IReadOnlyList<KeyValuePair<Key, StoredRecord>>>(
-            session =>
-                session.Records.ReadPage(
-                    partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), onCorrupt, cancellationToken),
-            cancellationToken);
+        return ReadOrRepairAsync();
+
+        async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadOrRepairAsync()
+        {
+            if (await _components.Readers.ReadAsync(Read, cancellationToken).ConfigureAwait(false) is { } page)
+            {
+                return page;
+            }
+
+            await _components.RecordWriter.WriteAsync(writer => writer.RewritePartition(partition), cancellationToken)
+                .ConfigureAwait(false);
+            return await _components.Readers.ReadAsync(Read, cancellationToken).ConfigureAwait(false)
+                ?? throw _components.File.ExceptionFactory.Corrupt($"partition {partition} has a corrupt key even after its repair");
+        }
+
+        List<KeyValuePair<Key, StoredRecord>>? Read(ReadSession session) => session.Records.ReadPage(
+            partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), onCorrupt, cancellationToken);
     }
 
     /// <inheritdoc/>

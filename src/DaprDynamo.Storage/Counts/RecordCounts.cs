@@ -35,6 +35,9 @@ internal sealed record RecordCounts(long LiveKeys, long Conflicts, long Tombston
         _ => this with { LiveKeys = LiveKeys - 1, Conflicts = Conflicts - 1 },
     };
 
+    public RecordCounts Add(RecordCounts change) =>
+        new(LiveKeys + change.LiveKeys, Conflicts + change.Conflicts, Tombstones + change.Tombstones);
+
     /// <summary>Converts the counts to the statistics that <see cref="IRecordStore"/> reports.</summary>
     public StoreStatistics ToStatistics(HintCounts hints, long sizeBytes) => new(LiveKeys, Conflicts, Tombstones, hints.Total, sizeBytes);
 

@@ -29,6 +29,7 @@ internal sealed class LargeValueTable(SqliteConnection connection, string table,
         ON CONFLICT ({scopeColumn}, key) DO UPDATE SET value = excluded.value
         """);
 
+    private readonly SqliteStatement _find = new(connection, $"SELECT value FROM large_{table} WHERE {scopeColumn} = ?1 AND key = ?2");
     private readonly SqliteStatement _remove = new(connection, $"DELETE FROM large_{table} WHERE {scopeColumn} = ?1 AND key = ?2");
 
     /// <summary>Returns the SQL expression that reads a value of the main table, whether or not it is stored in its row.</summary>
@@ -80,12 +81,20 @@ internal sealed class LargeValueTable(SqliteConnection connection, string table,
         }
     }
 
+    /// <summary>Reads a row's large value; empty if it has none.</summary>
+    public byte[] Find(SqliteValue scope, ReadOnlyMemory<byte> key)
+    {
+        using var row = _find.Read(scope, key);
+        return row.Read() ? row.Bytes(0) : [];
+    }
+
     /// <summary>Removes a row's large value, if it has one.</summary>
     public void Remove(SqliteValue scope, ReadOnlyMemory<byte> key) => _remove.Run(scope, key);
 
     public void Dispose()
     {
         _put.Dispose();
+        _find.Dispose();
         _remove.Dispose();
     }
 }

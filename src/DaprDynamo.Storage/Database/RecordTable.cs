@@ -13,7 +13,14 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
 
     private readonly LargeValueTable _largeValues = new(connection, "records", "partition");
     private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE partition = ?1 AND key = ?2");
+    private readonly SqliteStatement _findByScan = new(connection, $"{SelectSql} WHERE partition = ?1 AND +key = ?2");
     private readonly SqliteStatement _selectPage = new(connection, $"{SelectSql} WHERE partition = ?1 AND key > ?2 ORDER BY key");
+
+    private readonly SqliteStatement _selectKeysUpTo =
+        new(connection, "SELECT key FROM records WHERE partition = ?1 AND key <= ?2 ORDER BY key DESC LIMIT 2");
+
+    private readonly SqliteStatement _selectRowUpTo =
+        new(connection, $"{SelectSql} WHERE partition = ?1 AND key <= ?2 ORDER BY key DESC LIMIT 1");
 
     private readonly SqliteStatement _put = new(
         connection,
@@ -27,7 +34,9 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         WHERE ?4 OR length(records.versions) > 0
         """);
 
-    private readonly SqliteStatement _remove = new(connection, "DELETE FROM records WHERE partition = ?1 AND key = ?2");
+    // The key is compared again, because a search that a corrupt key has misled can stop at another row.
+    private readonly SqliteStatement _remove =
+        new(connection, "DELETE FROM records WHERE partition = ?1 AND key = ?2 AND hex(key) = hex(?2)");
 
     private readonly SqliteStatement _selectSiblingCount =
         new(connection, "SELECT siblings FROM records WHERE partition = ?1 AND key = ?2");
@@ -35,47 +44,82 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     public StoredRecord? Find(Key key)
     {
         using var row = _find.Read(space.PartitionOf(key), key.Utf8);
-        return row.Read() ? RecordRow.Read(row, column: 0, owner: "", exceptions).Record : null;
+        if (!row.Read())
+        {
+            return null;
+        }
+
+        if (row.BorrowBytes(0).SequenceEqual(key.Utf8.Span))
+        {
+            return RecordRow.Read(row, column: 0, owner: "", exceptions).Record;
+        }
+
+        // A corrupt key has misled SQLite, which saw the right row during its search but then stopped at another one.
+        using var scanned = _findByScan.Read(space.PartitionOf(key), key.Utf8);
+        return scanned.Read() ? RecordRow.Read(scanned, column: 0, owner: "", exceptions).Record : null;
     }
 
     /// <summary>
     /// Reads one page of a ring partition's records, in key order. The memtable entries in <paramref name="newer"/> override the table's
     /// rows. A corrupt row fails the read, unless <paramref name="onCorrupt"/> is given, in which case the row is reported and skipped.
     /// </summary>
-    public List<KeyValuePair<Key, StoredRecord>> ReadPage(
+    /// <returns>Null if a row's key is corrupt, so that the partition needs a <see cref="PartitionRewrite"/>.</returns>
+    public List<KeyValuePair<Key, StoredRecord>>? ReadPage(
         int partition, Key? after, int limit, IReadOnlyDictionary<Key, CachedKeyState> newer, Action<Key>? onCorrupt,
         CancellationToken cancellationToken)
     {
+        if (after is not null && IsSeekMisled(partition, after))
+        {
+            return null;
+        }
+
         var page = new List<KeyValuePair<Key, StoredRecord>>();
+        var corruptKeys = new List<Key>();
+        var previous = after;
+
         // For the first page, start after an empty blob, which sorts before every key.
         using var row = _selectPage.Read(partition, after?.Utf8 ?? default);
         while (page.Count < limit && row.Read())
         {
             cancellationToken.ThrowIfCancellationRequested();
+            Key key;
             try
             {
-                var (key, record) = RecordRow.Read(row, column: 0, owner: "", exceptions);
-                RequireKeyInPartition(partition, key);
+                (key, var record) = RecordRow.Read(row, column: 0, owner: "", exceptions);
                 if (!newer.GetValueOrDefault(key).IsRecordCached)
                 {
                     page.Add(new(key, record));
                 }
             }
-            catch (StoreCorruptException corruption) when (corruption.Key is { } key && newer.GetValueOrDefault(key).IsRecordCached)
+            catch (StoreCorruptException corruption)
             {
-                // Ignore the corrupt row, because the memtable has a newer, intact version of this record.
-            }
-            catch (StoreCorruptException corruption) when (onCorrupt is not null)
-            {
-                // Report the corrupt record only if its key is valid and belongs to this partition. If the key itself is corrupt, the real
-                // key is unknown, so the row is skipped and that key appears to have no record.
-                if (corruption.Key is { } key && space.PartitionOf(key) == partition)
+                if (corruption.Key is null || MayHaveCorruptKey(row))
                 {
-                    onCorrupt(key);
+                    return null;
+                }
+
+                // Ignore the corrupt row if the memtable has a newer, intact version of this record.
+                key = corruption.Key;
+                if (!newer.GetValueOrDefault(key).IsRecordCached)
+                {
+                    if (onCorrupt is null)
+                    {
+                        throw;
+                    }
+
+                    corruptKeys.Add(key);
                 }
             }
+
+            if (key <= previous || space.PartitionOf(key) != partition)
+            {
+                return null;
+            }
+
+            previous = key;
         }
 
+        corruptKeys.ForEach(key => onCorrupt?.Invoke(key));
         return MergeMemTableEntries(page, newer, limit);
     }
 
@@ -98,6 +142,37 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         return key.Utf8.Length + versions.Length;
     }
 
+    /// <summary>Writes a row as it is, and leaves its large value in place.</summary>
+    /// <param name="key">The key, which replaces that of the row.</param>
+    /// <param name="row">The row.</param>
+    /// <param name="record">Its decoded record; null if it is corrupt.</param>
+    public void PutRaw(Key key, RawRecordRow row, StoredRecord? record) => _put.Run(
+        space.PartitionOf(key), key.Utf8, row.InlineVersions, 1, unchecked((long)row.Epoch), row.ChangedAtMs, row.Checksum, row.Siblings,
+        record?.Versions.ValuesSizeBytes ?? 0, record?.Versions.ExpiresAtMs ?? 0);
+
+    /// <summary>Parses a stored key; null if it is invalid or belongs to another partition.</summary>
+    public Key? KeyOf(ReadOnlySpan<byte> utf8, int partition) =>
+        Key.TryFromUtf8(utf8, out var key) && space.PartitionOf(key) == partition ? key : null;
+
+    /// <summary>Verifies and decodes a row; null if it is corrupt.</summary>
+    public (Key Key, StoredRecord Record)? DecodeWithOwnKey(RawRecordRow row) =>
+        Key.TryFromUtf8(row.KeyBytes, out var key) ? DecodeWithAnyKey(row, space.PartitionOf(key), [key]) : null;
+
+    /// <summary>Finds the candidate with which a row's checksum is right, and decodes the row; null if there is none.</summary>
+    public (Key Key, StoredRecord Record)? DecodeWithAnyKey(RawRecordRow row, int partition, IEnumerable<Key> candidates)
+    {
+        foreach (var key in candidates.Where(key => space.PartitionOf(key) == partition))
+        {
+            var versions = row.InlineVersions.Length > 0 ? row.InlineVersions : _largeValues.Find(partition, key.Utf8);
+            if (row.DecodeAs(key, versions) is { } record)
+            {
+                return (key, record);
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Removes a record, even if it is corrupt.</summary>
     public void Remove(Key key)
     {
@@ -115,7 +190,10 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     public void Dispose()
     {
         _find.Dispose();
+        _findByScan.Dispose();
         _selectPage.Dispose();
+        _selectKeysUpTo.Dispose();
+        _selectRowUpTo.Dispose();
         _largeValues.Dispose();
         _put.Dispose();
         _remove.Dispose();
@@ -136,11 +214,30 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         return [.. page.Concat(fromMemTable).OrderBy(pair => pair.Key).Take(limit)];
     }
 
-    private void RequireKeyInPartition(int partition, Key key)
+    /// <summary>
+    /// Returns whether the fault of a corrupt row may be in its key. It is not if the row's checksum is right, because that covers the key
+    /// but only the end of the value, or if a rewrite has already examined the row.
+    /// </summary>
+    private static bool MayHaveCorruptKey(SqliteRows row)
     {
-        if (space.PartitionOf(key) != partition)
+        var expected = RowChecksum.OfRecord("", row.Bytes(0), unchecked((ulong)row.Integer(1)), row.Integer(2), row.BorrowBytes(4));
+        return row.Integer(3) != expected && row.Integer(3) != RowChecksum.Unreadable;
+    }
+
+    // A key that corruption has made lower misleads SQLite's binary search. The search then skips intact rows, and ends just after the
+    // corrupt one, which the page would never see.
+    private bool IsSeekMisled(int partition, Key after)
+    {
+        // Usually the last two keys are in order and end with the cursor, which saves reading a value that may be large.
+        using var keys = _selectKeysUpTo.Read(partition, after.Utf8);
+        var last = keys.Read() ? keys.Bytes(0) : null;
+        var isInOrder = last is null || !keys.Read() || keys.BorrowBytes(0).SequenceCompareTo(last) < 0;
+        if (last is null || (isInOrder && after.Utf8.Span.SequenceEqual(last)))
         {
-            throw exceptions.Corrupt($"the record of the key with the hash {key.HashText} is in the wrong partition, {partition}");
+            return false;
         }
+
+        using var row = _selectRowUpTo.Read(partition, after.Utf8);
+        return row.Read() && MayHaveCorruptKey(row);
     }
 }

@@ -11,6 +11,9 @@ namespace DaprDynamo.Storage.Database;
 /// </summary>
 internal static class RowChecksum
 {
+    /// <summary>A checksum that no record has. It marks a row that <see cref="PartitionRewrite"/> could not restore.</summary>
+    public const long Unreadable = -1;
+
     /// <summary>Computes the checksum of a record or a hint.</summary>
     /// <param name="owner">The hint's owner, empty for the node's own records.</param>
     /// <param name="key">The key's bytes.</param>

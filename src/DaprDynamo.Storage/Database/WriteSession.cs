@@ -223,6 +223,19 @@ internal sealed class WriteSession : IWriteSession
         return next;
     }
 
+    /// <summary>Runs a <see cref="PartitionRewrite"/>, and returns the change of the record counts.</summary>
+    public RecordCounts RewritePartition(PartitionSpace space, int partition)
+    {
+        TrackWrittenBytes(0);
+        ProtectDiskReserve(storesValues: false);
+        var change = new PartitionRewrite(_connection, _file, space, _records, this, partition).Run();
+        _recordCounts = _recordCounts.Add(change);
+        _logger.LogWarning(
+            "Found a corrupt key or checksum in {File}, and rewrote partition {Partition} to repair it. Check the disk",
+            _file.ExceptionFactory.DatabasePath, partition);
+        return change;
+    }
+
     public void PutReceipts(IEnumerable<StoredReceipt> receipts)
     {
         foreach (var receipt in receipts)

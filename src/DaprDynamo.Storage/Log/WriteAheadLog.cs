@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
+using DaprDynamo.Storage.Counts;
 using DaprDynamo.Storage.Database;
 using Microsoft.Extensions.Logging;
 
@@ -126,6 +127,19 @@ internal sealed class WriteAheadLog
             FlushAll();
             Wait(_databaseWriter.WriteAsync(changes.WriteTo, CancellationToken.None));
         }
+    }
+
+    /// <summary>Flushes the logs, runs a <see cref="PartitionRewrite"/>, and returns the change of the record counts.</summary>
+    public RecordCounts RewritePartition(int partition)
+    {
+        if (FsyncFailure is { } failure)
+        {
+            throw failure;
+        }
+
+        FlushAll();
+        return _databaseWriter.WriteAsync(session => session.RewritePartition(_space, partition), CancellationToken.None)
+            .GetAwaiter().GetResult();
     }
 
     /// <summary>

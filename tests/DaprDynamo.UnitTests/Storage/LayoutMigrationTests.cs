@@ -2,13 +2,14 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Maintenance;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static DaprDynamo.UnitTests.Storage.StoreKeys;
 using static DaprDynamo.TestKit.Storage.StoreSamples;
+using static DaprDynamo.UnitTests.Storage.StoreKeys;
 
 namespace DaprDynamo.UnitTests.Storage;
 
@@ -195,7 +196,7 @@ public sealed class LayoutMigrationTests : IDisposable
     public async Task Listing_before_the_migration_lets_other_reads_overtake_it()
     {
         await CreateAsync(5, store => store.ChangeAllAsync(Numbered("k/", 10), Write("v")));
-        _folder.Execute("UPDATE records SET epoch = epoch + 1 WHERE key = CAST('k/00001' AS BLOB)");
+        _folder.Execute($"UPDATE records SET seal = {RowChecksum.Unreadable} WHERE key = CAST('k/00001' AS BLOB)");
         _freeSizeBytes = LayoutMigration.MinFreeSizeBytes - 1;
         await using var store = Open(_folder, new FakeTimeProvider());
         using var allQueued = new ManualResetEventSlim();

@@ -5,14 +5,15 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
+using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Maintenance;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static DaprDynamo.UnitTests.Storage.StoreKeys;
 using static DaprDynamo.TestKit.Storage.StoreSamples;
+using static DaprDynamo.UnitTests.Storage.StoreKeys;
 
 namespace DaprDynamo.UnitTests.Storage;
 
@@ -72,7 +73,7 @@ public sealed class MigrationFaultTests : IDisposable
     public async Task Listing_on_a_slow_disk_ends_by_its_deadline_with_what_it_has(int completedScanCount)
     {
         await CreateAsync();
-        _folder.Execute("UPDATE records SET epoch = epoch + 1 WHERE key = CAST('k/00000' AS BLOB)");
+        _folder.Execute($"UPDATE records SET seal = {RowChecksum.Unreadable} WHERE key = CAST('k/00000' AS BLOB)");
         await using var store = Open();
         var time = new TimerCountingTime();
         var lister = new KeyLister(
