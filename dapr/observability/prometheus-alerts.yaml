@@ -60,11 +60,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The p99 request latency is above 0.5 seconds.
+      # The second operand covers nodes before release 0.4.0, which export only the counter.
       - alert: DynamoRecordsLost
-        expr: sum by (job, namespace) (increase(dynamo_records_lost_total[10m])) > 0
+        expr: |
+          sum by (job, namespace) (dynamo_records_lost_unacknowledged or increase(dynamo_records_lost_total[10m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: A corrupt record could not be restored from any replica. The node's log names its key.
+          summary: A corrupt record could not be restored from any replica. Run 'daprdynamo lost-records'.
       - alert: DynamoLogEventsDropped
         expr: increase(dynamo_log_events_dropped_total[10m]) > 0
         labels: {severity: warning}

@@ -17,6 +17,7 @@ public sealed class AdminService
     private readonly TransferLedger _transferLedger;
     private readonly HashTrees _trees;
     private readonly HintStore _hints;
+    private readonly LostRecordLedger _losses;
     private readonly FailureDetector _detector;
     private readonly PeerStatusTable _statuses;
     private readonly RoundTripTable _roundTrips;
@@ -30,6 +31,7 @@ public sealed class AdminService
         TransferLedger ledger,
         HashTrees trees,
         HintStore hints,
+        LostRecordLedger losses,
         PeerServices peers,
         RingMaintenance ring,
         ReplicaMaintenance maintenance,
@@ -39,6 +41,7 @@ public sealed class AdminService
         _transferLedger = ledger;
         _trees = trees;
         _hints = hints;
+        _losses = losses;
         _detector = peers.Detector;
         _statuses = peers.Statuses;
         _roundTrips = peers.RoundTrips;
@@ -63,6 +66,9 @@ public sealed class AdminService
 
     /// <summary>The number of keys that have expired but are still stored. The store's own key count includes them.</summary>
     public long ExpiredKeyCount => _trees.CountExpired(_node.ClusterTime.NowMs);
+
+    /// <summary>The corrupt records of this node that no replica could restore.</summary>
+    public LostRecords LostRecords => _losses.Current;
 
     /// <summary>A description of the disk's fault; null unless the disk is stalled or failing.</summary>
     public string? DiskProblem => _node.Disk.FaultDescription;
@@ -146,6 +152,12 @@ public sealed class AdminService
     /// node vote in Paxos for those keys.
     /// </summary>
     public bool HasCompleteCopy(int partition) => _transferLedger.HasCompleteCopy(_node.Members.Current, _node.SelfId, partition);
+
+    /// <summary>Acknowledges this node's lost records, so that alerts and listings stop reporting them.</summary>
+    /// <param name="total">The <see cref="LostRecords.Total"/> that the operator has seen.</param>
+    /// <returns>False if the total differs, in which case nothing is acknowledged.</returns>
+    /// <exception cref="StoreException">The acknowledgement could not be persisted.</exception>
+    public Task<bool> AcknowledgeLostRecordsAsync(long total) => _losses.AcknowledgeAsync(total);
 
     /// <summary>Returns the number of hints that this node holds for each member. Members without hints are omitted.</summary>
     public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync() => _hints.CountAsync();

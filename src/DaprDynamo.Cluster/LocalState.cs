@@ -14,5 +14,6 @@ namespace DaprDynamo.Cluster;
 /// <param name="Hints">The records that the node holds for unreachable replicas.</param>
 /// <param name="Fences">In-memory copies of the tombstones being reaped, which keep delayed messages from resurrecting deleted
 /// values.</param>
+/// <param name="Losses">The records that no replica could restore.</param>
 internal sealed record LocalState(
-    TransferLedger Ledger, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences);
+    TransferLedger Ledger, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences, LostRecordLedger Losses);

@@ -21,7 +21,7 @@ internal sealed class ReplicaMaintenance
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences);
         var merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
-        CorruptRecordRepair = new RecordRepair(node, local.Records, registerRepair, peers.Client, peers.Detector);
+        CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);
         ExchangeScheduler = new ExchangeScheduler(
             node, local.Ledger, local.Records, local.Records.Trees, peers.Client, peers.Detector, peers.Statuses, random);
         Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);

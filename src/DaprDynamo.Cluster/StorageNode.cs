@@ -78,10 +78,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var scan =
             new ClusterScan(
                 node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinMemoryBudgetAsync);
-        var hintCounter = new HintCounter(node, local.Hints, local.Ledger, replicas, peers.Detector);
+        var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
         Keys = new KeyService(router, batches, scan, hintCounter);
         Admin = new AdminService(
-            node, local.Ledger, local.Records.Trees, local.Hints, peers, ring, maintenance, _health);
+            node, local.Ledger, local.Records.Trees, local.Hints, local.Losses, peers, ring, maintenance, _health);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
@@ -188,7 +188,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
-        var local = new LocalState(ledger, records, registers, hints, fences);
+        var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
+        var local = new LocalState(ledger, records, registers, hints, fences, losses);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

@@ -110,6 +110,7 @@ public static class NodeHost
         admin.AddEndpointFilter(app.Services.GetRequiredService<AdminAuditFilter>());
         app.Services.GetRequiredService<AdminEndpoints>().Map(admin);
         app.Services.GetRequiredService<RingChangeEndpoints>().Map(admin);
+        app.Services.GetRequiredService<LostRecordEndpoints>().Map(admin);
         var telemetry = app.MapGroup("/telemetry").WithTags("Telemetry").AddEndpointFilter(clusterToken);
         app.Services.GetRequiredService<TelemetryEndpoints>().Map(telemetry);
         // Exclude the peer endpoints from the HTTP metrics. With Dapr, a peer link is one long-lived request, which would distort the
@@ -191,6 +192,7 @@ public static class NodeHost
         services.AddSingleton<AdminAuditFilter>();
         services.AddSingleton<AdminEndpoints>();
         services.AddSingleton<RingChangeEndpoints>();
+        services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
         services.AddSingleton(new RequestBodyReader());
         services.AddSingleton<RejectedRequestRecorder>();

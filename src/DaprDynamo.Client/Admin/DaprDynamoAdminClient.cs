@@ -85,6 +85,17 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<DiagnosticsResponse> ReadDiagnosticsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<DiagnosticsResponse>(node, "/admin/diagnostics", cancellationToken);
 
+    /// <summary>Reads a node's lost records: those that were corrupt, and that no replica could restore. Needs release 0.4.0.</summary>
+    public Task<LostRecordsResponse> ReadLostRecordsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
+        GetAsync<LostRecordsResponse>(node, "/admin/lost-records", cancellationToken);
+
+    /// <summary>Acknowledges a node's lost records, so that alerts and listings stop reporting them.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="total">The <see cref="LostRecordsResponse.Total"/> that you have reviewed. The call fails if it has changed.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    public Task<ChangeResponse> AcknowledgeLostRecordsAsync(NodeAddress node, long total, CancellationToken cancellationToken = default) =>
+        PostAsync(node, FormattableString.Invariant($"/admin/lost-records/acknowledge?total={total}"), cancellationToken);
+
     /// <summary>Gets a node's local copy of a key.</summary>
     public Task<ReplicaResponse> ReadReplicaAsync(NodeAddress node, string key, CancellationToken cancellationToken = default) =>
         GetAsync<ReplicaResponse>(node, $"/admin/replica?key={Uri.EscapeDataString(key)}", cancellationToken);

@@ -19,6 +19,7 @@ internal sealed class StopCheck(
     MemberGossip gossip,
     RingChangeCoordinator changes,
     HintStore hints,
+    LostRecordLedger losses,
     ReplicaClient replicas,
     ExchangeScheduler exchanges)
 {
@@ -36,6 +37,9 @@ internal sealed class StopCheck(
     private static readonly TimeSpan MaxIdleTimeToReuseComparison = TimeSpan.FromSeconds(10);
 
     private static readonly StopVerdict RingChanged = new(Safety.Unknown, [], ["The ring changed during the check. Repeat the check."]);
+
+    private static readonly StopVerdict HasLostRecords = new(
+        Safety.Unsafe, [], ["The disk holds the only list of the node's lost records. Run 'daprdynamo lost-records --acknowledge' first."]);
 
     private volatile AntiEntropyComparison? _antiEntropyComparison;
 
@@ -58,6 +62,11 @@ internal sealed class StopCheck(
         {
             var since = GetOrResetAntiEntropyCutoff(view, responses);
             loseDisk = await WaitForAntiEntropyAsync(rules, since, cancellationToken);
+        }
+
+        if (loseDisk.Safety == Safety.Safe && losses.Current.Unacknowledged > 0)
+        {
+            loseDisk = HasLostRecords;
         }
 
         if (loseDisk.Safety != Safety.Unknown)

@@ -10,9 +10,10 @@ namespace DaprDynamo.Cluster.Listing;
 /// <summary>
 /// Counts the hints on all members. A listing scans only replicas, so it misses an acknowledged write that exists only as hints. A hint is
 /// deleted only after a replica has stored it. So if no member has any, a later scan of all replicas finds every earlier write.
+/// The exception is a lost record, so the members report those too.
 /// </summary>
 internal sealed class HintCounter(
-    NodeContext node, HintStore hints, TransferLedger ledger, ReplicaClient replicas, FailureDetector detector)
+    NodeContext node, HintStore hints, LostRecordLedger losses, TransferLedger ledger, ReplicaClient replicas, FailureDetector detector)
 {
     /// <summary>Asks every member for its current number of hints. The counts in heartbeats are too old to prove anything.</summary>
     internal async Task<PendingHintCount> CountInClusterAsync(Deadline deadline, CancellationToken cancellationToken)
@@ -26,7 +27,10 @@ internal sealed class HintCounter(
         return new PendingHintCount(
             responses.OfType<HintsCounted>().Sum(static response => response.Count),
             [.. asked.Where((_, index) => responses[index] is not HintsCounted)],
-            [.. view.MemberIds.Except(asked, StringComparer.Ordinal)]);
+            [.. view.MemberIds.Except(asked, StringComparer.Ordinal)])
+        {
+            LostRecords = responses.OfType<HintsCounted>().Sum(static response => response.LostRecords),
+        };
     }
 
     /// <summary>
@@ -42,7 +46,7 @@ internal sealed class HintCounter(
 
         try
         {
-            return new HintsCounted((await hints.CountAsync()).Values.Sum());
+            return new HintsCounted((await hints.CountAsync()).Values.Sum()) { LostRecords = losses.Current.Unacknowledged };
         }
         catch (StoreException failure)
         {

@@ -88,7 +88,8 @@ public abstract record PeerResponse
             })
         ?? VariantField(ref f, 22, m as ReceiptsPulled, (ref f, m) =>
             new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLastPage)))
-        ?? VariantField(ref f, 23, m as HintsCounted, (ref f, m) => new(f.Number(1, m?.Count)))
+        ?? VariantField(ref f, 23, m as HintsCounted, (ref f, m) =>
+            new(f.Number(1, m?.Count)) { LostRecords = f.Number(2, m?.LostRecords) })
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
     private static PeerResponse? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)

@@ -54,7 +54,11 @@ internal sealed record ReceiptsPulled(ImmutableArray<KeyValuePair<ulong, Receipt
 
 /// <summary>The response to <see cref="CountHints"/>.</summary>
 /// <param name="Count">The number of hints, for all owners together.</param>
-internal sealed record HintsCounted(long Count) : PeerResponse;
+internal sealed record HintsCounted(long Count) : PeerResponse
+{
+    /// <summary>The number of the node's lost records that no operator has acknowledged.</summary>
+    public long LostRecords { get; init; }
+}
 
 /// <summary>The response to <see cref="CoordinateOperation"/>.</summary>
 /// <param name="Result">The operation's result.</param>

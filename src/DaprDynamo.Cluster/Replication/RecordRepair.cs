@@ -13,7 +13,7 @@ namespace DaprDynamo.Cluster.Replication;
 /// <summary>
 /// Restores corrupt local records from the other replicas. Until a record is restored, this node neither serves it nor merges into it,
 /// because the node does not know which writes it had acknowledged. All other replicas must respond, since any of them may hold the only
-/// other copy of a write. If no node has a copy, the loss is logged and the key can be written again.
+/// other copy of a write. If no node has a copy, the loss is recorded and the key can be written again.
 /// <para>
 /// This node's next write to a restored record uses a new actor (its identity in version vectors), so it cannot reuse a counter value that
 /// was lost with the corrupt record. While a record is corrupt, this node does not agree to reap a tombstone of its key, so the fetched
@@ -24,7 +24,8 @@ namespace DaprDynamo.Cluster.Replication;
 /// </para>
 /// </summary>
 internal sealed class RecordRepair(
-    NodeContext node, LocalRecords records, RegisterRepair registers, ReplicaClient replicas, FailureDetector detector)
+    NodeContext node, LocalRecords records, LostRecordLedger losses, RegisterRepair registers, ReplicaClient replicas,
+    FailureDetector detector)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
@@ -46,6 +47,7 @@ internal sealed class RecordRepair(
             }
 
             LogSummary();
+            UpdateLossAlert();
             await records.CorruptKeys.KeyAdded.WaitAsync(RetryInterval, stopping);
         }
     }
@@ -67,6 +69,12 @@ internal sealed class RecordRepair(
                 if (await FetchAsync(view, key, deadline, trace, stopping) is not { } versions)
                 {
                     return false;
+                }
+
+                if (versions.IsEmpty)
+                {
+                    // Count the loss before removing its only evidence, so that a crash in between cannot hide it.
+                    await losses.AddAsync(key);
                 }
 
                 // Store the fetched record only if it exists and this node is still a replica. Otherwise just remove the corrupt record,
@@ -173,6 +181,20 @@ internal sealed class RecordRepair(
             + "You can write a new value to the key",
             Uri.EscapeDataString(key.ToString()),
             node.SelfId);
+    }
+
+    private void UpdateLossAlert()
+    {
+        if (losses.Current.Unacknowledged is > 0 and var count)
+        {
+            node.Alerts.Warn(
+                "lost records",
+                $"{node.SelfId} has lost records that no replica could restore ({count}). Run 'daprdynamo lost-records' for their keys.");
+        }
+        else
+        {
+            node.Alerts.Resolve("lost records");
+        }
     }
 
     /// <summary>Logs a summary of the repairs, at most once per interval.</summary>

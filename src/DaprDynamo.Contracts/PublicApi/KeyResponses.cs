@@ -73,7 +73,7 @@ public sealed record KeyNamePageResponse : KeyPageResponse<string>;
 public sealed record KeyEntryPageResponse : KeyPageResponse<KeyEntryResponse>;
 
 /// <summary>
-/// What a page that was requested with <c>allReplicas=true</c> could not read. If both lists are empty and no hints are pending, the page
+/// What a page that was requested with <c>allReplicas=true</c> could not read. If both lists are empty and both counts are 0, the page
 /// reflects every write that was acknowledged before the request.
 /// </summary>
 public sealed record ReplicaCoverageResponse
@@ -92,6 +92,12 @@ public sealed record ReplicaCoverageResponse
     /// these writes.
     /// </summary>
     public required long PendingHints { get; init; }
+
+    /// <summary>
+    /// The number of records, with any keys, that were corrupt and that no replica could restore. Their keys are missing as if deleted.
+    /// Each member counts its own until an operator acknowledges them. Nodes before release 0.4.0 report none.
+    /// </summary>
+    public long LostRecords { get; init; }
 
     /// <summary>Whether all replicas of some partition are among the unread nodes, so that its keys are missing from the page.</summary>
     public required bool HasUnreadPartitions { get; init; }

@@ -82,7 +82,7 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
         }
     }
 
-    private static MemberResponse GetMemberOrThrow(MembersResponse members, string nodeId) =>
+    internal static MemberResponse GetMemberOrThrow(MembersResponse members, string nodeId) =>
         members.Members.FirstOrDefault(member => member.NodeId == nodeId) ?? throw (members.Members.Count == 0
             ? new ToolException(members.Trouble ?? "The node has not found its cluster yet.", ExitCodes.Unavailable)
             : new ToolException($"Unknown node {nodeId}. Members: {string.Join(", ", members.Members.Select(member => member.NodeId))}.",

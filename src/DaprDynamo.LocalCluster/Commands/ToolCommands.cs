@@ -91,6 +91,7 @@ internal static class ToolCommands
             ImportCommand.Create(set),
             MembersCommand.Create(set),
             OkToStopCommand.Create(set),
+            LostRecordsCommand.Create(set),
             JoinCommand.Create(set),
             LeaveCommand.Create(set),
             RemoveCommand.Create(set),

@@ -27,7 +27,8 @@ internal sealed class AdminAuditFilter(NodeOptions options, AuditEvents audit) :
         finally
         {
             var action = http.GetEndpoint()!.Metadata.GetRequiredMetadata<IEndpointNameMetadata>().EndpointName;
-            var member = http.GetRouteValue("id") as string ?? (action == "leave" ? options.NodeId : "the cluster");
+            var member = http.GetRouteValue("id") as string
+                ?? (action is "leave" or LostRecordEndpoints.AcknowledgeName ? options.NodeId : "the cluster");
             var isForced = bool.TryParse(http.Request.Query["force"], out var force) && force;
             audit.AdminAction(action, member, isForced, http.Connection.RemoteIpAddress?.ToString(), status);
         }

@@ -49,6 +49,8 @@ internal sealed class ReplicationMetrics : IDisposable
             statistics => statistics.HedgedRequests);
         AddCounter("dynamo.records.lost", "{record}", "Corrupt records that could not be restored from any other replica.",
             statistics => statistics.RecordsLost);
+        _meter.CreateObservableGauge("dynamo.records.lost.unacknowledged", CountUnacknowledgedLosses, "{record}",
+            "Lost records that no operator has acknowledged. The number survives restarts.");
     }
 
     public void Dispose() => _meter.Dispose();
@@ -93,6 +95,8 @@ internal sealed class ReplicationMetrics : IDisposable
     }
 
     private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
+
+    private long CountUnacknowledgedLosses() => _running.IsRunning ? _running.Node.Admin.LostRecords.Unacknowledged : 0;
 
     private int MeasureIsDiskFaulty() => _running.IsRunning && _running.Node.Admin.DiskProblem is not null ? 1 : 0;
 

@@ -40,7 +40,10 @@ internal static class KeyApiSchemas
             """{"keys":["orders/4711","orders/4712"],"next":"orders/4712","changesFrom":"AQZub2RlLTE"}"""),
         new(ApiSchemas.KeyEntry, typeof(KeyEntryResponse), $$"""{"key":"orders/4711",{{ExampleKeyStateJson}}}""", "value", "clock", "etag"),
         new("ReplicaCoverage", typeof(ReplicaCoverageResponse),
-            """{"clusterId":"5f0c2a9e","unreadNodes":["node-3"],"outdatedNodes":[],"pendingHints":12,"hasUnreadPartitions":false}"""),
+            """
+            {"clusterId":"5f0c2a9e","unreadNodes":["node-3"],"outdatedNodes":[],"pendingHints":12,"lostRecords":0,
+            "hasUnreadPartitions":false}
+            """),
         new(ApiSchemas.KeyCount, typeof(PrefixDeleteResponse), """{"message":"Deleted.","count":42,"next":null}"""),
         new(ApiSchemas.Batch, typeof(KeyBatchRequest),
             $$"""

@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
@@ -92,6 +94,35 @@ public class CorruptRecordTests
         Assert.Equal(OperationStatus.Written, scenario.Put(only, "new", VersionVector.Empty).Status);
         Assert.Equal(["new"], Scenario.ValuesOf(scenario.Get(only).Versions));
         Assert.Equal(1, only.Engine!.Admin.Statistics.RecordsLost);
+    }
+
+    [Fact]
+    public void Losses_are_counted_on_every_node_until_they_are_acknowledged()
+    {
+        using var scenario = Scenario.Start(Engine with { ScrubIntervalMs = 16_000 }, nodes: 2);
+        var (damaged, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        var keys = ManyKeys.Of(120).ToList();
+        ManyKeys.WriteAll(scenario, keys, quorum: 2);
+        keys.ForEach(key => damaged.Disk.Corrupt(null, key));
+        keys[10..].ForEach(key => other.Disk.Corrupt(null, key));
+        scenario.RunUntil(
+            () => !keys.Exists(key => damaged.Disk.IsCorrupt(null, key) || other.Disk.IsCorrupt(null, key)), "the repairs end");
+
+        Assert.False(scenario.Invoke(damaged, node => node.Engine!.Admin.AcknowledgeLostRecordsAsync(total: 109)));
+        Assert.Equal((220, Safety.Unsafe), RestartAndCheck());
+        Assert.Equal(100, damaged.Engine!.Admin.LostRecords.Keys.Length);
+        Assert.True(scenario.Invoke(damaged, node => node.Engine!.Admin.AcknowledgeLostRecordsAsync(total: 110)));
+        Assert.Equal((110, Safety.Safe), RestartAndCheck());
+
+        (long Lost, Safety LoseDisk) RestartAndCheck()
+        {
+            damaged.Crash();
+            damaged.Start();
+            scenario.Run(TimeSpan.FromSeconds(10));
+            return (
+                scenario.Invoke(other, node => node.Engine!.Keys.CountHintsAsync(Deadline.Never, CancellationToken.None)).LostRecords,
+                scenario.Invoke(damaged, node => node.Engine!.Admin.CheckStopAsync(CancellationToken.None)).LoseDisk.Safety);
+        }
     }
 
     [Fact]

@@ -141,7 +141,7 @@ internal sealed class MessageGenerator(ulong seed)
             Id(),
             Echo()),
         new CountHints(),
-        new HintsCounted(Small()),
+        new HintsCounted(Small()) { LostRecords = Small() },
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>

@@ -20,6 +20,10 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
 {
     internal Deadline NewDeadline() => Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
 
+    /// <summary>Counts the members' hints and lost records, within a quarter of the remaining time.</summary>
+    internal Task<PendingHintCount> CountHintsAsync(Deadline deadline, CancellationToken cancellationToken) =>
+        running.Node.Keys.CountHintsAsync(Deadline.After(deadline.Remaining(time) / 4, time), cancellationToken);
+
     /// <summary>
     /// Returns whether half of the request timeout has passed. The caller should then return a partial result instead of reading more.
     /// </summary>
@@ -76,8 +80,7 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
             return (null, Problem.NotServing(reason));
         }
 
-        var countDeadline = Deadline.After(deadline.Remaining(time) / 4, time);
-        var hints = await running.Node.Keys.CountHintsAsync(countDeadline, cancellationToken);
+        var hints = await CountHintsAsync(deadline, cancellationToken);
         var coverage = new ReplicaCoverage(running.Node.ClusterId!, hints);
         var keys = new List<ListedKey>();
         var next = range.After;

@@ -12,6 +12,7 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
     private readonly HashSet<string> _unreadNodeIds = new(hints.UnresponsiveNodeIds, StringComparer.Ordinal);
     private bool _hasUnreadPartitions;
     private Key? _unreadKey;
+    private long _lostRecords = hints.LostRecords;
 
     /// <summary>The members that have failed to respond so far.</summary>
     internal IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
@@ -20,6 +21,13 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
     {
         _unreadNodeIds.UnionWith(page.UnreadReplicaIds);
         _hasUnreadPartitions |= !page.MissingPartitions.IsEmpty;
+    }
+
+    /// <summary>Adds a count that was taken after the page was read. A member that missed it may have lost a record meanwhile.</summary>
+    internal void AddLostRecords(PendingHintCount recount)
+    {
+        _lostRecords = Math.Max(_lostRecords, recount.LostRecords);
+        AddUnreadNodes(recount.UnresponsiveNodeIds);
     }
 
     internal void AddUnreadNodes(IEnumerable<string> nodeIds) => _unreadNodeIds.UnionWith(nodeIds);
@@ -37,6 +45,7 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
         UnreadNodes = [.. _unreadNodeIds.Order(StringComparer.Ordinal)],
         OutdatedNodes = hints.OutdatedNodeIds,
         PendingHints = hints.Count,
+        LostRecords = _lostRecords,
         HasUnreadPartitions = _hasUnreadPartitions,
         UnreadKey = _unreadKey?.ToString(),
     };

@@ -91,7 +91,8 @@ public sealed class SiblingsWriteTests(ContractNodes nodes)
         var degraded = await nodes.Degraded.CallAsync(line);
 
         Assert.Equal(
-            $$"""{"clusterId":"{{clusterId}}","unreadNodes":[],"outdatedNodes":[],"pendingHints":0,"hasUnreadPartitions":false}""",
+            $$"""{"clusterId":"{{clusterId}}","unreadNodes":[],"outdatedNodes":[],"pendingHints":0,"lostRecords":0,"""
+                + "\"hasUnreadPartitions\":false}",
             healthy.Json["coverage"]!.ToJsonString());
         Assert.Equal("""["node-2"]""", degraded.Json["coverage"]!["unreadNodes"]!.ToJsonString());
         Assert.Equal(_key, (string?)degraded.Json["keys"]![0]!["key"]);

@@ -40,6 +40,9 @@ internal static partial class CommandSpecs
             ForMembers(new() { ["--all"] = Flag(t => t.Prints(RecordingNode.FormerMemberId)) }),
             new CommandForm(_ => [], t => t.Prints(Member) && t.Prints(RecordingNode.FormerMemberId) == t.Has("--all"))),
         ["ok-to-stop"] = OkToStop(),
+        ["lost-records"] = new(
+            ForMembers(new() { ["--acknowledge"] = Flag(t => t.SentQuery("total=3")), ["--yes"] = Yes }),
+            new CommandForm(_ => [], t => t.Prints("orders/7")) { Always = ["--acknowledge", "--yes"] }),
         ["join"] = new(
             ForMembers(new() { ["--zone"] = new(_ => "west", t => t.SentQuery("zone=west")) }),
             new CommandForm(_ => [], t => Posted(t, ControlEndpoints.Path)) { Always = ["--port"] },

@@ -90,6 +90,9 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         ("POST", ControlEndpoints.Path) => Results.Json(LocalNode()),
         ("DELETE", $"{ControlEndpoints.Path}/{MemberId}") => Results.Accepted(),
         ("GET", "/admin/members") => Results.Json(Members()),
+        ("GET", "/admin/lost-records") => Results.Json(
+            new LostRecordsResponse { NodeId = MemberId, Total = 3, Unacknowledged = 1, Keys = ["orders/7"] }),
+        ("POST", "/admin/lost-records/acknowledge") => Results.Json(new ChangeResponse("OK")),
         ("GET", "/admin/ok-to-stop") => Results.Json(
             new OkToStopResponse { NodeId = MemberId, Stop = Safety(SafetyVerdict.Unsafe), LoseDisk = Safety(SafetyVerdict.Safe) }),
         ("POST", "/admin/leave" or "/admin/rebalance" or $"/admin/members/{MemberId}/remove") => Results.Json(new ChangeResponse("OK")),

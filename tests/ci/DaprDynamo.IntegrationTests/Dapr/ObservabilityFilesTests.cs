@@ -132,9 +132,9 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
         Record(1_000, RequestStatus.QuorumNotReached, TimeSpan.FromSeconds(1));
         var series = (await ReadSamplesAsync()).Select(sample => Series(sample, sample.Name switch
         {
-            "dynamo_members_suspect" or "dynamo_disk_faulty" => "1+0x160",
+            "dynamo_members_suspect" or "dynamo_disk_faulty" or "dynamo_records_lost_unacknowledged" => "1+0x160",
             "dynamo_hints_pending" => "20000+10x160",
-            "dynamo_records_lost_total" or "dynamo_log_events_dropped_total" => "0+1x160",
+            "dynamo_log_events_dropped_total" => "0+1x160",
             "dynamo_ready" => "0+0x160",
             "dynamo_disk_free_bytes" => "9+0x160",
             _ => SteadyValues(sample),
