@@ -5,7 +5,6 @@ using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.TestKit.InProcess;
-using DaprDynamo.TestKit.Waiting;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
