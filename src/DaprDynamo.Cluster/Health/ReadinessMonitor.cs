@@ -44,12 +44,14 @@ internal sealed class ReadinessMonitor(
 
     /// <summary>
     /// Returns a message for the operator if this node reaches too few members for any read or write quorum; otherwise null.
+    /// Only members of the ring count, because a node that has yet to join can be neither a replica nor a fallback.
     /// </summary>
     internal static string? DescribeIsolation(ClusterView view, Func<string, bool> isSuspect)
     {
-        var suspects = view.MemberIds.Where(isSuspect).ToList();
-        var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), view.MemberIds.Length);
-        return view.MemberIds.Length - suspects.Count >= needed ? null
+        var ownerIds = view.ReadPlacement.Members.Select(member => member.NodeId).ToList();
+        var suspects = ownerIds.Where(isSuspect).ToList();
+        var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), ownerIds.Count);
+        return ownerIds.Count - suspects.Count >= needed ? null
             : $"The node cannot reach {string.Join(", ", suspects)}. A request needs {needed} members, and fewer are reachable. "
                 + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution.";
     }
