@@ -34,7 +34,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A member has not responded for five minutes. Start, replace or remove it.
+          summary: A member has not responded for five minutes. Start or replace it. If most members are lost, run daprdynamo recover.
+      - alert: DynamoRemovedMemberRunning
+        expr: max by (job, namespace) (dynamo_members_returned) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A member that was removed by force is running, and may have served clients as a second cluster. Stop it.
       - alert: DynamoDiskFaulty
         expr: dynamo_disk_faulty > 0
         for: 1m

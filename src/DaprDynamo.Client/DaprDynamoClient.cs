@@ -16,7 +16,7 @@ namespace DaprDynamo.Client;
 /// key's replicas. Use them for counters and unique names. For locks, use <c>AcquireLockAsync</c>.
 /// </para>
 /// <para>
-/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and need no majority. If several
+/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and can use fallbacks. If several
 /// of these writes to one key run concurrently, the key keeps every value that they write. Such values are called siblings, and a read
 /// returns all of them.
 /// </para>

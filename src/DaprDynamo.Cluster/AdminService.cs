@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.AntiEntropy;
 using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -25,6 +26,7 @@ public sealed class AdminService
     private readonly RingChangeCoordinator _ringChanges;
     private readonly ReplicaMaintenance _maintenance;
     private readonly HealthMonitoring _health;
+    private readonly RemovedMemberMonitor _removedMembers;
 
     internal AdminService(
         NodeContext node,
@@ -35,7 +37,8 @@ public sealed class AdminService
         PeerServices peers,
         RingMaintenance ring,
         ReplicaMaintenance maintenance,
-        HealthMonitoring health)
+        HealthMonitoring health,
+        RemovedMemberMonitor removedMembers)
     {
         _node = node;
         _transferLedger = ledger;
@@ -49,6 +52,7 @@ public sealed class AdminService
         _ringChanges = ring.Coordinator;
         _maintenance = maintenance;
         _health = health;
+        _removedMembers = removedMembers;
     }
 
     /// <summary>The node's counters since it started.</summary>
@@ -78,12 +82,15 @@ public sealed class AdminService
     /// </summary>
     public string? RingChangeWaitReason => _ringChanges.WaitReason;
 
+    /// <summary>A message about each member that was removed by force but is running, by the member's ID.</summary>
+    public IReadOnlyDictionary<string, string> RemovedMemberWarnings => _removedMembers.Warnings;
+
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>
     public bool HasLeftCluster => _ringChanges.HasLeftCluster;
 
     /// <summary>
     /// Requests that this node transfer all its partitions to the other members and leave the cluster. If the node restarts before the
-    /// leave has begun, the request is forgotten.
+    /// leave has begun, the request is forgotten. A node that is still joining cancels its join.
     /// </summary>
     public void Leave() => _ringChanges.RequestLeave();
 

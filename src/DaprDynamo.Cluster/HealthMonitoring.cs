@@ -13,7 +13,8 @@ internal sealed class HealthMonitoring
         ReplicaMaintenance maintenance, RestoredBackupCheck backupCheck)
     {
         var catchUp = new CatchUpTracker(node, local.Ledger, peers.Statuses, maintenance.ExchangeScheduler);
-        Readiness = new ReadinessMonitor(node, gossip, local.Ledger, local.Hints, peers.Detector, ring.OwnershipTransfer, catchUp);
+        Readiness = new ReadinessMonitor(
+            node, gossip, local.Ledger, local.Hints, peers.Detector, ring.OwnershipTransfer, ring.Coordinator, catchUp);
         StopCheck = new StopCheck(node, gossip, ring.Coordinator, local.Hints, local.Losses, peers.Client, maintenance.ExchangeScheduler);
         Loops = [backupCheck.RunAfterCheck(Readiness.RunAsync), new DiskMonitor(node, store, peers.Statuses).RunAsync];
     }

@@ -34,7 +34,7 @@ internal sealed class RingMaintenance
         OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
-        var leader = new RingChangeLeader(node, peers.Client, peers.Detector, barrier, OwnershipTransfer, local.Hints);
+        var leader = new RingChangeLeader(node, peers.Client, peers.Detector, peers.Statuses, barrier, OwnershipTransfer, local.Hints);
         Coordinator = new RingChangeCoordinator(node, peers.Client, peers.Detector, Leases, proposals, leader, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(

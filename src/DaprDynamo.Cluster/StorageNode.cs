@@ -81,7 +81,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
         Keys = new KeyService(router, batches, scan, hintCounter);
         Admin = new AdminService(
-            node, local.Ledger, local.Records.Trees, local.Hints, local.Losses, peers, ring, maintenance, _health);
+            node, local.Ledger, local.Records.Trees, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
@@ -95,6 +95,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),
             .. Watches.Loops, backupCheck.RunAfterCheck(_gossip.SeedSync.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,
+            _gossip.RemovedMembers.RunAsync,
         ]);
     }
 

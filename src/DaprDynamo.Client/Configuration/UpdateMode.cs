@@ -17,7 +17,7 @@ public enum UpdateMode
     Atomic,
 
     /// <summary>
-    /// Like <see cref="DaprDynamoClient.MergeAsync"/>: needs no majority, and is not atomic. Release 0.1.0 of the client worked this way.
+    /// Like <see cref="DaprDynamoClient.MergeAsync"/>: can use fallbacks, and is not atomic. Release 0.1.0 of the client worked this way.
     /// </summary>
     Merge,
 }

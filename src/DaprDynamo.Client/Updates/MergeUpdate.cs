@@ -6,7 +6,7 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Client.Updates;
 
 /// <summary>
-/// A read-modify-write loop with vector clocks and unconditional writes. It needs no majority, and works with nodes of any release.
+/// A read-modify-write loop with vector clocks and unconditional writes. It can use fallback nodes, and works with nodes of any release.
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="update">The arguments.</param>

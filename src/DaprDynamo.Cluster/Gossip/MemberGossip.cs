@@ -31,6 +31,9 @@ internal sealed class MemberGossip(
     /// <summary>Asks the seed nodes for the new addresses of members whose addresses have changed.</summary>
     internal SeedSync SeedSync { get; } = new(node, statuses, bootstrapper, sync);
 
+    /// <summary>Detects members that return after a forced removal.</summary>
+    internal RemovedMemberMonitor RemovedMembers { get; } = new(node, transport);
+
     /// <summary>
     /// Whether the node has completed its initial membership sync, and so may serve clients. See <see cref="UpdateServingStateAsync"/>.
     /// </summary>

@@ -115,7 +115,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         }
     }
 
-    private static ImmutableArray<MemberVersion> VersionsIn(ClusterView view) =>
+    internal static ImmutableArray<MemberVersion> VersionsIn(ClusterView view) =>
         [.. view.Members.Values.Select(record => new MemberVersion(record.NodeId, record.Incarnation, record.Version))];
 
     /// <summary>Pulls a member's newer records without pushing any of this node's.</summary>

@@ -20,6 +20,7 @@ internal sealed class ReadinessMonitor(
     HintStore hints,
     FailureDetector detector,
     OwnershipTransfer transfer,
+    RingChangeCoordinator ringChanges,
     CatchUpTracker catchUp)
 {
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
@@ -40,6 +41,7 @@ internal sealed class ReadinessMonitor(
         hints.HadHintsAtLastCount(senderId))
     {
         SuspectIds = [.. node.Members.Current.MemberIds.Where(detector.IsSuspect)],
+        RingChangeWaitReason = ringChanges.WaitReason,
     };
 
     /// <summary>
@@ -53,7 +55,8 @@ internal sealed class ReadinessMonitor(
         var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), ownerIds.Count);
         return ownerIds.Count - suspects.Count >= needed ? null
             : $"The node cannot reach {string.Join(", ", suspects)}. A request needs {needed} members, and fewer are reachable. "
-                + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution.";
+                + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution. "
+                + "If the members are permanently lost, run 'daprdynamo recover'.";
     }
 
     private string? DescribeMembershipProblem()
@@ -62,7 +65,7 @@ internal sealed class ReadinessMonitor(
         return NotServingReason ?? DescribeIsolation(view, detector.IsSuspect) ?? view.Members.GetValueOrDefault(node.SelfId) switch
         {
             { State: MemberState.Leaving } => "The node is leaving the cluster. Send requests to other nodes.",
-            null or { State: MemberState.New } => "The node is waiting to join the ring. See /admin/members for the reason.",
+            null or { State: MemberState.New } => $"The node is waiting to join the ring. {ringChanges.WaitReason}".TrimEnd(),
 
             // Report that the node is still joining. The second pattern matches the last phase of a join, in which the member's state is
             // already Ready, but it has a ring change in progress and no tokens yet.

@@ -13,6 +13,9 @@ public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp,
     /// <summary>The members that do not respond to the node. They let a third node find a broken link between two others.</summary>
     public ImmutableArray<string> SuspectIds { get; init; } = [];
 
+    /// <summary>What the node's join or other ring change is waiting for; null if it is not waiting, or runs release 0.3.0.</summary>
+    public string? RingChangeWaitReason { get; init; }
+
     /// <summary>Whether the disk is stalled or failing, so that other replicas should coordinate the node's keys.</summary>
     public bool IsDiskFaulty => Disk is DiskState.Stalled or DiskState.Failing;
 }

@@ -139,6 +139,7 @@ public abstract record PeerResponse
         f.Flag(5, m?.HasHintsForSender))
     {
         SuspectIds = f.List(6, m?.SuspectIds, CoreTypeCodecs.Text),
+        RingChangeWaitReason = f.OptionalText(12, m?.RingChangeWaitReason),
     };
 
     private static PartitionLeaves PartitionLeavesFields(ref FieldCodec f, PartitionLeaves m) =>

@@ -13,8 +13,10 @@ namespace DaprDynamo.Cluster.Peers;
 /// </summary>
 internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detector, PeerStatusTable statuses, RingEpochTracker epochs)
 {
-    /// <summary>The reason that is reported when a ring change cannot begin or complete for lack of a majority.</summary>
-    internal const string NoMajorityMessage = "A ring change needs a majority of the members, and too many members are down.";
+    /// <summary>Returns the denial of a ring change that cannot begin or complete for lack of a majority.</summary>
+    internal Approval DenyWithoutMajority(ClusterView view) => Approval.Denied(
+        $"A ring change needs a majority of the members, and too many are down: {string.Join(", ", view.MemberIds.Where(IsDown))}. "
+        + "Start them. If they are permanently lost, run 'daprdynamo recover'.");
 
     /// <summary>Whether a member has been unresponsive for so long that ring changes proceed without it.</summary>
     internal bool IsDown(string nodeId) =>
@@ -47,7 +49,7 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
             return Approval.Denied($"{missing} has not confirmed the ring change yet.");
         }
 
-        return IsMajority(view, confirmed.Contains) || IsRingChangeForced(view) ? Approval.Granted : Approval.Denied(NoMajorityMessage);
+        return IsMajority(view, confirmed.Contains) || IsRingChangeForced(view) ? Approval.Granted : DenyWithoutMajority(view);
     }
 
     /// <summary>Whether at least half of the members are down, so that no ring change can complete.</summary>

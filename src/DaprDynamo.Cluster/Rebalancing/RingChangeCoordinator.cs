@@ -112,7 +112,7 @@ internal sealed class RingChangeCoordinator(
         }
     }
 
-    /// <summary>Requests that this node leave the cluster. The background loop starts the leave as soon as it can.</summary>
+    /// <summary>Requests that this node leave the cluster, or cancel its join. The background loop does so as soon as it can.</summary>
     internal void RequestLeave()
     {
         _isLeaveRequested = true;
@@ -234,6 +234,12 @@ internal sealed class RingChangeCoordinator(
         }
 
         var view = node.Members.Current;
+        if (_isLeaveRequested && own.State is MemberState.New or MemberState.Pending)
+        {
+            await leader.CancelJoinAsync(view, own);
+            return StepResult.Done;
+        }
+
         if (view.ChangingMembers.FirstOrDefault(leader.LeadsRingChangeOf) is { } change)
         {
             return await leader.StepAsync(view, change);

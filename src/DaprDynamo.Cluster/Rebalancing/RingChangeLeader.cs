@@ -17,16 +17,27 @@ internal sealed class RingChangeLeader(
     NodeContext node,
     ReplicaClient replicas,
     FailureDetector detector,
+    PeerStatusTable statuses,
     RingChangeBarrier barrier,
     OwnershipTransfer transfer,
     HintStore hints)
 {
+    private volatile bool _hasCancelledJoin;
+
     /// <summary>
     /// Checks whether this node may be stopped after leaving. The remaining members must know that it has left, and at least one must have
     /// persisted that, because they cannot ask this node once it is gone.
     /// </summary>
     internal Approval CheckCanStopAfterLeaving(ClusterView view)
     {
+        if (_hasCancelledJoin)
+        {
+            // No read ever used this node, so there are no requests to drain, and no majority is needed.
+            return view.MemberIds.Any(nodeId => statuses[nodeId]?.ViewDigest == view.MembershipDigest)
+                ? Approval.Granted
+                : Approval.Denied("The node is waiting for a member to learn that its join was cancelled.");
+        }
+
         if (barrier.CheckOlderRequestsFinished(view, view.RingEpoch) is { IsDenied: true } notDrained)
         {
             return notDrained;
@@ -82,18 +93,29 @@ internal sealed class RingChangeLeader(
         return StepResult.Done;
     }
 
+    /// <summary>
+    /// Cancels this node's join, before reads have switched to it. Only the joining node can do so without a majority, because no other
+    /// node can be sure that the join has not advanced.
+    /// </summary>
+    internal Task CancelJoinAsync(ClusterView view, MemberRecord own)
+    {
+        _hasCancelledJoin = true;
+        return PublishAsync(view, own, RingPlans.CancelJoin(own), "join cancelled");
+    }
+
     private bool CanLeadRemoval(MemberRecord member) => member.NodeId == node.SelfId
         || (member is { IsRemoved: false, State: MemberState.Ready } && !detector.IsSuspect(member.NodeId));
 
     /// <summary>
-    /// Returns whether a ring change must be aborted because its data cannot be copied. That is the case if a new owner is down, or if all
-    /// previous owners of a partition or half of the remaining are down. Aborting allows a new plan without those members. The removal of a
-    /// member is never aborted: it is the remedy for dead members, and several nodes may drive it concurrently and must all reach the same
-    /// outcome.
+    /// Returns whether a ring change must be aborted because its data cannot be copied. That is the case if a new owner, half of the
+    /// members, all previous owners of a partition or half of the remaining are down. Aborting allows a new plan without those members. The
+    /// removal of a member is never aborted: it is the remedy for dead members, and several nodes may drive it concurrently and must all
+    /// reach the same outcome.
     /// </summary>
     private bool MustAbortRingChange(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners) =>
         change is { IsRemoved: false, RingChangePhase: ChangePhase.Copying }
-        && (!downOwners.IsEmpty || barrier.CheckCopySourcesAreUp(view).IsDenied || barrier.AreRemainingOwnersDown(view));
+        && (!downOwners.IsEmpty || barrier.IsMajorityUnavailable(view)
+            || barrier.CheckCopySourcesAreUp(view).IsDenied || barrier.AreRemainingOwnersDown(view));
 
     /// <summary>
     /// Publishes the next version of the member record that describes a ring change, unless another leader has already advanced that

@@ -58,7 +58,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     {
         var view = table.Current;
         var proposed = request.Proposed;
-        if (view.ChangingMembers.FirstOrDefault(record => record.NodeId != proposed.NodeId) is { } other)
+        if (view.ChangingMembers.FirstOrDefault(record => ConflictsWith(view, record, request)) is { } other)
         {
             return Approval.Denied($"A ring change for {other.NodeId} is already in progress.");
         }
@@ -97,6 +97,17 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
         return predicted == request.PredictedDigest
             ? Approval.Granted
             : Approval.Denied($"{table.SelfId} rejected the ring change, because it calculated different owners for the partitions.");
+    }
+
+    /// <summary>
+    /// Returns whether a running change must end before a proposed one starts. A change that loses its majority after reads have switched
+    /// can neither finish nor be aborted, so it must admit the forced removal that lets it finish.
+    /// </summary>
+    private bool ConflictsWith(ClusterView view, MemberRecord running, PrepareChange request)
+    {
+        var isStuck = running is { RingChangePhase: ChangePhase.Switched, IsRemoved: false }
+            && !RingChangeBarrier.IsMajority(view, IsAlive);
+        return running.NodeId != request.Proposed.NodeId && !(isStuck && request.IsForced);
     }
 
     /// <summary>Returns the new member that joins next: the one with the lowest ID among those that respond and are not blocked.</summary>

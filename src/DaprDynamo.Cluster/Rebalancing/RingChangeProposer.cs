@@ -86,6 +86,12 @@ internal sealed class RingChangeProposer(
     /// <summary>Checks that the members that must send or receive data are available, so that the change could complete.</summary>
     private Approval CheckFeasibility(ClusterView view, ClusterView planned, MemberRecord proposed, bool isForced)
     {
+        // Check the majority first, because the remedies that the other denials name need one too.
+        if (!isForced && barrier.IsMajorityUnavailable(planned))
+        {
+            return barrier.DenyWithoutMajority(planned);
+        }
+
         var isLeave = proposed is { State: MemberState.Leaving, IsRemoved: false };
         if (isLeave && barrier.CheckRemainingReplicas(planned, proposed.NodeId) is { IsDenied: true } tooFewReplicas)
         {
@@ -136,7 +142,7 @@ internal sealed class RingChangeProposer(
 
         if (!isForced && !RingChangeBarrier.IsMajority(planned, nodeId => nodeId == node.SelfId || voterIds.Contains(nodeId)))
         {
-            return Approval.Denied(RingChangeBarrier.NoMajorityMessage);
+            return barrier.DenyWithoutMajority(planned);
         }
 
         // Deny the ring change if collecting the approvals took more than half of the lease during which each member approves no other

@@ -80,6 +80,15 @@ public sealed record MemberResponse
     /// <summary>The state of the member's disk. Null in the same cases as <c>isReady</c>.</summary>
     public MemberDisk? Disk { get; init; }
 
+    /// <summary>
+    /// Why the member's join, or another ring change that it leads, is waiting. Null if no change is waiting, if the member does not
+    /// respond, or if the member or the responding node runs a release before 0.4.0.
+    /// </summary>
+    public string? ChangeWaitsFor { get; init; }
+
+    /// <summary>A message for the operator if the member was removed by force but is running; otherwise null.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>Whether this member is the responding node.</summary>
     public required bool IsSelf { get; init; }
 

@@ -255,6 +255,14 @@ public static class RingPlans
         };
     }
 
+    /// <summary>Returns the member record with which a New or Pending member abandons its join and leaves the cluster.</summary>
+    public static MemberRecord CancelJoin(MemberRecord joiner)
+    {
+        ArgumentNullException.ThrowIfNull(joiner);
+        var outsideRing = joiner.State == MemberState.Pending ? AbortRingChange(joiner) : joiner.WithNextVersion();
+        return outsideRing with { State = MemberState.Left, Replaces = null };
+    }
+
     /// <summary>
     /// Adds to a member's own record the tokens that it inherited from members that have left, and returns the updated record. The ring
     /// does not change, because the departed members' records already assign these tokens to it.

@@ -24,7 +24,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         {
             { State: MemberState.Ready, Phase: ChangePhase.None } => ChangeStatus.Complete,
             null or { State: MemberState.Left } => ChangeStatus.Pending($"Waiting for {nodeId} to start."),
-            _ => CreatePendingStatus($"{nodeId} is joining", members),
+            _ => CreatePendingStatus($"{nodeId} is joining", members, leaderId: nodeId),
         },
         cancellationToken);
 
@@ -65,11 +65,15 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         var known = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var coordinator = GetMemberOrThrow(known, nodeId).IsSelf ? FindOtherMember(known, nodeId) : cluster.Node;
         await cluster.Admin.RemoveAsync(coordinator, nodeId, isForced, cancellationToken);
-        await PollUntilCompleteAsync(
+        await WaitUntilRemovedAsync(coordinator, nodeId, cancellationToken);
+    }
+
+    /// <summary>Waits until a removal that has started is complete.</summary>
+    internal Task WaitUntilRemovedAsync(NodeAddress coordinator, string nodeId, CancellationToken cancellationToken) =>
+        PollUntilCompleteAsync(
             [coordinator],
             members => HasLeft(members, nodeId) ? ChangeStatus.Complete : CreatePendingStatus($"{nodeId} is being removed", members),
             cancellationToken);
-    }
 
     /// <summary>Starts a rebalance, and waits until all its steps are complete.</summary>
     internal async Task RebalanceAsync(CancellationToken cancellationToken)
@@ -110,9 +114,11 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     private static bool HasLeft(MembersResponse members, string nodeId) =>
         FindMember(members, nodeId) is null or { State: MemberState.Left };
 
-    private static ChangeStatus CreatePendingStatus(string description, MembersResponse members) =>
-        ChangeStatus.Pending(
-            TransferProgress.Describe(description, members.ChangeWaitsFor, members.Members.Select(member => member.Transfer)));
+    private static ChangeStatus CreatePendingStatus(string description, MembersResponse members, string leaderId = "")
+    {
+        var waitsFor = FindMember(members, leaderId)?.ChangeWaitsFor ?? members.ChangeWaitsFor;
+        return ChangeStatus.Pending(TransferProgress.Describe(description, waitsFor, members.Members.Select(member => member.Transfer)));
+    }
 
     /// <summary>
     /// Returns another healthy member to receive the removal request. This is needed if the tool is connected to the node to remove,

@@ -11,7 +11,7 @@ internal static class LeaveCommand
     internal static Command Create(CommandSet set)
     {
         var node = new Argument<string>("node") { Description = "ID of the node, such as node-6." };
-        var command = new Command(Name, "Moves a running node's data to the other nodes, then removes the node from the cluster.") { node };
+        var command = new Command(Name, "Moves a running node's data to the others and removes the node, or cancels its join.") { node };
         return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             var id = run.ValueOf(node);

@@ -26,7 +26,7 @@ internal static class MembersCommand
                 run.Terminal.Write(CreateMemberTable(members));
             }
 
-            foreach (var problem in new[] { response.NotReadyReason ?? response.Trouble, response.ChangeWaitsFor }.OfType<string>())
+            foreach (var problem in ListProblems(response).OfType<string>())
             {
                 await run.Terminal.WriteMessageAsync(problem);
             }
@@ -34,6 +34,15 @@ internal static class MembersCommand
             return ExitCodes.Success;
         });
     }
+
+    private static IEnumerable<string?> ListProblems(MembersResponse response) =>
+    [
+        response.NotReadyReason ?? response.Trouble,
+        response.ChangeWaitsFor,
+        .. response.Members.Where(member => member is { IsSelf: false, ChangeWaitsFor: not null })
+            .Select(member => $"{member.NodeId} is waiting: {member.ChangeWaitsFor}"),
+        .. response.Members.Select(member => member.Warning),
+    ];
 
     private static Table CreateMemberTable(IReadOnlyList<MemberResponse> members)
     {

@@ -95,6 +95,7 @@ internal static class ToolCommands
             JoinCommand.Create(set),
             LeaveCommand.Create(set),
             RemoveCommand.Create(set),
+            RecoverCommand.Create(set),
             RebalanceCommand.Create(set),
             BenchCommand.Create(set),
             ConfigCommand.Create(set),

@@ -45,6 +45,8 @@ internal static class MembersReport
         Version = member.Version,
         Health = running.Node.Admin.IsSuspect(member.NodeId) ? MemberHealth.Suspect : MemberHealth.Up,
         IsReady = health?.IsReady,
+        ChangeWaitsFor = health?.RingChangeWaitReason,
+        Warning = member.IsRemoved ? running.Node.Admin.RemovedMemberWarnings.GetValueOrDefault(member.NodeId) : null,
         Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
         IsSelf = member.NodeId == running.Membership.SelfId,
         Transfer = status is { Transfer: { PartitionsTotal: > 0 } transfer } ? Of(transfer) : null,

@@ -16,7 +16,7 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         admin.MapGet("/plan", GetPlanAsync).WithName("getPlan").Produces<PlanResponse>().Produces(400).Produces(409).WithSummary(
             "Preview a join, leave, removal, replacement or rebalance");
         admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(409).WithSummary(
-            "Transfer this node's data to other members and leave the cluster");
+            "Transfer this node's data to other members and leave the cluster, or cancel its join");
         admin.MapPost("/members/{id}/remove", RemoveAsync).WithName("removeMember")
             .Produces<ChangeResponse>(202).Produces(400).Produces(404).Produces(409)
             .WithSummary("Remove a dead member. With 'force', the member is removed even if it is still running or holds the only copy of "
@@ -59,10 +59,9 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
     {
         var view = running.Membership.Current;
         var own = view.Members.GetValueOrDefault(running.Membership.SelfId);
-        if (own?.State is not (MemberState.Ready or MemberState.Leaving))
+        if (own is not { IsInCluster: true })
         {
-            return new ProblemResult(Problem.Conflict(
-                $"The node is {own?.State.ToString() ?? "not a member"}. Only a Ready member can leave."));
+            return new ProblemResult(Problem.Conflict("The node is not a member, so it cannot leave."));
         }
 
         if (own.State == MemberState.Ready && view.Ring.NewRing.Members.Length < 2)
@@ -71,8 +70,9 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         }
 
         running.Node.Admin.Leave();
-        return Accepted(
-            $"{own.NodeId} will leave the cluster as soon as no other ring change is in progress. See /admin/members for progress.");
+        return Accepted(own.State is MemberState.New or MemberState.Pending
+            ? $"{own.NodeId} is cancelling its join. See /admin/members for progress."
+            : $"{own.NodeId} will leave the cluster as soon as no other ring change is in progress. See /admin/members for progress.");
     }
 
     private async Task<IResult> RemoveAsync(string id, bool force = false)

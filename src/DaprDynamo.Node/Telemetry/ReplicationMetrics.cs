@@ -21,6 +21,8 @@ internal sealed class ReplicationMetrics : IDisposable
         _meter.CreateObservableGauge(
             "dynamo.members.suspect", CountSuspectMembers, "{member}", "Members that are not responding to this node.");
         _meter.CreateObservableGauge(
+            "dynamo.members.returned", CountReturnedMembers, "{member}", "Members that were removed by force but are running.");
+        _meter.CreateObservableGauge(
             "dynamo.disk.faulty", MeasureIsDiskFaulty, "{disk}", "Whether this node's disk is stalled or failing (1) or not (0).");
         _meter.CreateObservableGauge(
             "dynamo.tombstones.pending", MeasurePendingTombstones, "{tombstone}", "Tombstones waiting to be reaped, by reason.");
@@ -123,4 +125,7 @@ internal sealed class ReplicationMetrics : IDisposable
             new(statistics.AntiEntropyRepairs, Tag("cause", "exchange")),
         ];
     }
+
+    private IEnumerable<Measurement<int>> CountReturnedMembers() =>
+        _running.IsRunning ? [new(_running.Node.Admin.RemovedMemberWarnings.Count)] : [];
 }

@@ -6,6 +6,9 @@ namespace DaprDynamo.Portal.Live;
 /// <summary>Builds the phrases that the messages about the cluster's health share.</summary>
 internal static class HealthWording
 {
+    /// <summary>The remedy for unresponsive nodes while they are the majority.</summary>
+    internal const string RecoveryAdvice = "If most nodes are permanently lost, run 'daprdynamo recover'.";
+
     private const int MaxListedNodes = 4;
 
     /// <summary>Formats a number of copies: "no copy", "one copy" or "2 copies".</summary>

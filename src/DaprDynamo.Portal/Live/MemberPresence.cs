@@ -15,6 +15,17 @@ internal static class MemberPresence
         member.Health != MemberHealth.Suspect && node?.Feed != FeedState.Lost;
 
     /// <summary>
+    /// Returns whether so many members are unresponsive that none can be replaced or removed without force. Such a change needs a majority
+    /// of the other members of the ring.
+    /// </summary>
+    internal static bool NeedsRecovery(this ClusterSnapshot cluster)
+    {
+        var voters = (cluster.Members?.Members ?? [])
+            .Where(member => member is { IsRemoved: false, State: MemberState.Ready or MemberState.Leaving }).ToList();
+        return voters.Count(member => member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId))) * 2 < voters.Count;
+    }
+
+    /// <summary>
     /// Returns the number of partitions in which a member lacks data. The statistics of releases before 0.3.0 do not list them, so the
     /// member list supplies the number for those nodes.
     /// </summary>

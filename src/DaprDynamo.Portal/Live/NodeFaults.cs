@@ -26,7 +26,7 @@ internal static class NodeFaults
             .GroupBy(member => Classify(member, cluster.Nodes.GetValueOrDefault(member.NodeId), availability), member => member.NodeId)
             .Where(group => group.Key != Fault.None)
             .OrderBy(group => group.Key);
-        return string.Join(' ', faults.Select(group => Explain(group.Key, [.. group])));
+        return string.Join(' ', faults.Select(group => Explain(group.Key, [.. group], cluster.NeedsRecovery())));
     }
 
     private static Fault Classify(MemberResponse member, NodeSnapshot? node, ReplicaAvailability availability) => member switch
@@ -40,11 +40,13 @@ internal static class NodeFaults
         _ => availability.IsUnavailable(member.NodeId) ? Fault.NotReady : Fault.None,
     };
 
-    private static string Explain(Fault fault, List<string> nodeIds)
+    private static string Explain(Fault fault, List<string> nodeIds, bool needsRecovery)
     {
         var them = nodeIds.Count == 1 ? "it" : "them";
         return fault switch
         {
+            Fault.Unresponsive when needsRecovery =>
+                $"{HealthWording.Subject(nodeIds, "is", "are")} not responding. Restart {them}. {HealthWording.RecoveryAdvice}",
             Fault.Unresponsive => $"{HealthWording.Subject(nodeIds, "is", "are")} not responding. Restart or replace {them}.",
             Fault.DiskFull => $"{HealthWording.Subject(nodeIds, "has", "have")} no disk space left. Free or add space.",
             Fault.DiskFaulty => $"{HealthWording.Subject(nodeIds, "has", "have")} a stalled or failing disk. Check or replace the disk.",

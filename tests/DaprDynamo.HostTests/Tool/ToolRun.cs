@@ -27,6 +27,9 @@ internal sealed class ToolRun : IDisposable
     /// <summary>Whether the tool treats its standard output as a terminal.</summary>
     public bool IsOutTerminal { get; set; }
 
+    /// <summary>Whether standard input counts as a terminal, so that a command can prompt.</summary>
+    public bool IsInTerminal { get; set; }
+
     /// <summary>Whether to simulate Ctrl-C after the first line of standard output. <c>watch</c> does not end otherwise.</summary>
     public bool StopsAfterFirstLine { get; set; }
 
@@ -70,6 +73,7 @@ internal sealed class ToolRun : IDisposable
             OpenOutput = () => binaryOutput,
             GetVariable = Environment.GetValueOrDefault,
             IsStdoutTerminal = IsOutTerminal,
+            IsStdinTerminal = IsInTerminal,
         };
         var exitCode = await ToolCommands.RunAsync(ToolCommands.Create(terminal, RecordStartAsync, stop.Token), arguments, terminal);
         BinaryOutput = binaryOutput.ToArray();

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Live;
 using Xunit;
 
@@ -89,6 +90,14 @@ public sealed class DataSafetyTests
         (SafetyLevel.Critical, "Do not stop any node: 8 partitions have one copy available"),
         Evaluate(Lose(Confirmed, "node-2", "node-3")));
 
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public void Two_lost_nodes_can_be_replaced_only_with_a_majority_of_the_others(int nodes, bool isOffered) => Assert.Equal(
+        isOffered,
+        MemberView.Of(Lose(TestSnapshots.Of(nodes), "node-2", "node-3"))
+            .Any(member => member.AvailableChanges.Any(change => change.Kind == RingChangeKind.Replace)));
+
     [Fact]
     public void Last_running_node_keeps_its_copies_although_it_is_not_ready()
     {
@@ -98,7 +107,7 @@ public sealed class DataSafetyTests
             new(
                 SafetyLevel.Critical,
                 "Do not stop any node: 16 partitions have one copy available",
-                "node-2 and node-3 are not responding. Restart or replace them."),
+                "node-2 and node-3 are not responding. Restart them. If most nodes are permanently lost, run 'daprdynamo recover'."),
             DataSafety.Of(cluster));
     }
 

@@ -133,7 +133,11 @@ internal sealed class MessageGenerator(ulong seed)
         new ChangesRead(Number(), Small(), Value()) { WasLogTruncated = Flag(), HasMore = Flag(), UptimeMs = Small() },
         new Pong(Echo(), new MemberStatus(Number(), Number(), Number(), Number(), TransferProgress.None))
         {
-            Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag()) { SuspectIds = ListOf(NodeId) },
+            Health = new NodeHealth(PickOne(Enum.GetValues<DiskState>()), Flag(), Flag(), Flag(), Flag())
+            {
+                SuspectIds = ListOf(NodeId),
+                RingChangeWaitReason = Flag() ? NodeId() : null,
+            },
         },
         new CoordinateOperation(
             WriteKey.Linearizable(Key(), Quorum(), Value(), Condition.NoValue)

@@ -18,7 +18,7 @@ internal static partial class CommandSpecs
     // The confirmation flag took effect if the command succeeds: standard input is not a terminal, so a command that prompts would fail.
     private static readonly OptionSpec Yes = Flag(t => t.Result.ExitCode == ExitCodes.Success);
 
-    /// <summary>An option that matters only if the cluster or the file is faulty. The tests of backups cover its effect.</summary>
+    /// <summary>An option that matters only if the cluster or the file is faulty. The command's own tests cover its effect.</summary>
     private static readonly OptionSpec FaultFlag = Flag(t => t.Result.ExitCode == ExitCodes.Success);
 
     /// <summary>The expected behavior of each command, by its space-separated name. The root command has the empty name.</summary>
@@ -53,6 +53,7 @@ internal static partial class CommandSpecs
         ["remove"] = new(
             ForMembers(new() { ["--force"] = Flag(t => t.SentQuery("force=true")), ["--yes"] = Yes }),
             new CommandForm(_ => [Member], t => Posted(t, $"/admin/members/{Member}/remove")) { Always = ["--yes"] }),
+        ["recover"] = new(ForMembers(new() { ["--yes"] = FaultFlag }), new CommandForm(_ => [], t => t.RequestsTo("/admin/ring").Any())),
         ["rebalance"] = new(ForMembers([]), new CommandForm(_ => [], t => Posted(t, "/admin/rebalance"))),
         ["config"] = new(ForOutput([]), new CommandForm(_ => [], t => t.Prints("address"))),
         ["config set"] = new(ForOutput([]), new CommandForm(_ => ["api-token", "new"], t => t.Settings.ApiToken == "new")),

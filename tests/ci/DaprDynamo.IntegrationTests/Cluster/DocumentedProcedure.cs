@@ -53,7 +53,9 @@ internal sealed class DocumentedProcedure(string heading)
                 await WaitUntilAllShowReadyAsync(tool);
                 break;
             case ["daprdynamo", .. var arguments]:
-                (await tool.RunAsync(arguments).WithTimeoutAsync(() => node.Output(40), TestTimeout.LongWork)).ShouldSucceed();
+                // Confirm a prompt, as the operator would.
+                tool.IsInTerminal = true;
+                (await tool.RunAsync("y", arguments).WithTimeoutAsync(() => node.Output(40), TestTimeout.LongWork)).ShouldSucceed();
                 break;
             case ["systemctl", "stop", _]:
                 Assert.Equal(0, await node.StopAsync());

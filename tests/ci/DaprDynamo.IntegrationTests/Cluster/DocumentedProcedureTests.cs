@@ -9,6 +9,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 public sealed class DocumentedProcedureTests
 {
     [Theory]
+    [InlineData("Recover from the loss of a majority")]
     [InlineData("Restart a node")]
     [InlineData("Upgrade from a release before 0.3.0")]
     [InlineData("Replace a volume")]

@@ -133,6 +133,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
         var series = (await ReadSamplesAsync()).Select(sample => Series(sample, sample.Name switch
         {
             "dynamo_members_suspect" or "dynamo_disk_faulty" or "dynamo_records_lost_unacknowledged" => "1+0x160",
+            "dynamo_members_returned" => "1+0x160",
             "dynamo_hints_pending" => "20000+10x160",
             "dynamo_log_events_dropped_total" => "0+1x160",
             "dynamo_ready" => "0+0x160",

@@ -35,6 +35,11 @@ public static class ChangeRisks
         var tolerableFailuresAfter = CountTolerableFailures(plan.PreferenceListsAfter, unresponsive, quorum);
         var copiesAfter = plan.PreferenceListsAfter.Count == 0 ? ring.Replicas : plan.PreferenceListsAfter.Min(owners => owners.Count);
         var risks = new List<ChangeRisk>();
+        if (cluster.NeedsRecovery())
+        {
+            risks.Add(new(Tone.Bad, $"This change cannot start without a majority of the nodes. {HealthWording.RecoveryAdvice}"));
+        }
+
         if (change.CanLoseData)
         {
             risks.Add(new(Tone.Bad, $"Any data stored only on {change.NodeId} will be lost."));

@@ -52,11 +52,15 @@ public sealed record MemberView
     /// <summary>Whether the member responds both to the portal and to the node that supplied the member list.</summary>
     public bool IsResponsive => Member.IsResponsive(Node);
 
+    /// <summary>Whether the cluster has lost the majority that every ring change needs.</summary>
+    public bool ClusterNeedsRecovery { get; init; }
+
     /// <summary>
     /// The available operations: a ready, responsive member can leave, and an unresponsive one can be replaced or removed.
     /// </summary>
     public IReadOnlyList<RingChange> AvailableChanges => this switch
     {
+        { ClusterNeedsRecovery: true } => [],
         { IsCurrentMember: true, IsResponsive: false } =>
             [new(RingChangeKind.Replace, Member.NodeId), new(RingChangeKind.Remove, Member.NodeId)],
         { IsReadyAndIdle: true } => [new(RingChangeKind.Leave, Member.NodeId)],
@@ -93,6 +97,7 @@ public sealed record MemberView
         var hints = snapshot.Nodes.Values.SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
             .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
             .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
+        var needsRecovery = snapshot.NeedsRecovery();
         var latencies = (lastMinute?.Nodes ?? []).ToDictionary(
             node => node.NodeId,
             node => node.Counters.Latencies.PercentileMs(0.99),
@@ -113,6 +118,7 @@ public sealed record MemberView
             {
                 Member = member,
                 Node = node,
+                ClusterNeedsRecovery = needsRecovery,
                 Tone = tone,
                 State = state,
                 Reason = DescribeStateReason(member, node, zone ?? BrowserZone.Utc),
@@ -128,9 +134,10 @@ public sealed record MemberView
     private static string? DescribeStateReason(MemberResponse member, NodeSnapshot? node, BrowserZone zone) => member switch
     {
         { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
-        { IsRemoved: true } or { State: MemberState.Left } => null,
+        { IsRemoved: true } or { State: MemberState.Left } => member.Warning,
         _ when node?.Feed == FeedState.Lost => $"no response since {zone.Format(node.FeedSince)}",
         { Health: MemberHealth.Suspect } => "unreachable from other nodes",
+        { State: MemberState.New, ChangeWaitsFor: { } cause } => $"waiting to join: {cause}",
         { State: MemberState.New } => "waiting to join",
         { State: MemberState.Pending, Phase: ChangePhase.Copying } => "copying its data",
         { State: MemberState.Leaving, Phase: ChangePhase.Copying } => "other nodes are copying its data",

@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Gossip;
+
+/// <summary>
+/// Polls the last addresses of the members that were removed by force. Such members may be a majority of the old ring. If they return and
+/// reach none of the members that they know, they serve clients as a second cluster, which only this side can detect. The monitor sends
+/// them their removal, which stops them from serving, and reports them until they are shut down. It never merges their member records.
+/// </summary>
+internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport transport)
+{
+    private const string AlertName = "removed members";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>A message for the operator about each removed member that responded to the last poll, by the member's ID.</summary>
+    internal ImmutableSortedDictionary<string, string> Warnings { get; private set; } =
+        ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await Task.Delay(PollInterval, node.Time, stopping);
+            var view = node.Members.Current;
+            var warnings = Warnings.Clear();
+            foreach (var removed in view.Members.Values.Where(member => NeedsPolling(view, member)))
+            {
+                var warning = await PollAsync(view, removed, stopping);
+                warnings = warning is null ? warnings : warnings.Add(removed.NodeId, warning);
+            }
+
+            Warnings = warnings;
+            if (warnings.IsEmpty)
+            {
+                node.Alerts.Resolve(AlertName);
+            }
+            else
+            {
+                node.Alerts.Warn(AlertName, string.Join(' ', warnings.Values));
+            }
+        }
+    }
+
+    private bool NeedsPolling(ClusterView view, MemberRecord member) => member is { State: MemberState.Left, IsRemovalForced: true }
+        && view.MemberIds.Contains(node.SelfId)
+        && view.MemberIds.All(nodeId => view.Members[nodeId].Address != member.Address);
+
+    /// <returns>The warning; null if the member is not running.</returns>
+    private async Task<string?> PollAsync(ClusterView view, MemberRecord removed, CancellationToken stopping)
+    {
+        var request = new SyncMembers(node.Members.ClusterId!, MemberSync.VersionsIn(view), []) { SenderId = node.SelfId };
+        var response = await transport.SendAsync(removed, request, Deadline.After(RequestTimeout, node.Time), stopping);
+        if (response is not MembersSynced theirs || theirs.Records.Any(HasRejoined))
+        {
+            return null;
+        }
+
+        var fact = $"{removed.NodeId} was removed by force, but is running at {removed.Address}";
+        var knowsOfRemoval = !theirs.Wanted.Contains(removed.NodeId);
+        if (!knowsOfRemoval && theirs.Records.Any(IsUnknownRingChange))
+        {
+            // Sending the records would merge the two rings by gossip, and each may have removed the other's members.
+            return $"{fact} in a second cluster. Keep clients away from that cluster, back up what you need from it, and stop its nodes.";
+        }
+
+        if (!knowsOfRemoval)
+        {
+            var push = request with { Records = [.. view.Members.Values] };
+            await transport.SendAsync(removed, push, Deadline.After(RequestTimeout, node.Time), stopping);
+        }
+
+        return $"{fact}. This cluster lacks any writes that it has accepted since. "
+            + "Stop it. It can rejoin only with an empty data directory.";
+
+        bool HasRejoined(MemberRecord newer) => newer.NodeId == removed.NodeId && !newer.IsRemoved;
+
+        bool IsUnknownRingChange(MemberRecord newer) =>
+            newer.IsRemoved || newer.RingChangeStepCount > (view.Members.GetValueOrDefault(newer.NodeId)?.RingChangeStepCount ?? 0);
+    }
+}

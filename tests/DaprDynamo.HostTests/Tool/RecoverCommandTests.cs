@@ -1,0 +1,169 @@
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.LocalCluster.Output;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Tool;
+
+/// <summary>The decisions of <c>recover</c>, against a fake admin API of five members, of which the last three do not respond.</summary>
+public sealed class RecoverCommandTests : IAsyncLifetime
+{
+    private readonly SortedDictionary<string, MemberResponse> _members = new(StringComparer.Ordinal);
+    private readonly List<string> _removedIds = [];
+    private WebApplication _server = null!;
+    private string? _idBehindPartition;
+    private Func<IResult?> _beforeRemoval = static () => null;
+
+    public async Task InitializeAsync()
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
+        _server = builder.Build();
+        _server.Run(context => Respond(context.Request).ExecuteAsync(context));
+        await _server.StartAsync();
+        foreach (var id in (string[])["a", "b", "c", "d", "e"])
+        {
+            _members[id] = new()
+            {
+                NodeId = id,
+                Address = $"{_server.Urls.Single()}/{id}",
+                Zone = "",
+                State = MemberState.Ready,
+                Phase = ChangePhase.None,
+                IsRemoved = false,
+                Incarnation = 1,
+                Version = 1,
+                Health = id is "a" or "b" ? MemberHealth.Up : MemberHealth.Suspect,
+                IsSelf = false,
+            };
+        }
+    }
+
+    public async Task DisposeAsync() => await _server.DisposeAsync();
+
+    [Fact]
+    public async Task Recovery_counts_the_losses_and_begins_with_the_member_that_blocks_the_ring()
+    {
+        _members["e"] = _members["e"] with { State = MemberState.Leaving, Phase = ChangePhase.Copying };
+
+        var result = (await RecoverAsync(answer: null, "--yes", "--json")).ShouldSucceed();
+
+        Assert.Equal(["e", "c", "d"], _removedIds);
+        Assert.Equal(2, result.Json.GetProperty("partitionsAtRisk").GetInt32());
+        Assert.Equal(1, result.Json.GetProperty("partitionsLost").GetInt32());
+        Assert.Contains("--Dynamo:Seeds:0=a=", result.Messages, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(null, ExitCodes.BadArguments, 0)]
+    [InlineData("n", ExitCodes.Failed, 0)]
+    [InlineData("y", ExitCodes.Success, 3)]
+    public async Task Recovery_shows_the_losses_and_needs_a_confirmation(string? answer, int exitCode, int removedCount)
+    {
+        var result = (await RecoverAsync(answer)).ShouldEndWith(exitCode);
+
+        Assert.Contains("1 of 4 partitions", result.Messages, StringComparison.Ordinal);
+        Assert.Equal(removedCount, _removedIds.Count);
+    }
+
+    [Fact]
+    public Task Recovery_is_rejected_while_a_majority_is_ready()
+    {
+        _members["c"] = _members["c"] with { Health = MemberHealth.Up };
+        return AssertRejectedAsync();
+    }
+
+    [Fact]
+    public Task Recovery_is_rejected_if_the_tool_reaches_a_lost_member()
+    {
+        _idBehindPartition = "e";
+        return AssertRejectedAsync();
+    }
+
+    [Fact]
+    public Task Recovery_is_rejected_through_a_removed_node()
+    {
+        _members["a"] = _members["a"] with { IsRemoved = true };
+        return AssertRejectedAsync();
+    }
+
+    [Fact]
+    public async Task Member_that_returns_during_the_recovery_is_not_removed()
+    {
+        _beforeRemoval = () =>
+        {
+            _members["d"] = _members["d"] with { Health = MemberHealth.Up };
+            return null;
+        };
+
+        (await RecoverAsync("y")).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.Equal(["c"], _removedIds);
+    }
+
+    [Fact]
+    public async Task Second_run_continues_a_failed_recovery_and_retries_a_conflict()
+    {
+        var responses = new Queue<IResult?>([null, Results.StatusCode(503), Results.Problem("Busy.", statusCode: 409), null, null]);
+        _beforeRemoval = responses.Dequeue;
+
+        (await RecoverAsync("y")).ShouldEndWith(ExitCodes.OutcomeUnknown);
+        (await RecoverAsync("y")).ShouldSucceed();
+
+        Assert.Equal(["c", "d", "e"], _removedIds);
+    }
+
+    private async Task AssertRejectedAsync()
+    {
+        (await RecoverAsync("y")).ShouldEndWith(ExitCodes.Failed);
+        Assert.Empty(_removedIds);
+    }
+
+    private async Task<ToolResult> RecoverAsync(string? answer, params string[] options)
+    {
+        using var tool = new ToolRun { IsInTerminal = answer is not null };
+        return await tool.RunAsync(answer ?? "", ["recover", "--address", _server.Urls.Single(), .. options]);
+    }
+
+    private IResult Respond(HttpRequest request) => request.Path.Value!.Split('/')[1..] switch
+    {
+        ["admin", "members"] => MembersSeenBy("a"),
+        [var id, "admin", "members"] when id == _idBehindPartition => MembersSeenBy(id),
+        ["admin", "ring"] => Results.Json(Ring()),
+        ["admin", "members", var id, "remove"] when request.Query["force"] == "true" => _beforeRemoval() ?? Remove(id),
+        _ => Results.StatusCode(StatusCodes.Status502BadGateway),
+    };
+
+    private IResult Remove(string id)
+    {
+        _removedIds.Add(id);
+        _members[id] = _members[id] with { State = MemberState.Left, IsRemoved = true };
+        return Results.Json(new ChangeResponse("Started."));
+    }
+
+    private IResult MembersSeenBy(string selfId) => Results.Json(new MembersResponse
+    {
+        Members = [.. _members.Values.Select(member => member with { IsSelf = member.NodeId == selfId })],
+        ViewDigest = "digest",
+        Epoch = 1,
+    });
+
+    private RingResponse Ring() => new()
+    {
+        ClusterName = "shop",
+        Partitions = 4,
+        Replicas = 3,
+        ReadQuorum = 2,
+        WriteQuorum = 2,
+        Digest = "digest",
+        Epoch = 1,
+        IsChanging = false,
+        Members = [.. _members.Keys.Except(_removedIds).Select(id => new RingMemberResponse(id, _members[id].Address, "", [], 1, 3))],
+        PreferenceLists = [["a", "b", "c"], ["b", "c", "d"], ["c", "d", "e"], ["d", "e", "a"]],
+        Balance = new(1, 1),
+    };
+}
