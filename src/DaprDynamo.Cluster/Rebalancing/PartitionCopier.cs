@@ -99,8 +99,8 @@ internal sealed class PartitionCopier(
         if (pulls.Count == 0 && RingChangeBarrier.IsRingChangeForced(view))
         {
             node.Logger.LogError(
-                "The data of partition {Partition} is lost, "
-                + "because a member was removed by force while all replicas of the partition ({Keepers}) were unavailable",
+                "The data of partition {Partition} is lost unless this node already holds it, "
+                + "because a member was removed by force while all other replicas of the partition ({Keepers}) were unavailable",
                 partition, string.Join(", ", otherOwners));
             return true;
         }
@@ -113,10 +113,10 @@ internal sealed class PartitionCopier(
 
         // Treat the partition as copied if any owner supplied data. If this node is recovering from a lost disk, also treat it as copied if
         // every other owner reports that it has lost the data too. An owner that is down must be waited for, because it may still have the
-        // data.
+        // data. A forced removal ends that wait, because the other lost owners cannot be removed until this node has copied.
         var mayReturn = RingChangeBarrier.MembersThatMustConfirm(view).Intersect(otherOwners, StringComparer.Ordinal);
         return pulls.Values.Any(pull => pull is PullResult.Complete or PullResult.Incomplete)
-            || (ledger.IsRefillingAfterDataLoss && mayReturn.All(pulls.ContainsKey));
+            || (ledger.IsRefillingAfterDataLoss && (mayReturn.All(pulls.ContainsKey) || RingChangeBarrier.IsRingChangeForced(view)));
     }
 }
 
