@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
@@ -21,10 +20,10 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// After its own attempt, a later replica leaves the first one enough time for a prepare and two proposals, even if each round is as
-    /// slow as it may be. Otherwise the replicas would preempt each other for as long as rounds are slow.
+    /// How long a slow but working proposer can leave a register unchanged: one round ends late, and the next arrives late. After its own
+    /// attempt, a later replica waits for a longer silence. Otherwise the replicas would preempt each other for as long as rounds are slow.
     /// </summary>
-    private static readonly TimeSpan RetryDelayPerReplicaRank = RecoveryTimeout + (AcceptorRound.VoteTimeout * 6);
+    private static readonly TimeSpan MaxProposerSilence = AcceptorRound.VoteTimeout * 2;
 
     private Dictionary<Key, PendingProposal> _pending = [];
 
@@ -63,15 +62,24 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
     }
 
-    private bool IsDue(PendingProposal pending, int rank) =>
-        node.Time.GetElapsedTime(pending.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + rank)
-        && (pending.AttemptedAt == 0 || node.Time.GetElapsedTime(pending.AttemptedAt) >= RetryDelayPerReplicaRank * rank);
+    private bool IsDue(PendingProposal pending, int rank)
+    {
+        var isRetryByLaterReplica = rank > 0 && pending.AttemptedAt != 0;
+        return isRetryByLaterReplica
+            ? node.Time.GetElapsedTime(pending.ChangedAt) >= MaxProposerSilence + (RecoveryDelayPerReplicaRank * rank)
+            : node.Time.GetElapsedTime(pending.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + rank);
+    }
 
-    private PendingProposal PendingProposalOf(Key key, ProposalId id, long now)
+    private PendingProposal PendingProposalOf(Key key, ProposalProgress progress, long now)
     {
         // Restart the delay for each new proposal. A busy key has one in progress at most polls, although its proposer is healthy.
         var previous = _pending.GetValueOrDefault(key);
-        return previous.Id == id ? previous : previous with { Id = id, SeenAt = now };
+        return previous with
+        {
+            Progress = progress,
+            SeenAt = previous.Progress.Id == progress.Id ? previous.SeenAt : now,
+            ChangedAt = previous.Progress == progress ? previous.ChangedAt : now,
+        };
     }
 
     private async Task<bool> RecoverAsync(Key key)
@@ -82,7 +90,7 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
 
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
-        var isInProgress = await registers.IsStillInProgressAsync(key, pending.Id);
+        var isInProgress = await registers.IsStillInProgressAsync(key, pending.Progress.Id);
         if (!isInProgress)
         {
             return true;
@@ -128,8 +136,9 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
         view.PreferenceListOf(key).ReplicaIds.TakeWhile(nodeId => nodeId != node.SelfId).Count(nodeId => !detector.IsSuspect(nodeId));
 
     /// <summary>A key's in-progress proposal.</summary>
-    /// <param name="Id">The proposal's ID.</param>
+    /// <param name="Progress">The proposal's ID and the promised ballot.</param>
     /// <param name="SeenAt">The timestamp of the first poll that found this proposal.</param>
+    /// <param name="ChangedAt">The timestamp of the first poll that found this progress.</param>
     /// <param name="AttemptedAt">The timestamp of the last attempt to recover the key; 0 for none.</param>
-    private readonly record struct PendingProposal(ProposalId Id, long SeenAt, long AttemptedAt);
+    private readonly record struct PendingProposal(ProposalProgress Progress, long SeenAt, long ChangedAt, long AttemptedAt);
 }

@@ -4,12 +4,19 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
 
+/// <summary>An accepted but uncommitted proposal, and the promised ballot. Each round of a recovery raises one of them.</summary>
+internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBallotNumber)
+{
+    internal ProposalProgress Max(ProposalProgress other) =>
+        new(Id > other.Id ? Id : other.Id, Math.Max(PromisedBallotNumber, other.PromisedBallotNumber));
+}
+
 /// <summary>
-/// Tracks the ID of each key's newest accepted but uncommitted proposal, so that recovery needs no scan of the registers. Thread-safe.
+/// Tracks each key's newest accepted but uncommitted proposal, so that recovery needs no scan of the registers. Thread-safe.
 /// </summary>
 internal sealed class InProgressProposalTable
 {
-    private readonly ConcurrentDictionary<Key, ProposalId> _idByKey = new();
+    private readonly ConcurrentDictionary<Key, ProposalProgress> _progressByKey = new();
 
     /// <summary>
     /// Updates a key's entry from its register. IDs are compared because a key's updates can complete out of order, and an older update
@@ -19,15 +26,16 @@ internal sealed class InProgressProposalTable
     {
         if (register.Accepted is { Id: var id })
         {
-            _idByKey.AddOrUpdate(key, static (_, id) => id, static (_, tracked, id) => tracked > id ? tracked : id, id);
+            var progress = new ProposalProgress(id, register.PromisedBallot.Number);
+            _progressByKey.AddOrUpdate(key, static (_, added) => added, static (_, tracked, added) => tracked.Max(added), progress);
         }
-        else if (_idByKey.TryGetValue(key, out var tracked) && tracked <= register.LastCommittedProposalId)
+        else if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id <= register.LastCommittedProposalId)
         {
-            _idByKey.TryRemove(KeyValuePair.Create(key, tracked));
+            _progressByKey.TryRemove(KeyValuePair.Create(key, tracked));
         }
     }
 
-    internal bool Contains(Key key, ProposalId id) => _idByKey.TryGetValue(key, out var tracked) && tracked == id;
+    internal bool Contains(Key key, ProposalId id) => _progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id;
 
-    internal KeyValuePair<Key, ProposalId>[] ToArray() => _idByKey.IsEmpty ? [] : _idByKey.ToArray();
+    internal KeyValuePair<Key, ProposalProgress>[] ToArray() => _progressByKey.IsEmpty ? [] : _progressByKey.ToArray();
 }

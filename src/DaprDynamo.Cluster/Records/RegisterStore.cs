@@ -45,10 +45,10 @@ internal sealed class RegisterStore
     internal ulong HighestDroppedBallotNumber => Volatile.Read(ref _highestDroppedBallotNumber);
 
     /// <summary>
-    /// The ID of each key's accepted but uncommitted Paxos proposal. Only keys whose Paxos state has been accessed since the node started
+    /// Each key's accepted but uncommitted Paxos proposal. Only keys whose Paxos state has been accessed since the node started
     /// are included. An entry may be outdated; see <see cref="IsStillInProgressAsync"/>.
     /// </summary>
-    internal KeyValuePair<Key, ProposalId>[] ProposalsInProgress => _inProgress.ToArray();
+    internal KeyValuePair<Key, ProposalProgress>[] ProposalsInProgress => _inProgress.ToArray();
 
     internal static async Task<RegisterStore> OpenAsync(
         IRecordStore store, LocalRecords records, ReceiptRetention retention, CancellationToken cancellationToken)

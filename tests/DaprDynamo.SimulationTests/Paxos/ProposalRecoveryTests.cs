@@ -58,6 +58,24 @@ public sealed class ProposalRecoveryTests : IDisposable
     }
 
     [Fact]
+    public void Later_replica_that_alone_holds_a_proposal_retries_its_recovery_soon()
+    {
+        var ballot = new Ballot(1, 1);
+        var last = _scenario.PreferenceList[2];
+        var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PrepareRequest);
+        Put(last, Scenario.SomeKey, new Register { PromisedBallot = ballot, Accepted = ProposalOf(ballot, "value") });
+        SendPrepare(_scenario, last, ballot);
+        _scenario.RunUntil(() => RegisterAt(last, Scenario.SomeKey)!.PromisedBallot > ballot, "the recovery begins");
+        _scenario.Run(TimeSpan.FromSeconds(1));
+        Assert.NotNull(RegisterAt(last, Scenario.SomeKey)!.Accepted);
+
+        unblock();
+        _scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Null(RegisterAt(last, Scenario.SomeKey)!.Accepted);
+    }
+
+    [Fact]
     public void Committed_proposal_that_is_still_tracked_is_not_recovered()
     {
         var ballot = new Ballot(1, 1);
