@@ -28,22 +28,24 @@ internal static class SimulationCommand
         {
             Description = "Inject this bug into the nodes, and run the workload that is tuned to reveal it.",
         };
+        var focus = new Option<PairFocus?>("--focus") { Description = "Make every seed a run with pairs of faults in these protocols." };
         seeds.Validators.Add(result => RequireAtLeast(result, seeds, 1));
         threads.Validators.Add(result => RequireAtLeast(result, threads, 1));
         repeatEvery.Validators.Add(result => RequireAtLeast(result, repeatEvery, 0));
         var command = new RootCommand("Runs one cluster per seed on simulated time, network and disks, and checks its invariants.")
         {
-            seeds, first, threads, repeatEvery, seed, trace, bug, CreateNightly(), HuntCommand.Create(), ScaleCommand.Create(),
+            seeds, first, threads, repeatEvery, seed, trace, bug, focus, CreateNightly(), HuntCommand.Create(), ScaleCommand.Create(),
         };
         command.SetAction((parsed, cancellationToken) => Task.FromResult(parsed.GetValue(seed) is { } one
-            ? RunOne(RunOptionsGenerator.Of(one, parsed.GetValue(bug)), parsed.GetValue(trace))
+            ? RunOne(RunOptionsGenerator.Of(one, parsed.GetValue(bug), parsed.GetValue(focus)), parsed.GetValue(trace))
             : RunMany(
                 new BatchOptions(
                     parsed.GetValue(first),
                     parsed.GetValue(seeds),
                     parsed.GetValue(threads),
                     parsed.GetValue(repeatEvery),
-                    parsed.GetValue(bug)),
+                    parsed.GetValue(bug),
+                    parsed.GetValue(focus)),
                 cancellationToken)));
         return command;
     }

@@ -42,6 +42,11 @@ internal sealed class BatchReport(IAnsiConsole console)
         WriteLine($"{tally.SimulatedTime.TotalHours:N1} simulated hours, {tally.Events:N0} events");
         WriteLine($"{tally.Operations.Values.Sum():N0} operations: {FormatCounts(tally.Operations)}");
         WriteLine($"faults: {FormatCounts(tally.Faults)}");
+        foreach (var line in tally.Pairs.Describe())
+        {
+            WriteLine($"{line}");
+        }
+
         WriteLine($"engines: {FormatCounts(tally.EngineStatistics)}");
         var coverage = tally.Coverage;
         WriteLine($"reads: {coverage.Reads:N0} checked, {coverage.ReadsDuringChanges:N0} of them during a ring change");

@@ -45,6 +45,8 @@ internal sealed class BatchTally
 
     internal IReadOnlyList<FailedSeed> Failures => [.. _failures.OrderBy(failure => failure.Seed)];
 
+    internal PairCoverage Pairs { get; } = new();
+
     internal int FailureCount => _failures.Count;
 
     internal void Add(RunResult result, RunResult? repeated)
@@ -58,6 +60,7 @@ internal sealed class BatchTally
             Coverage = Coverage.Plus(result.Coverage);
             _faults.Add(result.Faults);
             AddFaults(result);
+            Pairs.Add(result.FaultPairs);
             foreach (var (name, count) in result.EngineStatistics)
             {
                 Add(_engineCounts, name, count);

@@ -15,7 +15,7 @@ internal static class SeedBatch
             seed =>
             {
                 var repeat = options.RepeatEvery > 0 && (seed - options.First) % options.RepeatEvery == 0;
-                tally.Add(RunCatchingExceptions(seed, options.Bug), repeat ? RunCatchingExceptions(seed, options.Bug) : null);
+                tally.Add(RunCatchingExceptions(seed, options), repeat ? RunCatchingExceptions(seed, options) : null);
                 onSeedCompleted?.Invoke(tally);
                 return true;
             },
@@ -24,15 +24,15 @@ internal static class SeedBatch
     }
 
     /// <summary>Runs one seed, and reports an exception as a failure of that seed, so that the rest of the batch continues.</summary>
-    private static RunResult RunCatchingExceptions(long seed, InjectedBug bug)
+    private static RunResult RunCatchingExceptions(long seed, BatchOptions options)
     {
         try
         {
-            return SimulationRun.Execute(RunOptionsGenerator.Of(seed, bug));
+            return SimulationRun.Execute(RunOptionsGenerator.Of(seed, options.Bug, options.Focus));
         }
         catch (Exception exception)
         {
-            return new RunResult(RunOptionsGenerator.Of(seed, bug))
+            return new RunResult(RunOptionsGenerator.Of(seed, options.Bug, options.Focus))
             {
                 Violations = [$"The simulator threw an exception: {exception}"],
                 Digest = 0,

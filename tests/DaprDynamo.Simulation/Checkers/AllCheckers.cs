@@ -14,6 +14,7 @@ internal static class AllCheckers
         new ResourcesAreBounded(),
         new ReadsSeeAcknowledgedWrites(),
         new ConsensusOperationsAreLinearizable(),
+        new ChosenWritesAreFinal(),
         new IfMatchIsHonored(),
         new LeasesAreExclusive(),
         new ValuesExpireOnTime(),

@@ -114,5 +114,13 @@ internal sealed record CheckedRun
     /// <summary>The Paxos proposals and reaped tombstones that were observed on the disks.</summary>
     internal RegisterLog Registers { get; init; } = new();
 
+    /// <summary>What was left after W or more nodes were restored together; null if that did not happen.</summary>
+    internal RestoredState? Restored { get; init; }
+
+    /// <summary>
+    /// How far a clock was behind that was still close enough to count for the cluster time. Values may expire that much later.
+    /// </summary>
+    internal long MaxClockLagMs { get; init; }
+
     internal WriteIndex Writes => _writes ??= WriteIndex.Of(History, Snapshots, Registers);
 }

@@ -15,7 +15,10 @@ internal sealed class DeletedDataStaysDeleted : IChecker
             var deleted = entry.SentContext ?? entry.Result!.CausalContext;
             foreach (var seen in ObservedAfterConvergence(run).Where(seen => seen.Key == entry.Key && deleted.Contains(seen.Sibling.Dot)))
             {
-                yield return $"key '{entry.Key}': {seen.Sibling.Dot} is back in {seen.Where}, though {entry} deleted {deleted}.";
+                if (run.Restored?.HasUndone(entry, seen.Sibling.Dot) != true)
+                {
+                    yield return $"key '{entry.Key}': {seen.Sibling.Dot} is back in {seen.Where}, though {entry} deleted {deleted}.";
+                }
             }
         }
     }

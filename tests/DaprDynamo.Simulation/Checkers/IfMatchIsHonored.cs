@@ -32,7 +32,8 @@ internal sealed class IfMatchIsHonored : IChecker
     private static IEnumerable<string> CheckRenewal(
         CheckedRun run, HistoryEntry renewal, HashSet<Dot> named, IEnumerable<HistoryEntry> entries)
     {
-        if (renewal.Operation is not ReadKey { ExtendExpiryToMs: var untilMs } || entries.Count(entry => ExpiryOf(entry) == untilMs) > 1)
+        if (renewal.Operation is not ReadKey { ExtendExpiryToMs: var untilMs }
+            || entries.Count(entry => entry.RequestedExpiryMs == untilMs) > 1)
         {
             return [];
         }
@@ -64,7 +65,4 @@ internal sealed class IfMatchIsHonored : IChecker
             where named.Any(removed.Contains)
             select $"{conditional} took effect, though {removal} had removed its value before it began.";
     }
-
-    private static long ExpiryOf(HistoryEntry entry) =>
-        (entry.Operation as WriteKey)?.ExpiresAtMs ?? ((ReadKey)entry.Operation).ExtendExpiryToMs;
 }

@@ -10,7 +10,7 @@ internal sealed class NoAcknowledgedWriteIsLost : IChecker
         from snapshot in run.Snapshots
         from history in run.Writes.Keys
         from write in history.Value.Writes
-        where write.Entry.IsAcknowledgedWrite
+        where write.Entry.IsAcknowledgedWrite && run.Restored?.HasErased(write) != true
         from violation in Check(run, snapshot, history.Value, write)
         select violation;
 
@@ -19,7 +19,10 @@ internal sealed class NoAcknowledgedWriteIsLost : IChecker
         var primaries = run.PrimariesOf(write.Key).Select(nodeId => snapshot.Nodes.FirstOrDefault(node => node.NodeId == nodeId))
             .OfType<NodeSnapshot>().ToList();
         var storedDots = primaries.SelectMany(node => node.RecordOf(write.Key).Siblings).Select(sibling => sibling.Dot).ToHashSet();
-        var mayBeGone = history.MayBeMissing(write, storedDots.Contains);
+
+        // A write that a restore has erased still supersedes others, through the causal contexts that clients hold.
+        var mayBeGone = history.MayBeMissing(
+            write, dot => storedDots.Contains(dot) || run.Restored?.HasErased(history.Find(dot)!) == true);
         foreach (var node in primaries)
         {
             var record = node.RecordOf(write.Key);

@@ -11,6 +11,10 @@ internal sealed class RegisterLog
     private readonly Dictionary<(Key Key, Dot Dot), VersionVector> _supersededContexts = [];
     private readonly Dictionary<Key, List<VersionVector>> _deletes = [];
     private readonly Dictionary<Key, List<(TimeSpan At, VersionVector Context)>> _reaped = [];
+    private readonly Dictionary<(Key Key, Dot Dot), ObservedSibling> _chosen = [];
+
+    /// <summary>The values that proposers have announced as chosen, once for each dot.</summary>
+    internal IEnumerable<ObservedSibling> ChosenValues => _chosen.Values;
 
     /// <summary>Whether no proposed value has been recorded, as is the case in a history that a test builds by hand.</summary>
     internal bool IsEmpty => _supersededContexts.Count == 0;
@@ -36,6 +40,15 @@ internal sealed class RegisterLog
         foreach (var sibling in change.Siblings)
         {
             _supersededContexts.TryAdd((key, sibling.Dot), change.Context.Without(sibling.Dot));
+        }
+    }
+
+    /// <summary>Records the values of a proposal that its proposer has begun to commit.</summary>
+    internal void RecordChosen(Key key, DottedVersionVectorSet change, string where)
+    {
+        foreach (var sibling in change.Siblings)
+        {
+            _chosen.TryAdd((key, sibling.Dot), new(key, sibling, where));
         }
     }
 

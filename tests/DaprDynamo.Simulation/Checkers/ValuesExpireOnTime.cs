@@ -23,7 +23,8 @@ internal sealed class ValuesExpireOnTime : IChecker
             foreach (var sibling in read.Result!.Versions.Siblings)
             {
                 if (run.Writes[read.Key].Find(sibling.Dot)?.Entry.Operation is WriteKey { ExpiresAtMs: not 0 and var expiresAtMs }
-                    && LatestExpiryOf(run, read, expiresAtMs) + ClockToleranceMs < SimulatedClock.UnixMsAt(read.InvokedAt))
+                    && LatestExpiryOf(run, read, expiresAtMs) + ClockToleranceMs + run.MaxClockLagMs
+                        < SimulatedClock.UnixMsAt(read.InvokedAt))
                 {
                     yield return $"key '{read.Key}': {read} found {sibling.Dot}, which had already expired.";
                 }

@@ -76,4 +76,7 @@ internal sealed record LinearizableOptions
 
     /// <summary>The probability that a write has an idempotency key, and is retried if its outcome is unknown.</summary>
     public required double RetryProbability { get; init; }
+
+    /// <summary>How often a client retries such a write before it gives up.</summary>
+    public int MaxRetries { get; init; } = 3;
 }

@@ -15,6 +15,9 @@ internal sealed record ExpiryOptions
     /// <summary>The number of additional clients that contend for a lock, each with the strategy of <see cref="LockContender"/>.</summary>
     public int LockContenders { get; init; }
 
+    /// <summary>The time that the contenders add to their short TTLs, so that a lease outlasts the allowed clock error.</summary>
+    public TimeSpan ExtraLockTtl { get; init; }
+
     /// <summary>The share of the puts that keep the expiry of the value that they replace.</summary>
     public required double KeepShare { get; init; }
 

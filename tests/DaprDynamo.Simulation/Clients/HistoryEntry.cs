@@ -38,7 +38,13 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
     /// <summary>Whether a ring change was in progress when the operation began or completed.</summary>
     internal bool IsDuringRingChange { get; set; }
 
+    /// <summary>The TTL with which the client acquires or renews a lock; null for other operations.</summary>
+    internal TimeSpan? LeaseTtl { get; set; }
+
     internal Key Key => Operation.Key;
+
+    /// <summary>The expiry that the operation sets or renews, in milliseconds since 1970; 0 for none.</summary>
+    internal long RequestedExpiryMs => (Operation as WriteKey)?.ExpiresAtMs ?? ((ReadKey)Operation).ExtendExpiryToMs;
 
     /// <summary>Whether the operation writes a value that expires.</summary>
     internal bool SetsExpiry => Operation is WriteKey { ExpiresAtMs: not 0 } or WriteKey { KeepsExpiry: true };

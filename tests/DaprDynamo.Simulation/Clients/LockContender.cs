@@ -10,10 +10,11 @@ namespace DaprDynamo.Simulation.Clients;
 /// The strategy of a client that contends for a lock: it acquires the lock, renews it at the last moment, and releases it. Its rivals
 /// try to acquire the lock at that same moment.
 /// </summary>
-internal sealed class LockContender(Random random)
+internal sealed class LockContender(Random random, TimeSpan extraTtl)
 {
     internal static readonly Key LockKey = Key.FromText("lock");
 
+    private readonly long _extraTtlMs = (long)extraTtl.TotalMilliseconds;
     private RecordTag? _heldTag;
     private bool _hasRenewed;
     private long _expiresAtMs;
@@ -34,7 +35,7 @@ internal sealed class LockContender(Random random)
         if (_heldTag is not { } tag)
         {
             // Acquire the lock with a short TTL, so that it expires many times during a run.
-            return CreateIdempotentWrite(value, Condition.NoValue) with { ExpiresAtMs = nowMs + random.Next(150, 500) };
+            return CreateIdempotentWrite(value, Condition.NoValue) with { ExpiresAtMs = nowMs + _extraTtlMs + random.Next(150, 500) };
         }
 
         var isHeld = Condition.AnyValue with { IfMatchTags = [tag] };
@@ -49,7 +50,7 @@ internal sealed class LockContender(Random random)
         {
             IsLinearizable = true,
             RenewalCondition = isHeld,
-            ExtendExpiryToMs = nowMs + random.Next(2_000, 3_000),
+            ExtendExpiryToMs = nowMs + _extraTtlMs + random.Next(2_000, 3_000),
         };
     }
 

@@ -18,12 +18,13 @@ internal sealed class SimulatedClient(
     WorkloadBudget work,
     Random random)
 {
-    private const int MaxRetries = 3;
     private const double BatchProbability = 0.7;
 
     private readonly ClientMemory _memory = new();
 
     private ClientOptions Options => run.Clients;
+
+    private int MaxRetries => Options.Linearizable?.MaxRetries ?? 0;
 
     internal bool IsDone { get; private set; }
 
@@ -75,7 +76,8 @@ internal sealed class SimulatedClient(
         }
 
         var operation = contender.NextOperation(HistoryEntry.ValueOf(transport.History.NextNumber), nowMs);
-        transport.Send(name, node, operation, timeout, abandonAfter: null, entry => RetryOrContinue(entry, MaxRetries));
+        var sent = transport.Send(name, node, operation, timeout, abandonAfter: null, entry => RetryOrContinue(entry, MaxRetries));
+        sent.LeaseTtl = sent.RequestedExpiryMs == 0 ? null : TimeSpan.FromMilliseconds(sent.RequestedExpiryMs - nowMs);
     }
 
     private void SendBatch(SimulatedNode node, TimeSpan timeout, int maxOperations)

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
@@ -6,8 +7,19 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Faults;
 
 /// <summary>Injects random, possibly overlapping faults into a cluster until <see cref="HealAll"/> is called.</summary>
-internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluster, FaultOptions options, WorkloadBudget work, Random random)
+internal sealed class FaultInjector(
+    Simulator simulator,
+    SimulatedCluster cluster,
+    SimulatedOperator @operator,
+    RestoreInjector restores,
+    FaultOptions options,
+    WorkloadBudget work,
+    Random random)
 {
+    internal static readonly TimeSpan MinDuration = TimeSpan.FromMilliseconds(20);
+
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(15);
+
     /// <summary>The time that a paused node needs, after it resumes, to learn of the ring changes that it missed.</summary>
     private static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(5);
 
@@ -19,9 +31,13 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(9);
 
     private bool _healed;
+    private SimulatedNode? _skewedNode;
     private TimeSpan _nextPauseAllowedAt;
 
     internal FaultCounts Counts { get; } = new();
+
+    /// <summary>The furthest that <see cref="FaultKind.ClockSkew"/> has set a clock behind.</summary>
+    internal long MaxClockLagMs { get; private set; }
 
     internal void Start()
     {
@@ -56,19 +72,24 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
             {
                 if (!_healed)
                 {
-                    Inject(random.Pick(options.Kinds));
+                    TryInject(random.Pick(options.Kinds), random.Pick(cluster.Nodes), duration: null);
                     ScheduleNext();
                 }
             });
         }
     }
 
-    private void Inject(FaultKind kind)
+    /// <summary>Injects one fault now.</summary>
+    /// <param name="kind">The kind of fault.</param>
+    /// <param name="node">The victim, if the kind has a single one.</param>
+    /// <param name="duration">How long the fault lasts; null for a random time.</param>
+    /// <returns>False if the fault is not possible in the cluster's current state.</returns>
+    internal bool TryInject(FaultKind kind, SimulatedNode node, TimeSpan? duration)
     {
-        var node = random.Pick(cluster.Nodes);
-        if (!TryInject(kind, node))
+        var isApplied = TryApply(kind, node, duration);
+        if (!isApplied)
         {
-            return;
+            return false;
         }
 
         Counts.Add(kind);
@@ -76,21 +97,22 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
         simulator.Digest.Add((int)kind);
         simulator.Digest.Add(node.NodeId);
         simulator.Trace.Write(simulator.NowTicks, "fault", $"{kind} ({node.NodeId})");
+        return true;
     }
 
-    private bool TryInject(FaultKind kind, SimulatedNode node)
+    private bool TryApply(FaultKind kind, SimulatedNode node, TimeSpan? duration)
     {
         switch (kind)
         {
             case FaultKind.Crash:
-                return TryCrash([node]);
+                return TryCrash([node], duration);
             case FaultKind.GracefulRestart when node.IsUp:
-                node.StopGracefully(() => node.StartAfter(PickDuration()));
+                node.StopGracefully(() => node.StartAfter(duration ?? PickDuration()));
                 return true;
             case FaultKind.CrashSeveral:
-                return TryCrash([.. cluster.Nodes.Where(_ => random.Chance(0.5))]);
+                return TryCrash([.. cluster.Nodes.Where(_ => random.Chance(0.5))], duration);
             case FaultKind.CrashAll:
-                return TryCrash(cluster.Nodes);
+                return TryCrash(cluster.Nodes, duration);
             case FaultKind.CrashWhileWriting:
                 // Crash the node while its next write waits for a disk sync, because a crash at a random moment rarely finds a write in
                 // progress.
@@ -102,22 +124,22 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
             case FaultKind.DiskLost when !cluster.IsDiskDestroyed:
                 cluster.IsDiskDestroyed = true;
                 node.LoseDisk();
-                node.StartAfter(PickDuration());
+                node.StartAfter(duration ?? PickDuration());
                 return true;
             case FaultKind.BitRot when !cluster.IsDiskDestroyed:
                 cluster.IsDiskDestroyed = CorruptionInjector.TryInject(node.Disk, cluster, random);
                 return cluster.IsDiskDestroyed;
             case FaultKind.OlderCopy when !cluster.IsDiskDestroyed:
-                return TryCrash([node]) && ScheduleRollback(node, options.MaxDuration * 5);
+                return TryCrash([node], duration) && ScheduleRollback(node, options.MaxDuration * 5);
             case FaultKind.RunningCopy when !cluster.IsDiskDestroyed:
                 return ScheduleRollback(node, MaxLiveSnapshotAge);
             case FaultKind.DiskFull:
                 node.Disk.IsFull = true;
-                ScheduleUndo(() => node.Disk.IsFull = false);
+                ScheduleUndo(duration, () => node.Disk.IsFull = false);
                 return true;
             case FaultKind.DiskSlow:
                 node.Disk.ExtraLatency = random.BetweenMs(5, 400);
-                ScheduleUndo(() => node.Disk.ExtraLatency = TimeSpan.Zero);
+                ScheduleUndo(duration, () => node.Disk.ExtraLatency = TimeSpan.Zero);
                 return true;
             case FaultKind.DiskStalls:
                 node.Disk.IsStalled = true;
@@ -125,20 +147,20 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
                 return true;
             case FaultKind.DiskFails:
                 node.Disk.AreWritesFailing = true;
-                ScheduleUndo(() => node.Disk.AreWritesFailing = false);
+                ScheduleUndo(duration, () => node.Disk.AreWritesFailing = false);
                 return true;
             case FaultKind.CutBothWays:
             case FaultKind.CutOneWay:
-                return TryPartition(oneWay: kind == FaultKind.CutOneWay);
+                return TryPartition(oneWay: kind == FaultKind.CutOneWay, duration);
             case FaultKind.CutSomeLines:
-                return TryPartitionPartially(node);
+                return TryPartitionPartially(node, duration);
             case FaultKind.LossyNetwork:
                 cluster.Network.Conditions.IsUnreliable = true;
                 cluster.Network.Conditions.ExtraLossProbability = random.NextDouble() * 0.5;
-                ScheduleUndo(() => cluster.Network.Conditions.ExtraLossProbability = 0);
+                ScheduleUndo(duration, () => cluster.Network.Conditions.ExtraLossProbability = 0);
                 return true;
             case FaultKind.SlowNode:
-                ScheduleUndo(cluster.Network.Conditions.AddLatency(node.NodeId, random.BetweenMs(5, 800)));
+                ScheduleUndo(duration, cluster.Network.Conditions.AddLatency(node.NodeId, random.BetweenMs(5, 800)));
                 return true;
             case FaultKind.ClockJump:
                 node.WallClock.Skew += random.Between(-MaxClockJump, MaxClockJump);
@@ -147,14 +169,49 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
                 when node.Process is { IsPaused: false } process && (!options.PausesOneNodeAtATime || simulator.Now >= _nextPauseAllowedAt):
                 process.Pause();
                 _nextPauseAllowedAt = TimeSpan.MaxValue;
-                ScheduleUndo(() =>
+                ScheduleUndo(duration, () =>
                 {
                     process.Resume();
                     _nextPauseAllowedAt = simulator.Now + CatchUpTime;
                 });
                 return true;
+            case FaultKind.RequestsFail or FaultKind.SomeRequestsFail or FaultKind.GossipFails:
+                ScheduleUndo(duration, FailRequests(kind, node.NodeId));
+                return true;
+            case FaultKind.ClockSkew when _skewedNode is null || _skewedNode == node:
+                _skewedNode = node;
+                node.WallClock.Skew = random.Between(TimeSpan.FromSeconds(1), MaxClockSkew) * random.Pick([-1, 1]);
+                MaxClockLagMs = Math.Max(MaxClockLagMs, -(long)node.WallClock.Skew.TotalMilliseconds);
+                simulator.Trace.Write(simulator.NowTicks, node.NodeId, $"has a clock skew of {node.WallClock.Skew.TotalSeconds:F3} s");
+                return true;
+            case FaultKind.Snapshot:
+                return restores.TryTakeSnapshot(node);
+            case FaultKind.Restore:
+                return restores.TryRestore();
+            case FaultKind.RingChange:
+                return @operator.TryBeginNextChange();
             default:
                 return false;
+        }
+    }
+
+    /// <returns>An action that ends the fault.</returns>
+    private Action FailRequests(FaultKind kind, string nodeId)
+    {
+        var isFailingByType = new Dictionary<Type, bool>();
+        return cluster.Network.Conditions.Block(
+            (from, to, request) => kind switch
+            {
+                FaultKind.RequestsFail => from == nodeId,
+                FaultKind.GossipFails => (from == nodeId || to == nodeId) && request is Ping or SyncMembers,
+                _ => (from == nodeId || to == nodeId) && IsFailing(request.GetType()),
+            },
+            isUnreachable: kind == FaultKind.GossipFails || random.Chance(0.5));
+
+        bool IsFailing(Type type)
+        {
+            isFailingByType.TryAdd(type, random.Chance(0.5));
+            return isFailingByType[type];
         }
     }
 
@@ -162,17 +219,17 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
     {
         if (!_healed)
         {
-            TryCrash([node]);
+            TryCrash([node], duration: null);
         }
     }
 
-    private bool TryCrash(IReadOnlyList<SimulatedNode> nodes)
+    private bool TryCrash(IReadOnlyList<SimulatedNode> nodes, TimeSpan? duration)
     {
         var running = nodes.Where(node => node.Process is not null).ToList();
         foreach (var node in running)
         {
             node.Crash();
-            node.StartAfter(PickDuration());
+            node.StartAfter(duration ?? PickDuration());
         }
 
         return running.Count > 0;
@@ -194,7 +251,7 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
         return true;
     }
 
-    private bool TryPartition(bool oneWay)
+    private bool TryPartition(bool oneWay, TimeSpan? duration)
     {
         var all = cluster.Nodes.Select(node => node.NodeId).ToList();
         var some = all.Where(_ => random.Chance(0.5)).ToHashSet(StringComparer.Ordinal);
@@ -204,23 +261,23 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
             return false;
         }
 
-        ScheduleUndo(cluster.Network.Conditions.Cut(some, others));
+        ScheduleUndo(duration, cluster.Network.Conditions.Cut(some, others));
         if (!oneWay)
         {
-            ScheduleUndo(cluster.Network.Conditions.Cut(others, some));
+            ScheduleUndo(duration, cluster.Network.Conditions.Cut(others, some));
         }
 
         return true;
     }
 
-    private bool TryPartitionPartially(SimulatedNode node)
+    private bool TryPartitionPartially(SimulatedNode node, TimeSpan? duration)
     {
         var one = new HashSet<string>(StringComparer.Ordinal) { node.NodeId };
         var some = cluster.Nodes.Where(other => other != node && random.Chance(0.4)).Select(other => other.NodeId)
             .ToHashSet(StringComparer.Ordinal);
         var there = cluster.Network.Conditions.Cut(one, some);
         var back = cluster.Network.Conditions.Cut(some, one);
-        ScheduleUndo(() =>
+        ScheduleUndo(duration, () =>
         {
             there();
             back();
@@ -228,9 +285,9 @@ internal sealed class FaultInjector(Simulator simulator, SimulatedCluster cluste
         return some.Count > 0;
     }
 
-    private TimeSpan PickDuration() => random.Between(TimeSpan.FromMilliseconds(20), options.MaxDuration);
+    private TimeSpan PickDuration() => random.Between(MinDuration, options.MaxDuration);
 
-    private void ScheduleUndo(Action undo) => simulator.Schedule(PickDuration(), null, () =>
+    private void ScheduleUndo(TimeSpan? duration, Action undo) => simulator.Schedule(duration ?? PickDuration(), null, () =>
     {
         if (!_healed)
         {

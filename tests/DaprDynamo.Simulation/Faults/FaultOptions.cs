@@ -33,6 +33,27 @@ internal enum FaultKind
 
     /// <summary>A node shuts down gracefully (it completes its requests and saves its change log), and starts again.</summary>
     GracefulRestart,
+
+    /// <summary>A node's requests fail immediately, while it still responds to those of its peers.</summary>
+    RequestsFail,
+
+    /// <summary>Requests of a random half of the types fail between a node and its peers, so one protocol overtakes another.</summary>
+    SomeRequestsFail,
+
+    /// <summary>A node's heartbeats and gossip fail. It is wrongly believed down, and serves clients with an outdated ring.</summary>
+    GossipFails,
+
+    /// <summary>A clock is set 1 to 15 seconds wrong. It is always the same node's, so that most clocks stay right.</summary>
+    ClockSkew,
+
+    /// <summary>The snapshot from which <see cref="RestoreInjector"/> will restore a node is taken now.</summary>
+    Snapshot,
+
+    /// <summary><see cref="RestoreInjector"/> restores its nodes now.</summary>
+    Restore,
+
+    /// <summary>The operator starts the next ring change now.</summary>
+    RingChange,
 }
 
 /// <summary>The kinds and frequency of faults, generated once per run.</summary>
@@ -47,6 +68,10 @@ internal sealed record FaultOptions(IReadOnlyList<FaultKind> Kinds, TimeSpan Int
     /// changes.
     /// </summary>
     internal bool PausesOneNodeAtATime { get; init; }
+
+    /// <summary>Whether a running node can lose contact with its peers. A paused node looks partitioned to them.</summary>
+    internal bool MayIsolateNodes => Kinds.Any(kind => kind is FaultKind.CutBothWays or FaultKind.CutOneWay or FaultKind.CutSomeLines
+        or FaultKind.Pause or FaultKind.RequestsFail or FaultKind.SomeRequestsFail or FaultKind.GossipFails);
 
     /// <inheritdoc/>
     public override string ToString() =>

@@ -32,16 +32,14 @@ internal sealed record RingChangeOptions(IReadOnlyList<OperatorAction> Kinds, Ti
 {
     internal static readonly RingChangeOptions None = new([], TimeSpan.FromSeconds(1), 0);
 
-    /// <summary>
-    /// The maximum number of crashes that are injected exactly when a step of a ring change begins: see <see cref="StepCrashInjector"/>.
-    /// </summary>
-    internal int CrashesAtSteps { get; init; }
+    /// <summary>The number of machines at which no further one joins.</summary>
+    internal int MaxMembers { get; init; } = int.MaxValue;
 
     /// <summary>The cluster size below which no member leaves; null for the replication factor.</summary>
     internal int? MinMembers { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"RingChangeOptions {{ {MaxCount}, every {Interval}: {string.Join(", ", Kinds)}; {CrashesAtSteps} crashes at steps; "
+        $"RingChangeOptions {{ {MaxCount}, every {Interval}: {string.Join(", ", Kinds)}; "
             + $"{MinMembers?.ToString(CultureInfo.InvariantCulture) ?? "N"} members at least }}";
 }

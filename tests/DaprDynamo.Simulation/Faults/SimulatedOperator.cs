@@ -40,6 +40,28 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
     /// <summary>Starts no further ring changes, but keeps tracking those in progress.</summary>
     internal void StopStartingChanges() => _isOver = true;
 
+    /// <summary>Starts a ring change of a random kind.</summary>
+    /// <returns>False if that kind is not possible now, or the run has had all of its changes.</returns>
+    internal bool TryBeginNextChange()
+    {
+        if (_startedChangeCount >= options.Changes.MaxCount)
+        {
+            return false;
+        }
+
+        var kind = random.Pick(options.Changes.Kinds);
+        var hasBegun = TryBegin(kind);
+        if (hasBegun)
+        {
+            _startedChangeCount++;
+            _counts[kind.ToString()] = _counts.GetValueOrDefault(kind.ToString()) + 1;
+            simulator.Digest.Add((int)kind);
+            simulator.Trace.Write(simulator.NowTicks, "operator", $"{kind}");
+        }
+
+        return hasBegun;
+    }
+
     /// <summary>Asks a member to leave.</summary>
     /// <returns>False if too few members would remain, or it is already leaving.</returns>
     internal bool TryLeave(SimulatedNode leaver)
@@ -89,15 +111,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             return;
         }
 
-        var kind = random.Pick(options.Changes.Kinds);
-        if (TryBegin(kind))
-        {
-            _startedChangeCount++;
-            _counts[kind.ToString()] = _counts.GetValueOrDefault(kind.ToString()) + 1;
-            simulator.Digest.Add((int)kind);
-            simulator.Trace.Write(simulator.NowTicks, "operator", $"{kind}");
-        }
-
+        TryBeginNextChange();
         ScheduleNext();
     });
 
@@ -118,10 +132,10 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
         var settled = cluster.Nodes.Where(node => IsReady(node) && !_leavers.Contains(node)).ToList();
         switch (kind)
         {
-            case OperatorAction.Join:
+            case OperatorAction.Join when cluster.Nodes.Count < options.Changes.MaxMembers:
                 Join(null);
                 return true;
-            case OperatorAction.JoinTwo:
+            case OperatorAction.JoinTwo when cluster.Nodes.Count + 1 < options.Changes.MaxMembers:
                 Join(null);
                 Join(null);
                 return true;

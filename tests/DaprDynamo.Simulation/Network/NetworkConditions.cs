@@ -6,7 +6,7 @@ namespace DaprDynamo.Simulation.Network;
 internal sealed class NetworkConditions
 {
     private readonly List<(IReadOnlySet<string> From, IReadOnlySet<string> To)> _cuts = [];
-    private readonly List<Func<string, string, PeerRequest, bool>> _blocks = [];
+    private readonly List<(Func<string, string, PeerRequest, bool> Matches, bool IsUnreachable)> _blocks = [];
     private IReadOnlySet<string>? _isolated;
     private readonly Dictionary<string, TimeSpan> _extraLatencyByNode = new(StringComparer.Ordinal);
 
@@ -42,15 +42,19 @@ internal sealed class NetworkConditions
     /// regard each other as healthy.
     /// </summary>
     /// <param name="matches">Receives the sender, the receiver and the request.</param>
+    /// <param name="isUnreachable">Whether the requests fail as on a broken link instead, so the sender suspects the receiver.</param>
     /// <returns>An action that ends the block.</returns>
-    internal Action Block(Func<string, string, PeerRequest, bool> matches)
+    internal Action Block(Func<string, string, PeerRequest, bool> matches, bool isUnreachable = false)
     {
-        _blocks.Add(matches);
-        return () => _blocks.Remove(matches);
+        _blocks.Add((matches, isUnreachable));
+        return () => _blocks.Remove((matches, isUnreachable));
     }
 
     internal bool IsBlocked(string from, string to, PeerRequest request) =>
-        _blocks.Count > 0 && _blocks.Exists(matches => matches(from, to, request));
+        _blocks.Count > 0 && _blocks.Exists(block => !block.IsUnreachable && block.Matches(from, to, request));
+
+    internal bool IsUnreachable(string from, string to, PeerRequest request) => NodeWithoutOutboundLinks == from
+        || (_blocks.Count > 0 && _blocks.Exists(block => block.IsUnreachable && block.Matches(from, to, request)));
 
     /// <summary>Returns the extra latency of messages from or to a node.</summary>
     internal TimeSpan ExtraLatencyOf(string nodeId) => _extraLatencyByNode.GetValueOrDefault(nodeId);

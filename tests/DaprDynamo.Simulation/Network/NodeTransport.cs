@@ -20,7 +20,7 @@ internal sealed class NodeTransport(
         // Route the request by host name, because the sender may not know the node ID of a seed.
         var receiver = target.Address.Host;
         network.OnRequestSending?.Invoke(nodeId, receiver, request);
-        if (network.Conditions.NodeWithoutOutboundLinks == nodeId)
+        if (network.Conditions.IsUnreachable(nodeId, receiver, request))
         {
             return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Unreachable, $"{nodeId} has no link to {receiver}."));
         }

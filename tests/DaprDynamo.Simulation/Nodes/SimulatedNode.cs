@@ -59,6 +59,9 @@ internal sealed class SimulatedNode(
     /// <summary>How often the node was given an empty disk.</summary>
     internal int DisksReplaced { get; private set; }
 
+    /// <summary>Called with each warning that the engine logs.</summary>
+    internal Action<string>? OnWarning { get; set; }
+
     internal int StartCount => _startCount;
 
     internal bool IsUp => Engine is not null;
@@ -88,7 +91,8 @@ internal sealed class SimulatedNode(
         member = member with { Address = new Uri($"http://{Host}"), Discovery = Discovery ?? member.Discovery };
         var engineRandom = streams.Open($"engine {NodeId} {_startCount}");
         _startCount++;
-        var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, new NodeLogger(simulator, NodeId));
+        var logger = new NodeLogger(simulator, NodeId, warning => OnWarning?.Invoke(warning));
+        var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, logger);
         Process = process;
         Clock = clock;
         _store = store;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
 
@@ -10,16 +9,13 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    private static readonly FaultKind[] ExemptingFaults =
-        [FaultKind.CutBothWays, FaultKind.CutOneWay, FaultKind.CutSomeLines, FaultKind.Pause];
-
     private readonly List<string> _violations = [];
     private bool _isOver;
 
     internal IReadOnlyList<string> Violations => _violations;
 
     internal bool IsApplicable =>
-        options.Changes.Kinds.Count > 0 && options.LongPartition is null && !options.Faults.Kinds.Intersect(ExemptingFaults).Any();
+        options.Changes.Kinds.Count > 0 && options.LongPartition is null && !options.Faults.MayIsolateNodes;
 
     internal void Start()
     {

@@ -27,7 +27,8 @@ internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster 
 
     internal void Start()
     {
-        if (!options.Clients.MayRemoveRecords && options.Changes.Kinds.Count == 0 && !options.Faults.Kinds.Intersect(ExemptingFaults).Any())
+        if (!options.Clients.MayRemoveRecords && options.Changes.Kinds.Count == 0 && !options.Faults.Kinds.Intersect(ExemptingFaults).Any()
+            && options.Restore is null)
         {
             foreach (var node in cluster.Nodes)
             {

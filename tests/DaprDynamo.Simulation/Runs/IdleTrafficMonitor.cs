@@ -33,24 +33,13 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
     internal void Start()
     {
         _beganAt = simulator.Now;
-        cluster.Network.OnRequestSending = (from, to, request) =>
-        {
-            // Count each tombstone in a request separately, so that batching does not affect the result.
-            IEnumerable<Key?> keys = request is ConfirmTombstones confirm
-                ? confirm.Tombstones.Select(Key? (tombstone) => tombstone.Key)
-                : [null];
-            foreach (var key in keys)
-            {
-                var sent = (from, to, request.GetType().Name, key);
-                _sent[sent] = _sent.GetValueOrDefault(sent) + 1;
-            }
-        };
+        cluster.Network.OnRequestSending += Count;
     }
 
     /// <summary>Stops counting, and checks the counts against the limits.</summary>
     internal void End()
     {
-        cluster.Network.OnRequestSending = null;
+        cluster.Network.OnRequestSending -= Count;
         var seconds = (simulator.Now - _beganAt).TotalSeconds;
         // Allow for retries: a node asks again whether a tombstone may be reaped after every tenth of the grace period, but at most once
         // per second.
@@ -72,6 +61,19 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
                     $"{nameof(IdleTrafficMonitor)}: {from} sent {count} {what} requests to {to} in {seconds:F1} s "
                         + $"without client traffic."));
             }
+        }
+    }
+
+    private void Count(string from, string to, PeerRequest request)
+    {
+        // Count each tombstone in a request separately, so that batching does not affect the result.
+        IEnumerable<Key?> keys = request is ConfirmTombstones confirm
+            ? confirm.Tombstones.Select(Key? (tombstone) => tombstone.Key)
+            : [null];
+        foreach (var key in keys)
+        {
+            var sent = (from, to, request.GetType().Name, key);
+            _sent[sent] = _sent.GetValueOrDefault(sent) + 1;
         }
     }
 }

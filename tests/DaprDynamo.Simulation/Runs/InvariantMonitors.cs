@@ -12,9 +12,12 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
     private readonly TransferMonitor _transfers = new(simulator, cluster, options);
     private readonly RefillMonitor _refills = new(simulator, cluster, options);
     private readonly IdleTrafficMonitor _idleTraffic = new(simulator, cluster, options);
+    private readonly LateWriteMonitor _lateWrites = new(simulator, cluster, options, history);
     private readonly MajorityMonitor _majorities = new(simulator, cluster, options, history);
 
     internal PaxosRegisterMonitor Registers { get; } = new(simulator, cluster, options);
+
+    internal RestoreMonitor Restores { get; } = new(simulator, cluster, options, history);
 
     internal CopyCountMonitor CopyCounts { get; } = new(simulator, cluster, options, history);
 
@@ -25,7 +28,8 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
             .. CopyCounts.Violations, .. ConcurrentRingChanges.Violations, .. _hints.Violations, .. _records.Violations,
             .. _transfers.Violations,
             .. _refills.Violations,
-            .. _majorities.Violations, .. Registers.Violations, .. _idleTraffic.Violations,
+            .. _majorities.Violations, .. Registers.Violations, .. Restores.Violations, .. _idleTraffic.Violations,
+            .. _lateWrites.Violations,
         ];
 
     internal void Start()
@@ -37,7 +41,9 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
         _transfers.Start();
         _refills.Start();
         _majorities.Start();
+        _lateWrites.Start();
         Registers.Start();
+        Restores.Start();
     }
 
     /// <summary>Called once all faults have been healed.</summary>
@@ -49,6 +55,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
         CopyCounts.End();
         ConcurrentRingChanges.End();
         _majorities.End();
+        _lateWrites.End();
     }
 
     /// <summary>Called when the quiet period without client requests begins.</summary>

@@ -30,6 +30,7 @@ internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster clus
     internal void Start()
     {
         if (options.Quorum.Replicas >= MinOwners && !options.Faults.Kinds.Intersect(ExemptingFaults).Any()
+            && options.Restore is null
             && options.LongPartition is not { RemovesOneMember: true })
         {
             simulator.Schedule(PollInterval, null, Poll);
@@ -69,7 +70,8 @@ internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster clus
 
                 if (!_known.Contains(dot))
                 {
-                    if (view.WriteGroupsOf(key.Key).All(group => IsMajority(group, hasIt: true)))
+                    // A linearizable write is acknowledged only once it is on a majority, whichever ring its proposer used.
+                    if (write.IsLinearizableWrite || view.WriteGroupsOf(key.Key).All(group => IsMajority(group, hasIt: true)))
                     {
                         _known.Add(dot);
                     }

@@ -69,6 +69,7 @@ internal static class MirrorWorkloadGenerator
             Engine = run.Engine with { Watches = limits },
             Faults = run.Faults with { Kinds = faults },
             Changes = RingChangeOptions.None,
+            StepFaults = StepFaultOptions.None,
 
             // Let the disk queue many writes. A short queue could reject the write that saves the change log at shutdown, and watches would
             // then report missed changes (a gap).

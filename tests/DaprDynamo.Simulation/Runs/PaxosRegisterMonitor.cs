@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -35,6 +36,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
             return;
         }
 
+        cluster.Network.OnRequestSending += (from, _, request) => RecordCommits(from, request);
         cluster.OnNodeAdded += Watch;
         foreach (var node in cluster.Nodes)
         {
@@ -63,6 +65,22 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
                 Log.RecordReapedTombstone(key, simulator.Now, record.Versions.Context);
             }
         };
+    }
+
+    private void RecordCommits(string proposerId, PeerRequest request)
+    {
+        if (request is CommitRequest commit)
+        {
+            var where = string.Create(CultureInfo.InvariantCulture, $"{proposerId}'s commit at {simulator.Now.TotalSeconds:F3} s");
+            Log.RecordChosen(commit.Key, commit.Proposal.NewRecord, where);
+        }
+        else if (request is RequestBundle bundle)
+        {
+            foreach (var part in bundle.Requests)
+            {
+                RecordCommits(proposerId, part);
+            }
+        }
     }
 
     private void RecordChange(string nodeId, Key key, StoredKey before, StoredKey after)

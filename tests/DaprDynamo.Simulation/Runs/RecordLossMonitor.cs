@@ -30,7 +30,8 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
     internal void Start()
     {
         if (options.Clients.MayRemoveRecords
-            || options.Faults.Kinds.Intersect(ExemptingFaults).Any() || options.LongPartition is { RemovesOneMember: true }
+            || options.Faults.Kinds.Intersect(ExemptingFaults).Any()
+            || options.Restore is not null || options.LongPartition is { RemovesOneMember: true }
             || options.Changes.Kinds.Any(kind => kind is OperatorAction.Remove or OperatorAction.Replace))
         {
             return;

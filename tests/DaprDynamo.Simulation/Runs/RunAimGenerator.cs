@@ -47,7 +47,7 @@ internal static class RunAimGenerator
             ( < ReadVisibilityRunShare + CopyCountRunShare, _) => TuneFor(RunAim.Copies, general),
             (_, < SmallClusterShare) => TuneFor(RunAim.Few, general),
             (_, < SmallClusterShare + RemovalShare) => TuneFor(RunAim.TakenOut, general),
-            _ => general with { Changes = general.Changes with { CrashesAtSteps = random.Chance(0.3) ? random.Next(1, 5) : 0 } },
+            _ => general with { StepFaults = PickCrashes(random, general, probability: 0.3) },
         };
     }
 
@@ -58,6 +58,10 @@ internal static class RunAimGenerator
         RunAim.TakenOut => WithRemoval(WithGracefulChanges(aim, general)),
         _ => WithGracefulChanges(aim, general),
     };
+
+    private static StepFaultOptions PickCrashes(Random random, RunOptions run, double probability) => random.Chance(probability)
+        ? StepFaultOptions.CrashesInRingChanges(random.Next(1, 5), run.Faults.MaxDuration)
+        : StepFaultOptions.None;
 
     private static RunOptions WithFewMembers(RunOptions run)
     {
@@ -102,10 +106,8 @@ internal static class RunAimGenerator
                 Kinds = [.. general.Faults.Kinds.Except(ExemptingFaults).Except(aim is RunAim.Copies or RunAim.TakenOut ? Crashes : [])],
             },
             Changes = new RingChangeOptions(
-                kinds.Count > 0 ? kinds : [OperatorAction.Join], random.BetweenMs(300, 3_000), random.Next(2, 7))
-            {
-                CrashesAtSteps = aim is RunAim.ReadBack or RunAim.Few && random.Chance(0.6) ? random.Next(1, 5) : 0,
-            },
+                kinds.Count > 0 ? kinds : [OperatorAction.Join], random.BetweenMs(300, 3_000), random.Next(2, 7)),
+            StepFaults = PickCrashes(random, general, probability: aim is RunAim.ReadBack or RunAim.Few ? 0.6 : 0),
             Clients = general.Clients with
             {
                 // Run long enough for several ring changes. Use many reads and few deletes, because a read of a key that may have been

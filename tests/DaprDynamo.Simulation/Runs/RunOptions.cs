@@ -17,6 +17,9 @@ internal sealed record RunOptions
     /// <summary>The invariant that the run is tuned to test.</summary>
     public RunAim Aim { get; init; }
 
+    /// <summary>The protocols in which the run injects pairs of faults; null for a general run.</summary>
+    public PairFocus? Focus { get; init; }
+
     public required int Nodes { get; init; }
 
     public required int Partitions { get; init; }
@@ -33,6 +36,12 @@ internal sealed record RunOptions
     public required DiskOptions Disks { get; init; }
 
     public required FaultOptions Faults { get; init; }
+
+    /// <summary>The faults that protocol steps trigger.</summary>
+    public StepFaultOptions StepFaults { get; init; } = StepFaultOptions.None;
+
+    /// <summary>The restore of data directories; null for none.</summary>
+    public RestoreOptions? Restore { get; init; }
 
     /// <summary>Each node's seed list if the nodes bootstrap the cluster themselves; null for a preformed cluster.</summary>
     public IReadOnlyList<IDiscovery>? SeedLists { get; init; }
@@ -67,7 +76,7 @@ internal sealed record RunOptions
     /// <summary>Formats the options for the trace, one group per line.</summary>
     internal IEnumerable<string> Describe() =>
     [
-        $"seed {Seed}, aim {Aim}",
+        Focus is null ? $"seed {Seed}, aim {Aim}" : $"seed {Seed}, pairs of faults in {Focus}",
         $"{Nodes} nodes, Q = {Partitions}, N/R/W = {Quorum.Replicas}/{Quorum.ReadQuorum}/{Quorum.WriteQuorum}, "
             + $"{(Engine.SloppyQuorum ? "sloppy" : "strict")}",
         $"{Engine}",
@@ -75,6 +84,8 @@ internal sealed record RunOptions
         $"{Network}",
         $"{Disks}",
         $"{Faults}",
+        $"{StepFaults}",
+        Restore?.ToString() ?? "no restore",
         $"{Changes}",
         $"{LongPartition?.ToString() ?? "no long network partition"}",
         Lists?.ToString() ?? "no lists",

@@ -18,8 +18,12 @@ internal static class RunOptionsGenerator
     private static readonly FaultKind[] DiskDestroyingFaults =
         [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy, FaultKind.RunningCopy];
 
-    /// <summary>Generates a run's complete options from its seed, with every optional feature.</summary>
-    internal static RunOptions Of(long seed) => MirrorWorkloadGenerator.Of(
+    /// <summary>Generates a run's complete options from its seed: either a run with pairs of faults, or a general one.</summary>
+    internal static RunOptions Of(long seed) =>
+        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed);
+
+    /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
+    private static RunOptions General(long seed) => MirrorWorkloadGenerator.Of(
         CapacityGenerator.Of(RenewalWorkloadGenerator.Of(ListingWorkloadGenerator.Of(BatchWorkloadGenerator.Of(WithoutListings(seed))))));
 
     /// <summary>
@@ -39,10 +43,14 @@ internal static class RunOptionsGenerator
     internal static RunOptions WithoutStress(long seed) => SeedListGenerator.Of(RunAimGenerator.Of(GenerateBaseOptions(seed)));
 
     /// <summary>
-    /// Generates the options of a simulation run from a seed. If a bug is injected, the workload is tuned to reveal that bug.
+    /// Generates the options of a simulation run from a seed. Unless a focus is given, an injected bug gets its tuned workload.
     /// </summary>
-    internal static RunOptions Of(long seed, InjectedBug bug) =>
-        bug == InjectedBug.None ? Of(seed) : BugWorkloads.Of(bug, seed) with { Bug = bug };
+    internal static RunOptions Of(long seed, InjectedBug bug, PairFocus? focus = null) => (bug, focus) switch
+    {
+        (_, { } chosen) => FaultPairGenerator.Of(seed, chosen) with { Bug = bug },
+        (InjectedBug.None, _) => Of(seed),
+        _ => BugWorkloads.Of(bug, seed) with { Bug = bug },
+    };
 
     /// <summary>Generates the base options, before they are tuned to a <see cref="RunAim"/>.</summary>
     internal static RunOptions GenerateBaseOptions(long seed)

@@ -30,8 +30,11 @@ internal sealed record RunResult(RunOptions Options)
     /// <summary>The engines' statistics, by name.</summary>
     internal required IReadOnlyDictionary<string, long> EngineStatistics { get; init; }
 
-    /// <summary>The number of ring changes by kind, and the number of crashes that were injected at each step of a ring change.</summary>
+    /// <summary>The number of ring changes by kind.</summary>
     internal IReadOnlyDictionary<string, long> RingChangeCounts { get; init; } = new Dictionary<string, long>();
+
+    /// <summary>The distinct pairs of faults that protocol steps triggered.</summary>
+    internal IReadOnlyCollection<FaultPair> FaultPairs { get; init; } = [];
 
     /// <summary>
     /// Counts how many reads, writes and listings were really checked. Some invariants apply only to some runs, so their checks could

@@ -83,7 +83,8 @@ internal sealed partial class SimulationRun
     {
         _faults.Start();
         _operator.Start();
-        _stepCrashes.Start();
+        _stepFaults.Start();
+        _restores.Start();
         _longPartition.Start();
         _monitors.Start();
         _lister.Start();
@@ -102,7 +103,7 @@ internal sealed partial class SimulationRun
             _options.MaxEvents);
         _faults.HealAll();
         _operator.StopStartingChanges();
-        _stepCrashes.End();
+        _stepFaults.End();
         _monitors.OnFaultsHealed();
         _mirrors.OnFaultsHealed();
         _simulator.Trace.Write(_simulator.NowTicks, "run", $"all faults heal");
@@ -115,7 +116,7 @@ internal sealed partial class SimulationRun
                 working = _clients.Find(client => !client.IsDone) ?? working;
             }
 
-            return working.IsDone && _longPartition.IsOver;
+            return working.IsDone && _longPartition.IsOver && _restores.IsOver;
         }
     }
 

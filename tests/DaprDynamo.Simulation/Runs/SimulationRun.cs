@@ -22,16 +22,14 @@ internal sealed partial class SimulationRun
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(12);
 
-    private static readonly FaultKind[] IsolatingFaults =
-        [FaultKind.CutBothWays, FaultKind.CutOneWay, FaultKind.CutSomeLines, FaultKind.Pause];
-
     private readonly RunOptions _options;
     private readonly Simulator _simulator;
     private readonly SimulatedCluster _cluster;
     private readonly History _history = new();
     private readonly FaultInjector _faults;
     private readonly SimulatedOperator _operator;
-    private readonly StepCrashInjector _stepCrashes;
+    private readonly StepFaultInjector _stepFaults;
+    private readonly RestoreInjector _restores;
     private readonly LongNetworkPartition _longPartition;
     private readonly Random _startupRandom;
     private readonly InvariantMonitors _monitors;
@@ -53,9 +51,10 @@ internal sealed partial class SimulationRun
         _simulator = new Simulator(trace);
         _cluster = new SimulatedCluster(_simulator, options, streams);
         var work = new WorkloadBudget(_simulator, options.Clients.Operations, options.QuietPhases);
-        _faults = new FaultInjector(_simulator, _cluster, options.Faults, work, streams.Open("faults"));
         _operator = new SimulatedOperator(_simulator, _cluster, options, streams.Open("operator"));
-        _stepCrashes = new StepCrashInjector(_simulator, _cluster, options, streams.Open("crashes at steps"));
+        _restores = new RestoreInjector(_simulator, _cluster, options.Restore, streams.Open("restores"));
+        _faults = new FaultInjector(_simulator, _cluster, _operator, _restores, options.Faults, work, streams.Open("faults"));
+        _stepFaults = new StepFaultInjector(_simulator, _cluster, _faults, options, streams.Open("faults at steps"));
         _startupRandom = streams.Open("starts");
         _transport = new ClientTransport(_simulator, _cluster, _history, streams.Open("client line"));
         var keys = KeysOf(options);
@@ -72,7 +71,7 @@ internal sealed partial class SimulationRun
             .. Enumerable.Range(1, options.Clients.Expiry?.LockContenders ?? 0).Select(number => new SimulatedClient(
                 $"contender-{number}", _simulator, _transport, _cluster, options, keys, work, streams.Open($"contender {number}"))
             {
-                Contender = new LockContender(streams.Open($"lock strategy {number}")),
+                Contender = new LockContender(streams.Open($"lock strategy {number}"), options.Clients.Expiry!.ExtraLockTtl),
             }),
         ];
     }
@@ -133,7 +132,8 @@ internal sealed partial class SimulationRun
             Network = _cluster.Network.Counts,
             Disks = _cluster.DiskCounts,
             EngineStatistics = _cluster.EngineCounts.Counts,
-            RingChangeCounts = new Dictionary<string, long>([.. _operator.Counts, .. _stepCrashes.Counts], StringComparer.Ordinal),
+            RingChangeCounts = _operator.Counts,
+            FaultPairs = _stepFaults.Pairs,
             Coverage = _simulator.HasFailed
                 ? CheckCoverage.None
                 : CheckCoverage.Of(toCheck, _monitors.CopyCounts, _monitors.ConcurrentRingChanges),
@@ -168,13 +168,15 @@ internal sealed partial class SimulationRun
         UsesStrictQuorums = !_options.Engine.SloppyQuorum,
         NetworkQuietSince = _quietSince,
         Registers = _monitors.Registers.Log,
+        MaxClockLagMs = _faults.MaxClockLagMs,
+        Restored = _monitors.Restores.State,
         DisksReplaced = _cluster.NodesIncludingRetired.Sum(node => node.DisksReplaced) + (_cluster.IsDiskDestroyed ? 1 : 0),
         StorageGenerationsStarted = _cluster.NodesIncludingRetired.Sum(node => node.Disk.StorageGenerationsStarted),
         LostOnlyRemovedMembersDisk = _options.Aim == RunAim.TakenOut,
         Quorum = _options.Quorum,
         RingChangeCount = _operator.Counts.Values.Sum(),
         MayIsolateNodes = _options.LongPartition is not null
-            || (_options.Faults.Kinds.Intersect(IsolatingFaults).Any() && !ArePausesHarmless),
+            || (_options.Faults.MayIsolateNodes && !IsIsolationHarmless),
         Listings = _lister.Listings,
         Mirrors = _mirrors.Log,
         StoredRecordHistory = _mirrors.States,
@@ -186,10 +188,11 @@ internal sealed partial class SimulationRun
     };
 
     /// <summary>
-    /// Whether the run's process pauses cannot cause stale reads. That holds if only one node is paused at a time and every quorum includes
-    /// a second node, which rejects requests that use the paused node's stale ring view.
+    /// Whether isolated nodes cannot cause stale reads. That holds if every quorum includes a node that rejects a stale ring view: only one
+    /// node is paused at a time, or the cluster is as small as in the runs with pairs of faults, and no fallback counts.
     /// </summary>
-    private bool ArePausesHarmless => _options.Faults is { PausesOneNodeAtATime: true, Kinds: [FaultKind.Pause] }
+    private bool IsIsolationHarmless =>
+        _options is { Faults: { PausesOneNodeAtATime: true, Kinds: [FaultKind.Pause] } } or { Focus: not null, Engine.SloppyQuorum: false }
         && _options is { Quorum: { ReadQuorum: > 1, WriteQuorum: > 1 }, Clients.QuorumOverrideProbability: 0 };
 
     private bool Require(bool met, string otherwise)

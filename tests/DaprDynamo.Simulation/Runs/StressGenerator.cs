@@ -59,6 +59,7 @@ internal static class StressGenerator
                 Leavers = random.Next(0, 3),
             },
             Faults = run.Faults with { Kinds = [.. run.Faults.Kinds.Except(ExcludedByLongPartition)], Interval = run.Faults.Interval * 3 },
+            StepFaults = StepFaultOptions.None,
             Changes = new RingChangeOptions(
                 isOneTakenOut ? [OperatorAction.Join] : [OperatorAction.Join, OperatorAction.Join, OperatorAction.Leave],
                 random.BetweenMs(500, 2_500),

@@ -12,13 +12,16 @@ public class InjectedBugTests(ITestOutputHelper output)
     // entry only costs time, because the search continues from it.
     private static readonly Dictionary<InjectedBug, long> FirstSeeds = new()
     {
-        [InjectedBug.RemovesNewerHints] = 35,
+        [InjectedBug.RemovesNewerHints] = 76,
         [InjectedBug.CutsComparisonsShort] = 4,
         [InjectedBug.LeavesWithRecords] = 5,
-        [InjectedBug.IgnoresHintsForOthers] = 6,
+        [InjectedBug.IgnoresHintsForOthers] = 57,
         [InjectedBug.ForgetsPromisesOnRestart] = 14,
-        [InjectedBug.AcceptsEveryProposal] = 28,
-        [InjectedBug.CountsWithoutItsDisk] = 26,
+        [InjectedBug.AcceptsEveryProposal] = 134,
+        [InjectedBug.CountsWithoutItsDisk] = 40,
+        [InjectedBug.HandsHintsToOldOwnersOnly] = 8,
+        [InjectedBug.IgnoresUnconditionalDeletes] = 4,
+        [InjectedBug.TakesStaleEpochs] = 11,
     };
 
     public static TheoryData<string> Mistakes { get; } = [.. BugSearch.All.Select(hunt => hunt.Bug.ToString())];

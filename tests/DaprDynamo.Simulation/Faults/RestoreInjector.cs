@@ -1,0 +1,88 @@
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
+using DaprDynamo.Simulation.Time;
+using DaprDynamo.Storage;
+
+namespace DaprDynamo.Simulation.Faults;
+
+/// <summary>
+/// Restores one, several or all nodes from snapshots of different ages, once per run, and starts the nodes in a random order. Snapshots
+/// and the restore have random times, but a protocol step can renew a snapshot or bring the restore forward.
+/// </summary>
+internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster cluster, RestoreOptions? options, Random random)
+{
+    /// <summary>How long faults continue after the last start, so that they can hit the purge and the refill.</summary>
+    private static readonly TimeSpan RefillTime = TimeSpan.FromSeconds(3);
+
+    private readonly Dictionary<SimulatedNode, MemoryRecordStore> _snapshots = [];
+    private List<SimulatedNode> _targets = [];
+    private ScheduledEvent? _outage;
+    private bool _hasRestored;
+
+    /// <summary>Whether all nodes have started again, or the run has no restore.</summary>
+    internal bool IsOver { get; private set; } = options is null;
+
+    internal void Start()
+    {
+        if (options is null)
+        {
+            return;
+        }
+
+        var shuffled = cluster.Nodes.OrderBy(_ => random.Next()).ToList();
+        if (options.OutageFrom is { } from)
+        {
+            _outage = simulator.Schedule(from, null, shuffled[^1].Crash);
+        }
+
+        _targets = shuffled[..options.Nodes];
+        foreach (var node in _targets)
+        {
+            simulator.Schedule(random.Between(TimeSpan.Zero, options.Within), null, () => TryTakeSnapshot(node));
+        }
+
+        simulator.Schedule(options.Within, null, () => TryRestore());
+    }
+
+    /// <returns>False if the node is not going to be restored.</returns>
+    internal bool TryTakeSnapshot(SimulatedNode node)
+    {
+        if (_hasRestored || !_targets.Contains(node))
+        {
+            return false;
+        }
+
+        _snapshots[node] = node.Disk.TakeSnapshot();
+        simulator.Trace.Write(simulator.NowTicks, "restore", $"snapshot of {node.NodeId}");
+        return true;
+    }
+
+    /// <returns>False if a snapshot or the outage is still to come, or the restore has already happened.</returns>
+    internal bool TryRestore()
+    {
+        if (options is null || _hasRestored || _snapshots.Count < _targets.Count || _outage is { IsFinished: false })
+        {
+            return false;
+        }
+
+        _hasRestored = true;
+        cluster.IsDiskDestroyed = true;
+        foreach (var (index, node) in _targets.Index())
+        {
+            node.RestoreDisk(_snapshots[node], isDeclared: index < options.NodesWithFlag);
+        }
+
+        var stopped = cluster.Nodes.Where(node => node.Process is null || random.Chance(options.StopProbability)).ToList();
+        var delay = TimeSpan.Zero;
+        foreach (var node in stopped.OrderBy(_ => random.Next()))
+        {
+            node.Crash();
+            node.StartAfter(delay);
+            delay += random.Between(options.MaxStartGap / 2, options.MaxStartGap);
+        }
+
+        cluster.OnRestored?.Invoke(_targets);
+        simulator.Schedule(delay + RefillTime, null, () => IsOver = true);
+        return true;
+    }
+}

@@ -1,0 +1,88 @@
+using System.Globalization;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Checkers;
+using DaprDynamo.Simulation.Clients;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Time;
+
+namespace DaprDynamo.Simulation.Runs;
+
+/// <summary>
+/// Records what a restore leaves on the disks, and checks that a value whose tombstone was reaped never spreads from a restored node to a
+/// replica that was not restored. If several replicas of a key are restored, such a value can look like the last copy of a write. It may
+/// then return, but only after one of those replicas has warned of that.
+/// </summary>
+internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
+{
+    private readonly Dictionary<Key, VersionVector> _reaped = [];
+    private readonly List<string> _violations = [];
+
+    internal IReadOnlyList<string> Violations => _violations;
+
+    /// <summary>The state after the restore; null unless it hit enough nodes to erase an acknowledged write.</summary>
+    internal RestoredState? State { get; private set; }
+
+    internal void Start()
+    {
+        if (options.Restore is null)
+        {
+            return;
+        }
+
+        cluster.OnRestored += OnRestored;
+        foreach (var node in cluster.Nodes)
+        {
+            node.Disk.RecordRemoved += (key, record) =>
+            {
+                if (record.Versions.IsTombstone && cluster.View.IsReplica(node.NodeId, key))
+                {
+                    _reaped[key] = _reaped.GetValueOrDefault(key, VersionVector.Empty).Merge(record.Versions.Context);
+                }
+            };
+        }
+    }
+
+    private void OnRestored(IReadOnlyList<SimulatedNode> restored)
+    {
+        var reaped = _reaped.Where(pair => ReplicasOf(pair.Key).Except(restored).Any()).ToDictionary();
+        var records = history.Entries.Select(entry => entry.Key).Distinct().ToDictionary(key => key, MergeRecords);
+        var state = new RestoredState(simulator.Now, records, reaped);
+        foreach (var node in restored)
+        {
+            var doubtfulKeys = reaped.Keys
+                .Where(key => ReplicasOf(key).Contains(node) && ReplicasOf(key).Intersect(restored).Count() > 1).ToList();
+            node.OnWarning += warning =>
+            {
+                if (warning.Contains("may reappear", StringComparison.Ordinal))
+                {
+                    doubtfulKeys.ForEach(key => reaped.Remove(key));
+                }
+            };
+        }
+
+        State = restored.Count >= options.Quorum.WriteQuorum ? state : null;
+        foreach (var node in cluster.Nodes.Except(restored))
+        {
+            node.Disk.RecordStored += (key, record) => CheckStored(state, node, key, record);
+        }
+    }
+
+    private IEnumerable<SimulatedNode> ReplicasOf(Key key) => cluster.Nodes.Where(node => cluster.View.IsReplica(node.NodeId, key));
+
+    private DottedVersionVectorSet MergeRecords(Key key) => ReplicasOf(key)
+        .Select(node => StoredPages.RecordOf(node.Disk.DurableStore, key)?.Versions ?? DottedVersionVectorSet.Empty)
+        .Aggregate((all, record) => all.Merge(record));
+
+    private void CheckStored(RestoredState state, SimulatedNode node, Key key, DottedVersionVectorSet record)
+    {
+        if (_violations.Count == 0 && record.Siblings.Any(sibling => state.IsReaped(key, sibling.Dot)))
+        {
+            _violations.Add(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{nameof(RestoreMonitor)}: key '{key}': at {simulator.Now.TotalSeconds:F3} s {node.NodeId}, which was not restored, "
+                    + $"stores {record}, though the tombstone {state.Reaped[key]} was reaped."));
+        }
+    }
+}
