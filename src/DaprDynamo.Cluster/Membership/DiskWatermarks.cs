@@ -143,8 +143,9 @@ internal sealed class DiskWatermarks
         }
     }
 
-    /// <summary>Records that any existing copy of a peer's disk may hold values whose tombstones are now reaped.</summary>
-    internal void RecordReaping()
+    /// <summary>Records that any existing copy of a member's disk may hold values whose tombstones are about to be reaped.</summary>
+    /// <returns>This node's raised watermark, as far as it may be reported to every member.</returns>
+    internal async Task<ulong> RecordReapingAsync(ImmutableArray<string> memberIds, MemberRecord? self)
     {
         lock (_lock)
         {
@@ -153,6 +154,35 @@ internal sealed class DiskWatermarks
                 SetPeer(nodeId, peer with { Reaped = peer.Latest + 1 });
             }
         }
+
+        try
+        {
+            await IncrementAsync(self);
+        }
+        catch (StoreException)
+        {
+            // A full disk must not stop reaping, which frees space.
+        }
+
+        return memberIds.Select(nodeId => GetWatermarkToReport(nodeId, self)).DefaultIfEmpty().Min();
+    }
+
+    /// <summary>
+    /// Remembers the watermarks with which peers have confirmed tombstones. Heartbeats may not have brought them, and this node must
+    /// recognize an older copy of a peer's disk once the tombstones are gone.
+    /// </summary>
+    internal Task RecordConfirmationsAsync(IEnumerable<MemberWatermark> confirmations)
+    {
+        lock (_lock)
+        {
+            foreach (var (nodeId, watermark) in confirmations)
+            {
+                var peer = GetRemembered(nodeId);
+                SetPeer(nodeId, peer with { Latest = Math.Max(peer.Latest, watermark), Reaped = Math.Max(peer.Reaped, watermark) });
+            }
+        }
+
+        return TryFlushAsync();
     }
 
     /// <summary>Records that this node has received all writes that a peer held for it when the peer reported a watermark.</summary>

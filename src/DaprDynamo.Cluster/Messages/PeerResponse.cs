@@ -45,8 +45,11 @@ public abstract record PeerResponse
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))
         ?? VariantField(ref f, 7, m as KeysCompared, (ref f, m) =>
             new(f.List(1, m?.Different, CoreTypeCodecs.Key), f.OptionalKey(2, m?.ComparedUpTo)))
-        ?? VariantField(ref f, 8, m as TombstonesConfirmed, (ref f, m) =>
-            new(f.PackedIntegers(1, m?.Verdicts)) { PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound) })
+        ?? VariantField(ref f, 8, m as TombstonesConfirmed, (ref f, m) => new(f.PackedIntegers(1, m?.Verdicts))
+        {
+            PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound),
+            DiskWatermark = f.Number(3, m?.DiskWatermark),
+        })
         ?? VariantField(ref f, 9, m as TombstonesReaped, (ref f, m) => TombstonesReaped.Instance)
         ?? VariantField(ref f, 10, m as MembersSynced, (ref f, m) =>
             new(

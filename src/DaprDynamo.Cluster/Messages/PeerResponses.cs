@@ -195,6 +195,12 @@ internal sealed record KeysCompared(ImmutableArray<Key> Different, Key? Compared
 internal sealed record TombstonesConfirmed(ImmutableArray<TombstoneVerdict> Verdicts) : PeerResponse
 {
     /// <summary>
+    /// A watermark above that of every copy of the responder's disk that lacks the tombstones; 0 if it confirmed none, and from releases
+    /// before 0.4.0.
+    /// </summary>
+    public ulong DiskWatermark { get; init; }
+
+    /// <summary>
     /// An upper bound of the Paxos ballot numbers that the responder has promised for the keys of the requested tombstones; 0 if it has
     /// promised none.
     /// </summary>

@@ -15,7 +15,8 @@ namespace DaprDynamo.Cluster.Reaping;
 /// member if it holds no record for the key. Neither may hold a hint for the key. Each member also keeps the tombstone in memory as a
 /// fence, which rejects older versions from then on (see <see cref="TombstoneFences"/>).</item>
 /// <item>Read the clocks again, and check that the ring is unchanged. A member that restarted has lost its fences, and a member with a
-/// different ring may have sent an old value to a member that was not asked.</item>
+/// different ring may have sent an old value to a member that was not asked. This step also passes on all members' disk watermarks, so
+/// that each member can detect a restore that brings the deleted values back.</item>
 /// <item>Tell the replicas to delete the tombstones that all members approved. A replica does so only if its record is unchanged. If this
 /// request is lost, the tombstone is harmless, and a later round reaps it.</item>
 /// </list>
@@ -48,7 +49,11 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
             return rejected;
         }
 
-        var after = await QueryAllMembersAsync(view, nodeId => ReadClockIfSameRingAsync(view, nodeId));
+        var watermarks = view.MemberIds
+            .Zip(memberResponses, static (nodeId, response) => new MemberWatermark(nodeId, response!.DiskWatermark))
+            .Where(static member => member.Watermark > 0)
+            .ToImmutableArray();
+        var after = await QueryAllMembersAsync(view, nodeId => ReadClockIfSameRingAsync(view, nodeId, watermarks));
         if (!before.Zip(after).All(clocks => AreTombstoneFencesStillHeld(clocks.First!.Value, clocks.Second)) || !IsRingUnchanged(view))
         {
             // The members' approvals to purge the tombstones are no longer valid, because a member restarted, stopped responding or took
@@ -81,11 +86,11 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
         : (await SendWithRetryAsync(view, nodeId, Ping.Instance) as Pong)?.Clock;
 
     /// <summary>Reads a member's clock; null if the member does not respond, or its view of the ring differs from this node's.</summary>
-    private async Task<ClockEcho?> ReadClockIfSameRingAsync(ClusterView view, string nodeId)
+    private async Task<ClockEcho?> ReadClockIfSameRingAsync(ClusterView view, string nodeId, ImmutableArray<MemberWatermark> watermarks)
     {
         // Check that the member has the same ring as this node, by sending an empty ConfirmTombstones request. The member rejects the
         // request unless it has the same ring epoch and no ring change in progress.
-        var response = await ConfirmAsync(view, nodeId, new ConfirmTombstones([]));
+        var response = await ConfirmAsync(view, nodeId, new ConfirmTombstones([]) { Watermarks = watermarks });
         return response is null ? null : await ReadClockAsync(view, nodeId);
     }
 

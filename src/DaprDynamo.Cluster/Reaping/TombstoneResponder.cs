@@ -31,15 +31,21 @@ internal sealed class TombstoneResponder(
     {
         var view = node.Members.Current;
         var results = await Task.WhenAll(request.Tombstones.Select(tombstone => ConfirmAsync(view, tombstone)));
+        var watermark = 0UL;
         if (results.Any(static result => result.Verdict == TombstoneVerdict.Confirmed))
         {
-            node.Members.DiskWatermarks.RecordReaping();
-            await node.Members.DiskWatermarks.TryFlushAsync();
+            watermark = await node.Members.DiskWatermarks.RecordReapingAsync(view.MemberIds, node.Members.OwnRecord);
+        }
+
+        if (!request.Watermarks.IsEmpty)
+        {
+            await node.Members.DiskWatermarks.RecordConfirmationsAsync(request.Watermarks.Where(member => member.NodeId != node.SelfId));
         }
 
         return new TombstonesConfirmed([.. results.Select(static result => result.Verdict)])
         {
             PromisedBallotUpperBound = results.Select(static result => result.ClosedUpTo).DefaultIfEmpty().Max(),
+            DiskWatermark = watermark,
         };
     }
 

@@ -155,6 +155,21 @@ public sealed class RestoreOrderTests : IDisposable
         Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
     }
 
+    [Fact]
+    public void Member_whose_heartbeats_failed_during_the_reaping_detects_the_restore()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 1);
+        var unblock = _scenario.Cluster.Network.Conditions.Block((from, _, request) => from == Nodes[2].NodeId && request is Ping);
+        DeleteAndReap();
+        StopAllAndRestore(copies, isDeclared: false);
+        unblock();
+
+        StartSlowly("201");
+
+        AssertStaysDeleted();
+    }
+
     public void Dispose() => _scenario.Dispose();
 
     private void Put(SimulatedNode at, Key key, int quorum, string value = "1") =>

@@ -97,6 +97,8 @@ internal sealed class MessageGenerator(ulong seed)
             Echo()),
         new CoordinateOperation(
             WriteKey.Linearizable(Key(), Quorum(), value: null, Condition.None with { IfNoneMatchTags = ListOf(Tag) }), Id(), Echo()),
+        new ConfirmTombstones([]) { Watermarks = ListOf(() => new MemberWatermark(NodeId(), Number())) },
+        new TombstonesConfirmed([]) { DiskWatermark = Number() },
         new Ping { Remembered = new(Number(), Number(), Number()) },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
         {
