@@ -10,7 +10,6 @@ namespace DaprDynamo.Simulation.Faults;
 internal sealed class FaultInjector(
     Simulator simulator,
     SimulatedCluster cluster,
-    SimulatedOperator @operator,
     RestoreInjector restores,
     FaultOptions options,
     WorkloadBudget work,
@@ -188,8 +187,6 @@ internal sealed class FaultInjector(
                 return restores.TryTakeSnapshot(node);
             case FaultKind.Restore:
                 return restores.TryRestore();
-            case FaultKind.RingChange:
-                return @operator.TryBeginNextChange();
             default:
                 return false;
         }

@@ -51,9 +51,6 @@ internal enum FaultKind
 
     /// <summary><see cref="RestoreInjector"/> restores its nodes now.</summary>
     Restore,
-
-    /// <summary>The operator starts the next ring change now.</summary>
-    RingChange,
 }
 
 /// <summary>The kinds and frequency of faults, generated once per run.</summary>

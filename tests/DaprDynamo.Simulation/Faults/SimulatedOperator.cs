@@ -40,28 +40,6 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
     /// <summary>Starts no further ring changes, but keeps tracking those in progress.</summary>
     internal void StopStartingChanges() => _isOver = true;
 
-    /// <summary>Starts a ring change of a random kind.</summary>
-    /// <returns>False if that kind is not possible now, or the run has had all of its changes.</returns>
-    internal bool TryBeginNextChange()
-    {
-        if (_startedChangeCount >= options.Changes.MaxCount)
-        {
-            return false;
-        }
-
-        var kind = random.Pick(options.Changes.Kinds);
-        var hasBegun = TryBegin(kind);
-        if (hasBegun)
-        {
-            _startedChangeCount++;
-            _counts[kind.ToString()] = _counts.GetValueOrDefault(kind.ToString()) + 1;
-            simulator.Digest.Add((int)kind);
-            simulator.Trace.Write(simulator.NowTicks, "operator", $"{kind}");
-        }
-
-        return hasBegun;
-    }
-
     /// <summary>Asks a member to leave.</summary>
     /// <returns>False if too few members would remain, or it is already leaving.</returns>
     internal bool TryLeave(SimulatedNode leaver)
@@ -111,7 +89,15 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             return;
         }
 
-        TryBeginNextChange();
+        var kind = random.Pick(options.Changes.Kinds);
+        if (TryBegin(kind))
+        {
+            _startedChangeCount++;
+            _counts[kind.ToString()] = _counts.GetValueOrDefault(kind.ToString()) + 1;
+            simulator.Digest.Add((int)kind);
+            simulator.Trace.Write(simulator.NowTicks, "operator", $"{kind}");
+        }
+
         ScheduleNext();
     });
 

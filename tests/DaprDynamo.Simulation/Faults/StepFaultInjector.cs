@@ -67,7 +67,7 @@ internal sealed class StepFaultInjector(
         {
             simulator.Schedule(random.Between(TimeSpan.Zero, trigger.MaxDelay), null, () => Inject(trigger, kind, victimId));
         }
-        else if (kind is FaultKind.Crash or FaultKind.Snapshot or FaultKind.Restore or FaultKind.RingChange)
+        else if (kind is FaultKind.Crash or FaultKind.Snapshot or FaultKind.Restore)
         {
             InjectAfterCurrentEvent(trigger, kind, victimId);
         }

@@ -132,9 +132,14 @@ internal static class FaultPairGenerator
             Clients = run.Clients with { Keys = 40, Operations = 500, ThinkTimeMean = Ms(60) },
         };
         var kinds = random.Pick<FaultKind[]>([[FaultKind.GossipFails], PickKinds(random)]);
+
+        // One long fault lets a change proceed without a member. Short faults at several phases hit one change twice.
+        var ringTriggers = random.Chance(0.75)
+            ? [new(random.Pick(RingSteps), kinds, Probability: 1, Ms(8_000)) { LeaderShare = 0.2 }]
+            : PickTriggers(random, RingSteps, kinds, [0.5, 1], maxDurationMs: 3_000);
         return WithTriggers(run, random,
         [
-            new(random.Pick(RingSteps), kinds, Probability: 1, Ms(8_000)) { LeaderShare = 0.2 },
+            .. ringTriggers,
             .. PickTriggers(random, [.. RequestSteps, .. BackgroundSteps], PickKinds(random), [0.002, 0.02], maxDurationMs: 300),
         ]);
     }

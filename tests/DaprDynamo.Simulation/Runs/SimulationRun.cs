@@ -53,7 +53,7 @@ internal sealed partial class SimulationRun
         var work = new WorkloadBudget(_simulator, options.Clients.Operations, options.QuietPhases);
         _operator = new SimulatedOperator(_simulator, _cluster, options, streams.Open("operator"));
         _restores = new RestoreInjector(_simulator, _cluster, options.Restore, streams.Open("restores"));
-        _faults = new FaultInjector(_simulator, _cluster, _operator, _restores, options.Faults, work, streams.Open("faults"));
+        _faults = new FaultInjector(_simulator, _cluster, _restores, options.Faults, work, streams.Open("faults"));
         _stepFaults = new StepFaultInjector(_simulator, _cluster, _faults, options, streams.Open("faults at steps"));
         _startupRandom = streams.Open("starts");
         _transport = new ClientTransport(_simulator, _cluster, _history, streams.Open("client line"));
