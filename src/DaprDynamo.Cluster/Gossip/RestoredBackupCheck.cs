@@ -176,6 +176,11 @@ internal sealed class RestoredBackupCheck(
             var hasEnoughResponses = await _probe.PullFromPeersAsync(pullAsync, stopping);
             try
             {
+                if (node.Options.RenewGeneration && Watermarks.Witnesses.IsEmpty)
+                {
+                    await Watermarks.BeginHistoryAsync();
+                }
+
                 await HandleRollbackAsync(stopping);
                 if (!hasEnoughResponses && !_hasStartedRefill)
                 {

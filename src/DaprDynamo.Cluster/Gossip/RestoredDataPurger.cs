@@ -29,7 +29,7 @@ internal sealed class RestoredDataPurger(
     /// </summary>
     private static readonly Key GreatestPossibleKey = Key.FromText(string.Concat(Enumerable.Repeat("\U0010FFFF", Key.MaxSizeBytes / 4)));
 
-    private readonly ImmutableArray<string> _memberIdsInCopy = node.Members.Current.MemberIds;
+    private readonly ClusterView _viewInCopy = node.Members.Current;
     private readonly Dictionary<int, ImmutableArray<string>> _referenceIdsByPartition = [];
     private readonly HashSet<int> _unprovenPartitions = [];
     private int _nextPartition;
@@ -220,11 +220,16 @@ internal sealed class RestoredDataPurger(
         var heartbeat = await RequestAsync(nodeId, Ping.Instance, stopping);
         var probe = heartbeat is Pong ? await RequestAsync(nodeId, new PullRecords(partition, GreatestPossibleKey), stopping) : heartbeat;
         var witness = Witnesses.GetValueOrDefault(nodeId);
+
+        // If both nodes have lost the partition since the copy, the operator may be restoring the copy in order to get it back.
+        var hasKeptPartition = witness is { HasKeptItsDisk: true } && _viewInCopy.IsReplica(nodeId, partition);
+        var mayBothHaveLostIt = !hasKeptPartition && Witnesses.Values.Any(static any => any.SawEarlierDataLoss);
         return probe switch
         {
+            RecordsPulled when mayBothHaveLostIt => ReplicaEvidence.None,
             RecordsPulled { MayLackRecords: true } or PeerFailure { Kind: PeerFailureKind.NotCopied } => ReplicaEvidence.None,
             RecordsPulled when witness is { HasReceivedCopy: true } => ReplicaEvidence.HasReceivedAll,
-            RecordsPulled when witness is not null || !_memberIdsInCopy.Contains(nodeId) => ReplicaEvidence.IsNewer,
+            RecordsPulled when witness is not null || !_viewInCopy.MemberIds.Contains(nodeId) => ReplicaEvidence.IsNewer,
             RecordsPulled => ReplicaEvidence.None,
             _ => ReplicaEvidence.Unknown,
         };

@@ -71,9 +71,19 @@ internal sealed class ReadinessMonitor(
             // already Ready, but it has a ring change in progress and no tokens yet.
             { State: MemberState.Pending } or { RingChangePhase: not ChangePhase.None, Tokens.IsEmpty: true } =>
                 "The node is joining the ring and copying its partitions.",
+            _ when IsCompletingRestore(view) => DescribeRestore(view),
             _ => transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining
                 ? $"The node lost its data and must still copy {remaining} partitions from the other replicas."
                 : null,
         };
     }
+
+    /// <summary>The restore procedure ends when the node is ready, so the node must then be able to serve reads and to vote.</summary>
+    private bool IsCompletingRestore(ClusterView view) => node.Options.RenewGeneration && catchUp.WaitReason is not null
+        && (ledger.IsRefillingAfterDataLoss || ledger.GetIncompleteCopies(view, node.SelfId).Count > 0);
+
+    private string DescribeRestore(ClusterView view) => "The node is merging its restored data with that of the other replicas."
+        + (view.MemberIds.Where(detector.IsSuspect).ToList() is { Count: > 0 } suspects
+            ? $" It cannot reach {string.Join(", ", suspects)}. Start the missing members, or remove those that are permanently lost."
+            : "");
 }

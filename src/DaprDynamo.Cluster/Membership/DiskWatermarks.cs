@@ -25,12 +25,6 @@ internal sealed class DiskWatermarks
     /// </summary>
     private const int DiskGenerationShift = 40;
 
-    /// <summary>
-    /// How far the watermark jumps after a purge: about a year of changes. An absent peer may remember a higher watermark than the
-    /// witnesses did, and must not be taken for the witness of another rollback.
-    /// </summary>
-    private const ulong JumpAfterPurge = 1 << 26;
-
     private readonly IRecordStore _store;
     private readonly AsyncSerializer _serializer = new();
     private readonly Lock _lock = new();
@@ -41,6 +35,7 @@ internal sealed class DiskWatermarks
     // Unconfirmed peers whose own heartbeat showed no rollback. They are served without waiting for this node's link to them.
     private volatile ImmutableHashSet<string> _admittedIds = [];
     private RestorePoint _thisStart;
+    private bool _hasResolvedRollback;
     private long _purgedAt = long.MinValue;
 
     private DiskWatermarks(IRecordStore store, SavedWatermarks state)
@@ -75,7 +70,10 @@ internal sealed class DiskWatermarks
         var saved = bytes is null ? SavedWatermarks.Empty : SavedWatermarks.Decode(bytes);
         var own = WatermarkOf(saved, savedView?.Members.GetValueOrDefault(selfId));
         var unconfirmed = (savedView?.MemberIds ?? []).Remove(selfId).ToImmutableSortedDictionary(
-            nodeId => nodeId, nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId) ?? new(own, []), StringComparer.Ordinal);
+            nodeId => nodeId,
+            nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId)
+                ?? new(own, []) { PeerWatermark = saved.Peers.GetValueOrDefault(nodeId)?.Latest ?? 0 },
+            StringComparer.Ordinal);
         return new(store, saved with { IsShutDown = false, Own = own, Unconfirmed = unconfirmed })
         {
             WasShutDownCleanly = saved.IsShutDown || savedView is null,
@@ -120,7 +118,7 @@ internal sealed class DiskWatermarks
             var point = _state.Unconfirmed.GetValueOrDefault(nodeId);
             if (self is { IsInCluster: true, IsRemoved: false } && remembered.Latest > (point?.Watermark ?? WatermarkOf(_state, self)))
             {
-                _witnesses = _witnesses.SetItem(nodeId, new(remembered, point ?? _thisStart));
+                _witnesses = _witnesses.SetItem(nodeId, new(remembered, point ?? _thisStart, reported));
                 return;
             }
 
@@ -202,16 +200,24 @@ internal sealed class DiskWatermarks
     {
         var highest = handled.Values.Max(static witness => witness.Remembered.Latest);
         Volatile.Write(ref _purgedAt, purgedAt ?? _purgedAt);
+
+        // A second process with this node's ID causes reports without end, which must not use up the histories.
+        var beginsHistory = purgedAt is not null || !_hasResolvedRollback;
         await SaveAsync(state => state with
         {
-            Own = Math.Max(state.Own, highest) + (purgedAt is null ? 1 : JumpAfterPurge),
+            Own = beginsHistory ? DiskHistory.BeginAfter(Math.Max(state.Own, highest)) : Math.Max(state.Own, highest) + 1,
             Unconfirmed = HasPurged ? state.Unconfirmed.Clear() : state.Unconfirmed.RemoveRange(handled.Keys),
         });
         lock (_lock)
         {
+            _hasResolvedRollback = true;
             _witnesses = _witnesses.RemoveRange(handled.Keys);
         }
     }
+
+    /// <summary>Begins a new <see cref="DiskHistory"/> after a restore that no peer has witnessed.</summary>
+    /// <exception cref="StoreException">The write failed.</exception>
+    internal Task BeginHistoryAsync() => SaveAsync(static state => state with { Own = DiskHistory.BeginAfter(state.Own) });
 
     /// <summary>Persists the flag behind the next start's <see cref="WasShutDownCleanly"/>.</summary>
     /// <exception cref="StoreException">The write failed.</exception>

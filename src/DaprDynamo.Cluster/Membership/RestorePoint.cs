@@ -11,10 +11,14 @@ internal sealed record RestorePoint(ulong Watermark, ImmutableSortedSet<ulong> L
     /// <summary>At this limit, every value counts as new, so none is erased.</summary>
     private const int MaxGenerations = 512;
 
+    /// <summary>The watermark that this node remembered at that start for the peer that has yet to confirm it.</summary>
+    internal ulong PeerWatermark { get; init; }
+
     private bool IsFull => LaterGenerations.Count >= MaxGenerations;
 
     /// <summary>Returns whether a value may have been written after this start.</summary>
     internal bool MayPrecede(Dot dot) => IsFull || LaterGenerations.Contains(dot.Actor.Generation);
 
-    internal RestorePoint WithGeneration(ulong generation) => IsFull ? this : new(Watermark, LaterGenerations.Add(generation));
+    internal RestorePoint WithGeneration(ulong generation) =>
+        IsFull ? this : this with { LaterGenerations = LaterGenerations.Add(generation) };
 }

@@ -76,6 +76,7 @@ internal sealed record SavedWatermarks(
         {
             writer.Write(nodeId);
             writer.Write(point.Watermark);
+            writer.Write(point.PeerWatermark);
             writer.Write7BitEncodedInt(point.LaterGenerations.Count);
             foreach (var generation in point.LaterGenerations)
             {
@@ -89,7 +90,7 @@ internal sealed record SavedWatermarks(
 
     private static RestorePoint ReadRestorePoint(BinaryReader reader)
     {
-        var point = new RestorePoint(reader.ReadUInt64(), []);
+        var point = new RestorePoint(reader.ReadUInt64(), []) { PeerWatermark = reader.ReadUInt64() };
         for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
         {
             point = point.WithGeneration(reader.ReadUInt64());

@@ -143,7 +143,7 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// Set this for the first start after restoring the data directory from a copy, and only for that start. The node then reuses no
-    /// version numbers, and neither serves reads nor votes on conditional writes until it has copied the other replicas' data.
+    /// version numbers, and neither becomes ready nor votes on conditional writes until it has copied the other replicas' data.
     /// </summary>
     public bool RenewGeneration { get; init; }
 

@@ -117,10 +117,29 @@ public sealed class RestoreOrderTests : IDisposable
         StartSlowly("02");
 
         Assert.False(WriteLinearizable(_scenario, restored, Kept, "second", sameTag).HasWritten);
+        Assert.Contains(witness.NodeId, restored.Engine!.NotReadyReason, StringComparison.Ordinal);
 
         witness.Start();
         _scenario.Run(LongerThanAnyTimeout);
         Assert.Equal(["first"], ReadLinearizable(_scenario, restored, Kept));
+    }
+
+    [Fact]
+    public void Copy_brings_back_a_write_that_all_replicas_have_lost_since()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var older = Snapshot(count: 3);
+        Put(Nodes[0], Kept, quorum: 3);
+        var newer = Snapshot(count: 1);
+        StopAllAndRestore(older, isDeclared: true);
+        StartSlowly("012");
+        DeleteAndReap();
+        _scenario.Run(LongerThanAnyTimeout);
+
+        StopAllAndRestore(newer, isDeclared: true);
+        StartSlowly("120");
+
+        Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
     }
 
     [Fact]

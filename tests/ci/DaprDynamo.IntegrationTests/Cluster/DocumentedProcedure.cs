@@ -77,11 +77,12 @@ internal sealed class DocumentedProcedure(string heading)
                 Assert.Matches(pattern, Assert.Single(_environmentFiles[node].Keys));
                 _environmentFiles.Remove(node);
                 break;
-            case ["mv", "-T", "/var/lib/daprdynamo/data", _]:
-                Directory.Move(node.DataDirectory, node.DataDirectory + ".replaced");
+            case ["mv", "-T", "--backup=numbered", "/var/lib/daprdynamo/data.restored", "/var/lib/daprdynamo/data"]:
+                Directory.Move(node.DataDirectory, node.DataDirectory + ".~1~");
+                Directory.Move(node.DataDirectory + ".restored", node.DataDirectory);
                 break;
-            case ["cp", "-a", "/path/to/copy", "/var/lib/daprdynamo/data"]:
-                Directory.Move(CopyPathOf(node), node.DataDirectory);
+            case ["cp", "-a", "/path/to/copy", "/var/lib/daprdynamo/data.restored"]:
+                Directory.Move(CopyPathOf(node), node.DataDirectory + ".restored");
                 break;
             case ["rm", "-r", _]:
                 Directory.Delete(node.DataDirectory, recursive: true);

@@ -48,16 +48,5 @@ public sealed class RestoreProcedureTests
         }
     }
 
-    private static async Task<int> ReadAsync(KeyApi api, string key)
-    {
-        var status = 0;
-        await Poll.UntilAsync(
-            async () =>
-            {
-                status = (await api.GetAsync(key, "?consistency=strong")).Status;
-                return status < 500;
-            },
-            () => $"A strong read of '{key}' returns {status}.");
-        return status;
-    }
+    private static async Task<int> ReadAsync(KeyApi api, string key) => (await api.GetAsync(key, "?consistency=strong")).Status;
 }
