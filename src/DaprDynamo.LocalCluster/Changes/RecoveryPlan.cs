@@ -7,7 +7,7 @@ namespace DaprDynamo.LocalCluster.Changes;
 /// <param name="Lost">The IDs of the members that do not respond.</param>
 /// <param name="Survivors">The IDs of the members that own partitions and respond.</param>
 /// <param name="Partitions">The number of partitions of the ring.</param>
-/// <param name="PartitionsAtRisk">The number of partitions that survive, but whose lost replicas sufficed to acknowledge a write.</param>
+/// <param name="PartitionsAtRisk">The number of surviving partitions whose lost and incomplete replicas form a write quorum.</param>
 /// <param name="PartitionsLost">The number of partitions without a surviving replica.</param>
 internal sealed record RecoveryPlan(
     IReadOnlyList<string> Lost, IReadOnlyList<string> Survivors, int Partitions, int PartitionsAtRisk, int PartitionsLost)
@@ -30,15 +30,20 @@ internal sealed record RecoveryPlan(
 
         var lostIds = lost.ConvertAll(member => member.NodeId);
         var surviving = ring.PreferenceLists.Where(owners => !owners.All(lostIds.Contains)).ToList();
+        var hasMajority = ring.Members.Count(owner => !lostIds.Contains(owner.NodeId)) * 2 > ring.Members.Count;
+
+        // Without a majority no survivor is ready, so only then does being unready say nothing about its data.
+        var doubtful = survivors.Where(member => hasMajority ? !IsServing(member) : member.IncompleteCopies is not null);
+        List<string> missingIds = [.. lostIds, .. doubtful.Select(member => member.NodeId)];
         var plan = new RecoveryPlan(
             lostIds,
             survivors.ConvertAll(member => member.NodeId),
             ring.Partitions,
-            PartitionsAtRisk: surviving.Count(owners => owners.Count(lostIds.Contains) >= ring.WriteQuorum),
+            PartitionsAtRisk: surviving.Count(owners =>
+                owners.Any(lostIds.Contains) && owners.Count(missingIds.Contains) >= ring.WriteQuorum),
             PartitionsLost: ring.Partitions - surviving.Count);
 
         // A careless call must not evict a restarting node from a working cluster.
-        var hasMajority = ring.Members.Count(owner => !lostIds.Contains(owner.NodeId)) * 2 > ring.Members.Count;
         var isWorking = hasMajority && plan.PartitionsLost == 0 && survivors.TrueForAll(IsServing);
         if (isWorking && lost.Count > 0 && lost.TrueForAll(IsPresent))
         {

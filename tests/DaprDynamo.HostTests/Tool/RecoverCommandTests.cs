@@ -78,6 +78,17 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Copies_of_a_survivor_that_is_unready_despite_a_majority_count_as_missing()
+    {
+        _members["c"] = _members["c"] with { Health = MemberHealth.Up, IsReady = false };
+        _members["d"] = _members["d"] with { Health = MemberHealth.Up };
+
+        var result = (await RecoverAsync("n")).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.Contains("1 of 4 partitions", result.Messages, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public Task Recovery_is_rejected_if_the_tool_reaches_a_lost_member()
     {
         _idBehindPartition = "e";
