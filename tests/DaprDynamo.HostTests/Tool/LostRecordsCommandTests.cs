@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Follows a lost record through the listing, the metrics, the admin API and the command <c>lost-records</c>.</summary>
+[Collection(WholeProcessCollection.Name)]
 public sealed class LostRecordsCommandTests
 {
     [Fact]
