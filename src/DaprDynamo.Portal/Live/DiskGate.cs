@@ -33,6 +33,8 @@ internal sealed class DiskGate(string subject, TimeProvider time, ILogger logger
         await _semaphore.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
+            // The semaphore can still be granted after a cancellation, when the caller has already given up the operation.
+            cancellationToken.ThrowIfCancellationRequested();
             return usesDisk ? await RunMonitoredAsync(operation).ConfigureAwait(false) : operation();
         }
         finally
