@@ -15,10 +15,10 @@ internal sealed class ReplicaMaintenance
 {
     internal ReplicaMaintenance(
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier,
-        RestoredBackupCheck backupCheck, Random random)
+        RestoredBackupCheck backupCheck, ReapingGate reapingGate, Random random)
     {
         ExchangeResponder = new ExchangeResponder(node, local.Records, local.Records.Trees);
-        TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences);
+        TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences, reapingGate);
         var merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);

@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
@@ -54,9 +55,11 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             node, local.Ledger, local.Records, local.Registers, local.Hints, replicas, forGossip);
         var bootstrapper = new ClusterBootstrapper(node, local.Ledger, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, local.Ledger, replicas, backupCheck);
-        _gossip = new MemberGossip(node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, backupCheck, forGossip);
+        var reapingGate = new ReapingGate(node.Time, TimeSpan.FromMilliseconds(node.Options.Capacity.MaxReapingWaitMs));
+        var watermarks = new DiskWatermarkUpdater(node, local.Records, local.Hints, local.Losses, peers.Statuses, reapingGate);
+        _gossip = new MemberGossip(node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, backupCheck, watermarks, forGossip);
         var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, backupCheck, forChanges);
-        var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, backupCheck, forExchanges);
+        var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, backupCheck, reapingGate, forExchanges);
         _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance, backupCheck);
 
         // Create the components that execute client operations.
@@ -88,8 +91,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var gate = new RingEpochGate(node.Members, ringEpochs, backupCheck);
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
-            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, backupCheck.WatermarkUpdater, ring, maintenance,
-            _health.Readiness);
+            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [

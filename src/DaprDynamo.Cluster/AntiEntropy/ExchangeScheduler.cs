@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Membership;
-using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
@@ -21,10 +20,10 @@ internal sealed class ExchangeScheduler(
     private readonly ConcurrentDictionary<string, ExchangeReport> _latestReports = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _expediteRequestedAtByPeer = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Schedule> _scheduleByPeer = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, (ulong Watermark, long SeenAt)> _watermarksToReceive = new(StringComparer.Ordinal);
     private readonly AsyncPulse _expediteSignal = new(node.Time);
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private readonly PhantomDifferenceTracker _unexplainedTreeDifferences = new();
+    private ExchangeRound? _round;
 
     /// <summary>The report of the latest anti-entropy exchange with each peer.</summary>
     internal IReadOnlyCollection<ExchangeReport> LatestReports => [.. _latestReports.Values];
@@ -47,17 +46,12 @@ internal sealed class ExchangeScheduler(
         while (true)
         {
             var view = node.Members.Current;
+            await AdvanceRoundAsync(view);
             var peers = view.MemberIds.Where(nodeId => nodeId != node.SelfId && !detector.IsSuspect(nodeId)).ToList();
             foreach (var peerId in peers.Where(IsExchangeDue))
             {
                 var startedAt = node.Time.GetTimestamp();
-                if (statuses[peerId] is { } status && statuses.HealthOf(peerId) is { HasHintsForSender: false })
-                {
-                    _watermarksToReceive.TryAdd(peerId, (status.DiskWatermark, startedAt));
-                }
-
                 var differed = await ExchangeAsync(view, peerId, stopping);
-                RecordReceivedWatermark(view, peerId);
                 var endedAt = node.Time.GetTimestamp();
                 var interval = MsToTimestampTicks(node.Options.ExchangeIntervalMs * (differed ? 0.1 : 0.8 + (0.4 * random.NextDouble())));
 
@@ -71,16 +65,28 @@ internal sealed class ExchangeScheduler(
         }
     }
 
-    /// <summary>Advances <see cref="RememberedWatermarks.Received"/> once exchanges have covered all shared partitions.</summary>
-    private void RecordReceivedWatermark(ClusterView view, string peerId)
+    /// <summary>Keeps one <see cref="ExchangeRound"/> in progress, and expedites it if a peer's reaping is waiting for it.</summary>
+    private async Task AdvanceRoundAsync(ClusterView view)
     {
-        if (_watermarksToReceive.TryGetValue(peerId, out var pending) && view.PartitionsSharedBy(node.SelfId, peerId)
-            .All(partition => CompletedComparisons.FindLatestComparison(peerId, partition)?.StartedAt >= pending.SeenAt))
+        var state = _round?.Advance(view, CompletedComparisons) ?? ExchangeRoundState.Void;
+        if (state == ExchangeRoundState.Complete)
         {
-            node.Members.DiskWatermarks.RecordReceived(peerId, pending.Watermark);
-            _watermarksToReceive.Remove(peerId);
+            await node.Members.DiskWatermarks.TryRecordReceivedAsync(_round!.Watermarks);
+        }
+
+        if (state != ExchangeRoundState.InProgress)
+        {
+            _round = ExchangeRound.TryStart(node, statuses, view);
+        }
+
+        if (_round is not null && view.MemberIds.Any(IsWaitingForRound))
+        {
+            _round.UncomparedPeerIds.ToList().ForEach(ExpediteExchangeWith);
         }
     }
+
+    private bool IsWaitingForRound(string nodeId) =>
+        statuses.LatestOf(nodeId)?.UrgentWatermark > node.Members.DiskWatermarks.GetRemembered(nodeId).LatestReceived;
 
     private bool IsExchangeDue(string peerId)
     {

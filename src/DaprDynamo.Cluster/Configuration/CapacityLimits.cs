@@ -51,6 +51,12 @@ public sealed record CapacityLimits
     public int MaxTombstoneFences { get; init; } = 500_000;
 
     /// <summary>
+    /// How long reaping waits for anti-entropy to complete on all members, in milliseconds. After that, tombstones are reaped although a
+    /// restored data directory could bring their values back.
+    /// </summary>
+    public int MaxReapingWaitMs { get; init; } = 5 * 60_000;
+
+    /// <summary>
     /// The maximum number of keys that a node remembers from one cleanup scan to the next, among the keys that have Paxos state (a
     /// register) but no stored value. The node keeps a remembered key's Paxos state if it changed between the scans. Beyond this limit,
     /// Paxos state is deleted without checking for recent use.

@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Records;
 
 namespace DaprDynamo.Cluster.Gossip;
@@ -7,11 +9,17 @@ namespace DaprDynamo.Cluster.Gossip;
 /// <summary>
 /// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="DiskWatermarks"/>.
 /// </summary>
-internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords records, HintStore hints)
+internal sealed class DiskWatermarkUpdater(
+    NodeContext node, LocalRecords records, HintStore hints, LostRecordLedger losses, PeerStatusTable statuses, ReapingGate gate)
 {
+    private const long Unknown = -1;
+
     private Task _pendingUpdate = Task.CompletedTask;
     private long _watermarkUpdatedAt = node.Time.GetTimestamp();
-    private long _changeCountAtLastUpdate;
+
+    // The previous process may have stopped before it counted its last changes, so the first update always increments.
+    private long _changeCountAtLastUpdate = Unknown;
+    private long _hintChangeCountWhenEmpty = Unknown;
 
     private DiskWatermarks Watermarks => node.Members.DiskWatermarks;
 
@@ -20,6 +28,9 @@ internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords record
     {
         Watermarks.Observe(ping);
         var remembered = Watermarks.GetRemembered(ping.SenderId);
+
+        // Read this before the watermark, which must be later than the removal of the last hint.
+        var mayHaveHints = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount;
         return pong with
         {
             Status = pong.Status with
@@ -27,8 +38,12 @@ internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords record
                 DiskWatermark = Watermarks.GetWatermarkToReport(ping.SenderId, node.Members.OwnRecord),
                 RequesterDiskWatermark = remembered.Latest,
             },
-            Remembered = remembered,
+
+            // A lost record looks like a deleted one, and an operator may restore the requester in order to get it back.
+            Remembered = losses.Current.Unacknowledged > 0 ? remembered with { Received = [] } : remembered,
             StorageGeneration = node.Members.IsBackupCheckPending ? 0 : records.StorageGeneration,
+            MayHaveHints = mayHaveHints,
+            UrgentWatermark = gate.UrgentWatermark,
         };
     }
 
@@ -48,15 +63,36 @@ internal sealed class DiskWatermarkUpdater(NodeContext node, LocalRecords record
 
     private async Task UpdateAsync()
     {
+        var startedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var hintChanges = hints.ChangeCount;
+        var changes = records.ChangeCount + hintChanges;
         try
         {
-            var changes = records.ChangeCount + hints.ChangeCount;
+            var hasHints = hintChanges != _hintChangeCountWhenEmpty && (await hints.CountAsync()).Count > 0;
             await (changes == _changeCountAtLastUpdate ? Watermarks.TryFlushAsync() : Watermarks.IncrementAsync(node.Members.OwnRecord));
             _changeCountAtLastUpdate = changes;
+            Volatile.Write(ref _hintChangeCountWhenEmpty, hasHints ? Unknown : hintChanges);
+            gate.Advance(startedAtMs, Watermarks.GetDurableWatermark(node.Members.OwnRecord), FindLowestReceivedWatermark());
         }
         catch (StoreException)
         {
             // The next heartbeat interval retries the write.
         }
+    }
+
+    private ulong FindLowestReceivedWatermark()
+    {
+        var lowest = ulong.MaxValue;
+        foreach (var nodeId in node.Members.Current.MemberIds)
+        {
+            // A member of an older release never reports what it has received.
+            var pong = statuses.LatestOf(nodeId);
+            if (nodeId != node.SelfId && pong is not { Remembered: null })
+            {
+                lowest = Math.Min(lowest, pong?.Remembered?.LatestReceived ?? 0);
+            }
+        }
+
+        return lowest;
     }
 }

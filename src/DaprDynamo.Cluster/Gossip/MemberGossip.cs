@@ -19,6 +19,7 @@ internal sealed class MemberGossip(
     ClusterBootstrapper bootstrapper,
     MemberSync sync,
     RestoredBackupCheck backupCheck,
+    DiskWatermarkUpdater watermarks,
     Random random)
 {
     /// <summary>The maximum number of members in a cluster, not counting those that have left.</summary>
@@ -110,7 +111,7 @@ internal sealed class MemberGossip(
             {
                 await FlushMembershipAsync();
                 await backupCheck.HandleRollbackAsync(stopping);
-                backupCheck.WatermarkUpdater.StartUpdateIfDue();
+                watermarks.StartUpdateIfDue();
                 await SyncWithDivergedMembersAsync(stopping);
                 await bootstrapper.ContactUnresponsiveSeedsAsync(stopping);
                 await RejoinIfAllowedAsync();

@@ -50,8 +50,6 @@ internal sealed class RestoredBackupCheck(
         ? null
         : _purge.WaitReason ?? $"The data directory of {node.SelfId} is an old copy. The node is comparing it with the other replicas.";
 
-    internal DiskWatermarkUpdater WatermarkUpdater { get; } = new(node, records, hints);
-
     private DiskWatermarks Watermarks => node.Members.DiskWatermarks;
 
     /// <summary>Keeps records from moving between this node and a peer while the data directory may be a stale restore.</summary>
@@ -258,7 +256,7 @@ internal sealed class RestoredBackupCheck(
             return;
         }
 
-        var needsPurge = !Watermarks.HasPurged && witnesses.Values.Any(static witness => witness.HasReapedSinceCopy);
+        var needsPurge = !Watermarks.HasPurged && witnesses.Values.Any(static witness => witness.HasReceivedCopy);
         _purge = needsPurge ? await _purger.PurgeAsync(stopping) : StepResult.Done;
         if (_purge.WaitReason is { } reason)
         {
@@ -267,6 +265,14 @@ internal sealed class RestoredBackupCheck(
         }
 
         node.Alerts.Resolve(AlertName);
+        if (needsPurge ? _purger.HasUnprovenPartitions : !Watermarks.HasPurged)
+        {
+            node.Logger.LogWarning(
+                "Values that were deleted after the backup was taken may reappear. The replicas that have responded may lack writes "
+                + "from the restored backup, so {NodeId} keeps the values that they do not know",
+                node.SelfId);
+        }
+
         await Watermarks.ResolveRollbackAsync(witnesses, purgedAt: needsPurge ? node.Time.GetTimestamp() : null);
     }
 

@@ -7,7 +7,6 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
-using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Gossip;
 
@@ -24,38 +23,26 @@ internal sealed class RestoredDataPurger(
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// The greatest possible key. Pulling the records after it tests whether a replica has a partition, without transferring any records.
-    /// </summary>
-    private static readonly Key GreatestPossibleKey = Key.FromText(string.Concat(Enumerable.Repeat("\U0010FFFF", Key.MaxSizeBytes / 4)));
-
     private readonly ClusterView _viewInCopy = node.Members.Current;
-    private readonly Dictionary<int, ImmutableArray<string>> _referenceIdsByPartition = [];
-    private readonly HashSet<int> _unprovenPartitions = [];
+    private readonly Dictionary<string, ReplicaEvidence> _evidenceByMember = new(StringComparer.Ordinal);
     private int _nextPartition;
     private Key? _lastPurgedKey;
+    private ImmutableDictionary<string, RollbackWitness> _witnesses = [];
 
-    private ImmutableDictionary<string, RollbackWitness> Witnesses => node.Members.DiskWatermarks.Witnesses;
+    /// <summary>Whether values were kept because no replica could prove whether they had been deleted.</summary>
+    internal bool HasUnprovenPartitions { get; private set; }
 
     /// <summary>Purges until it is done or needs an unresponsive replica. The next call resumes from there.</summary>
     /// <exception cref="StoreException">The store failed.</exception>
     internal async Task<StepResult> PurgeAsync(CancellationToken stopping)
     {
-        _referenceIdsByPartition.Clear();
+        await CollectEvidenceAsync(stopping);
 
         // Hints come first, because hinted handoff can turn a hint into a local record.
         var result = await PurgeHintsAsync(stopping);
         while (!result.IsBlocked && _nextPartition < node.Space.Count)
         {
             result = await PurgeNextPageAsync(stopping);
-        }
-
-        if (!result.IsBlocked && _unprovenPartitions.Count > 0)
-        {
-            node.Logger.LogWarning(
-                "Values that were deleted after the backup was taken may reappear in {Partitions} partitions. "
-                + "The other replicas of those partitions may lack writes, so the node keeps all records from the restored backup",
-                _unprovenPartitions.Count);
         }
 
         return result;
@@ -70,7 +57,7 @@ internal sealed class RestoredDataPurger(
             {
                 var result = await PurgeKeysAsync(
                     [.. page.Select(static hint => hint.Key)],
-                    (key, reference) => hints.UpdateHintAsync(ownerId, key, stored => Purge(stored, reference)).AsTask(),
+                    (key, reference) => hints.UpdateHintAsync(ownerId, key, reference.Purge).AsTask(),
                     stopping);
                 if (result.IsBlocked)
                 {
@@ -106,31 +93,33 @@ internal sealed class RestoredDataPurger(
     }
 
     /// <summary>Reads each key from its reference replicas, if it has any, and passes their merged record to a callback.</summary>
-    private async Task<StepResult> PurgeKeysAsync(
-        List<Key> keys, Func<Key, DottedVersionVectorSet, Task> purgeAsync, CancellationToken stopping)
+    private async Task<StepResult> PurgeKeysAsync(List<Key> keys, Func<Key, Reference, Task> purgeAsync, CancellationToken stopping)
     {
-        foreach (var partition in keys.Select(key => node.Space.PartitionOf(key)))
-        {
-            var selection = await SelectReferenceReplicasAsync(partition, stopping);
-            if (selection.IsBlocked)
-            {
-                return selection;
-            }
-        }
-
         var results = await Task.WhenAll(keys.Select(key => PurgeKeyAsync(key, purgeAsync, stopping)));
         return results.FirstOrDefault(static result => result.IsBlocked, StepResult.Done);
     }
 
-    private async Task<StepResult> PurgeKeyAsync(Key key, Func<Key, DottedVersionVectorSet, Task> purgeAsync, CancellationToken stopping)
+    private async Task<StepResult> PurgeKeyAsync(Key key, Func<Key, Reference, Task> purgeAsync, CancellationToken stopping)
     {
-        DottedVersionVectorSet? reference = null;
-        foreach (var nodeId in _referenceIdsByPartition[node.Space.PartitionOf(key)])
+        var evidence = SelectCandidates(key).ToDictionary(nodeId => nodeId, _evidenceByMember.GetValueOrDefault, StringComparer.Ordinal);
+        if (RestoreRules.SelectReferenceReplicas(evidence) is not { } referenceIds)
+        {
+            return WaitFor(evidence.Keys.Where(nodeId => evidence[nodeId] == ReplicaEvidence.Unknown));
+        }
+
+        if (referenceIds.IsEmpty)
+        {
+            HasUnprovenPartitions = true;
+            return StepResult.Done;
+        }
+
+        var merged = DottedVersionVectorSet.Empty;
+        foreach (var nodeId in referenceIds)
         {
             switch (await RequestAsync(nodeId, new ReadReplica(key), stopping))
             {
                 case ReplicaRead read:
-                    reference = reference?.Merge(read.Versions) ?? read.Versions;
+                    merged = merged.Merge(read.Versions);
                     break;
                 case PeerFailure { IsCorrupt: true }:
                     // The restored record may be the last readable copy.
@@ -140,23 +129,19 @@ internal sealed class RestoredDataPurger(
             }
         }
 
-        if (reference is not null)
-        {
-            await purgeAsync(key, reference);
-        }
-
+        await purgeAsync(key, new Reference(merged, [.. referenceIds.Select(nodeId => _witnesses[nodeId].Point)]));
         return StepResult.Done;
     }
 
-    private async Task PurgeRecordAndRegisterAsync(Key key, DottedVersionVectorSet reference)
+    private async Task PurgeRecordAndRegisterAsync(Key key, Reference reference)
     {
         try
         {
-            await records.RemoveAsync(key, stored => Purge(stored, reference) is null);
-            await records.UpdateRecordAsync(key, stored => Purge(stored, reference) ?? stored, MergeCause.Transfer);
+            await records.RemoveAsync(key, stored => reference.Purge(stored) is null);
+            await records.UpdateRecordAsync(key, stored => reference.Purge(stored) ?? stored, MergeCause.Transfer);
             await registers.ChangeAsync(key, (register, _) =>
             {
-                var isReaped = register.Accepted is { NewRecord: var proposed } && !Purge(proposed, reference).Equals(proposed);
+                var isReaped = register.Accepted is { NewRecord: var proposed } && !reference.Purge(proposed).Equals(proposed);
                 return new RegisterUpdate<bool>(isReaped ? register with { Accepted = null } : register, isReaped);
             });
         }
@@ -166,73 +151,36 @@ internal sealed class RestoredDataPurger(
         }
     }
 
-    private StoredRecord? Purge(StoredRecord? stored, DottedVersionVectorSet reference) =>
-        Purge(stored?.Versions ?? DottedVersionVectorSet.Empty, reference) switch
-        {
-            { IsEmpty: true } => null,
-            var versions when ReferenceEquals(versions, stored!.Versions) => stored,
-            var versions => stored with { Versions = versions },
-        };
-
-    private DottedVersionVectorSet Purge(DottedVersionVectorSet versions, DottedVersionVectorSet reference) =>
-        RestoreRules.WithoutReapedValues(versions, reference, dot => Witnesses.Values.All(witness => witness.Point.MayPrecede(dot)));
-
-    private async Task<StepResult> SelectReferenceReplicasAsync(int partition, CancellationToken stopping)
+    /// <summary>
+    /// Selects the replicas whose evidence applies to a key. A replica that has acquired the key since the copy may have received the copy
+    /// only for its other partitions. It counts only if no earlier replica is left, and this node has kept its data through those changes.
+    /// </summary>
+    private ImmutableArray<string> SelectCandidates(Key key)
     {
-        if (_referenceIdsByPartition.ContainsKey(partition))
-        {
-            return StepResult.Done;
-        }
-
-        var evidence = new SortedDictionary<string, ReplicaEvidence>(StringComparer.Ordinal);
-        foreach (var nodeId in node.Members.Current.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Remove(node.SelfId))
-        {
-            evidence[nodeId] = await GetEvidenceAsync(nodeId, partition, stopping);
-        }
-
-        if (RestoreRules.SelectReferenceReplicas(evidence) is not { } referenceIds)
-        {
-            return WaitFor(evidence.Keys.Where(nodeId => evidence[nodeId] == ReplicaEvidence.Unknown));
-        }
-
-        _referenceIdsByPartition[partition] = referenceIds;
-        if (referenceIds.IsEmpty)
-        {
-            _unprovenPartitions.Add(partition);
-        }
-
-        return StepResult.Done;
+        var others = node.Members.Current.PreferenceListOf(key).ReplicaIds.Remove(node.SelfId);
+        var earlier = others.RemoveAll(nodeId => !_viewInCopy.IsReplica(nodeId, key));
+        return earlier.IsEmpty && !_witnesses.Values.Any(static witness => witness.SawEarlierDataLoss) ? others : earlier;
     }
 
-    private async Task<ReplicaEvidence> GetEvidenceAsync(string nodeId, int partition, CancellationToken stopping)
+    /// <summary>Asks all members for a new report, because an earlier one is outdated if its sender has since been restored too.</summary>
+    private async Task CollectEvidenceAsync(CancellationToken stopping)
     {
-        if (node.Members.Current.Members[nodeId].IsRemoved)
+        var view = node.Members.Current;
+        var askedIds = view.MemberIds.RemoveAll(nodeId => nodeId == node.SelfId || replicas.IsSuspect(nodeId));
+        var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
+        var responderIds = askedIds.Where((_, i) => responses[i] is Pong).ToHashSet(StringComparer.Ordinal);
+        _witnesses = node.Members.DiskWatermarks.Witnesses;
+        foreach (var member in view.Members.Values)
         {
-            return ReplicaEvidence.None;
+            _evidenceByMember[member.NodeId] = _witnesses.GetValueOrDefault(member.NodeId) switch
+            {
+                _ when member.IsRemoved => ReplicaEvidence.None,
+                _ when !responderIds.Contains(member.NodeId) => ReplicaEvidence.Unknown,
+                not { HasReceivedCopy: true } => ReplicaEvidence.None,
+                var witness when witness.Point.Watermark < node.Members.DiskWatermarks.WatermarkAtStart => ReplicaEvidence.HasReceivedPart,
+                _ => ReplicaEvidence.HasReceivedAll,
+            };
         }
-
-        if (replicas.IsSuspect(nodeId))
-        {
-            return ReplicaEvidence.Unknown;
-        }
-
-        // The heartbeat refreshes the replica's report, which is outdated if that replica has since been restored too.
-        var heartbeat = await RequestAsync(nodeId, Ping.Instance, stopping);
-        var probe = heartbeat is Pong ? await RequestAsync(nodeId, new PullRecords(partition, GreatestPossibleKey), stopping) : heartbeat;
-        var witness = Witnesses.GetValueOrDefault(nodeId);
-
-        // If both nodes have lost the partition since the copy, the operator may be restoring the copy in order to get it back.
-        var hasKeptPartition = witness is { HasKeptItsDisk: true } && _viewInCopy.IsReplica(nodeId, partition);
-        var mayBothHaveLostIt = !hasKeptPartition && Witnesses.Values.Any(static any => any.SawEarlierDataLoss);
-        return probe switch
-        {
-            RecordsPulled when mayBothHaveLostIt => ReplicaEvidence.None,
-            RecordsPulled { MayLackRecords: true } or PeerFailure { Kind: PeerFailureKind.NotCopied } => ReplicaEvidence.None,
-            RecordsPulled when witness is { HasReceivedCopy: true } => ReplicaEvidence.HasReceivedAll,
-            RecordsPulled when witness is not null || !_viewInCopy.MemberIds.Contains(nodeId) => ReplicaEvidence.IsNewer,
-            RecordsPulled => ReplicaEvidence.None,
-            _ => ReplicaEvidence.Unknown,
-        };
     }
 
     private Task<PeerResponse> RequestAsync(string nodeId, PeerRequest request, CancellationToken stopping) =>
@@ -241,4 +189,18 @@ internal sealed class RestoredDataPurger(
     private StepResult WaitFor(IEnumerable<string> nodeIds) => StepResult.Blocked(
         $"The data directory of {node.SelfId} is an old copy. The node needs {string.Join(", ", nodeIds)} to determine which of its values "
         + "have been deleted since. Start the missing members, or remove those that are permanently lost.");
+
+    /// <summary>The merged record of a key's reference replicas, and this node's starts up to which they have its data.</summary>
+    private sealed record Reference(DottedVersionVectorSet Versions, ImmutableArray<RestorePoint> Points)
+    {
+        internal DottedVersionVectorSet Purge(DottedVersionVectorSet restored) =>
+            RestoreRules.WithoutReapedValues(restored, Versions, dot => Points.All(point => point.MayPrecede(dot)));
+
+        internal StoredRecord? Purge(StoredRecord? stored) => Purge(stored?.Versions ?? DottedVersionVectorSet.Empty) switch
+        {
+            { IsEmpty: true } => null,
+            var versions when ReferenceEquals(versions, stored!.Versions) => stored,
+            var versions => stored with { Versions = versions },
+        };
+    }
 }

@@ -25,6 +25,9 @@ internal sealed class DiskWatermarks
     /// </summary>
     private const int DiskGenerationShift = 40;
 
+    /// <summary>For how many histories of a peer's disk this node remembers what it has received. Older copies are not purged.</summary>
+    private const int MaxHistories = 8;
+
     private readonly IRecordStore _store;
     private readonly AsyncSerializer _serializer = new();
     private readonly Lock _lock = new();
@@ -55,6 +58,9 @@ internal sealed class DiskWatermarks
     /// <summary>The witnesses of a rollback that has not been handled yet, by node ID.</summary>
     internal ImmutableDictionary<string, RollbackWitness> Witnesses => _witnesses;
 
+    /// <summary>The watermark with which this process started.</summary>
+    internal ulong WatermarkAtStart => _thisStart.Watermark;
+
     /// <summary>Whether this process has purged restored values.</summary>
     internal bool HasPurged => HasPurgedSince(long.MinValue);
 
@@ -70,10 +76,7 @@ internal sealed class DiskWatermarks
         var saved = bytes is null ? SavedWatermarks.Empty : SavedWatermarks.Decode(bytes);
         var own = WatermarkOf(saved, savedView?.Members.GetValueOrDefault(selfId));
         var unconfirmed = (savedView?.MemberIds ?? []).Remove(selfId).ToImmutableSortedDictionary(
-            nodeId => nodeId,
-            nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId)
-                ?? new(own, []) { PeerWatermark = saved.Peers.GetValueOrDefault(nodeId)?.Latest ?? 0 },
-            StringComparer.Ordinal);
+            nodeId => nodeId, nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId) ?? new(own, []), StringComparer.Ordinal);
         return new(store, saved with { IsShutDown = false, Own = own, Unconfirmed = unconfirmed })
         {
             WasShutDownCleanly = saved.IsShutDown || savedView is null,
@@ -87,13 +90,15 @@ internal sealed class DiskWatermarks
     /// <summary>Returns whether a record that was read at a timestamp may hold values that have been purged since.</summary>
     internal bool HasPurgedSince(long timestamp) => timestamp < Volatile.Read(ref _purgedAt);
 
+    internal ulong GetDurableWatermark(MemberRecord? self) => WatermarkOf(_durable, self);
+
     internal ulong GetWatermarkToReport(string nodeId, MemberRecord? self)
     {
         var durable = _durable;
         return durable.Unconfirmed.GetValueOrDefault(nodeId)?.Watermark ?? WatermarkOf(durable, self);
     }
 
-    internal RememberedWatermarks GetRemembered(string nodeId) => _state.Peers.GetValueOrDefault(nodeId) ?? new(0, 0, 0);
+    internal RememberedWatermarks GetRemembered(string nodeId) => _state.Peers.GetValueOrDefault(nodeId) ?? RememberedWatermarks.None;
 
     internal void Observe(Ping ping)
     {
@@ -110,15 +115,19 @@ internal sealed class DiskWatermarks
     internal void Observe(string nodeId, Pong pong, MemberRecord? self)
     {
         var reported = pong.Status.DiskWatermark;
-        var remembered = pong.Remembered ?? RememberedWatermarks.WithUnknownPast(pong.Status.RequesterDiskWatermark);
+        var remembered = pong.Remembered ?? new(pong.Status.RequesterDiskWatermark, []);
         lock (_lock)
         {
-            var peer = _state.Peers.GetValueOrDefault(nodeId) ?? RememberedWatermarks.WithUnknownPast(reported);
-            SetPeer(nodeId, peer with { Latest = Math.Max(peer.Latest, reported) });
+            var peer = GetRemembered(nodeId);
+            if (reported > peer.Latest)
+            {
+                _state = _state with { Peers = _state.Peers.SetItem(nodeId, peer with { Latest = reported }) };
+            }
+
             var point = _state.Unconfirmed.GetValueOrDefault(nodeId);
             if (self is { IsInCluster: true, IsRemoved: false } && remembered.Latest > (point?.Watermark ?? WatermarkOf(_state, self)))
             {
-                _witnesses = _witnesses.SetItem(nodeId, new(remembered, point ?? _thisStart, reported));
+                _witnesses = _witnesses.SetItem(nodeId, new(remembered, point ?? _thisStart));
                 return;
             }
 
@@ -141,56 +150,15 @@ internal sealed class DiskWatermarks
         }
     }
 
-    /// <summary>Records that any existing copy of a member's disk may hold values whose tombstones are about to be reaped.</summary>
-    /// <returns>This node's raised watermark, as far as it may be reported to every member.</returns>
-    internal async Task<ulong> RecordReapingAsync(ImmutableArray<string> memberIds, MemberRecord? self)
-    {
-        lock (_lock)
-        {
-            foreach (var (nodeId, peer) in _state.Peers)
-            {
-                SetPeer(nodeId, peer with { Reaped = peer.Latest + 1 });
-            }
-        }
-
-        try
-        {
-            await IncrementAsync(self);
-        }
-        catch (StoreException)
-        {
-            // A full disk must not stop reaping, which frees space.
-        }
-
-        return memberIds.Select(nodeId => GetWatermarkToReport(nodeId, self)).DefaultIfEmpty().Min();
-    }
-
     /// <summary>
-    /// Remembers the watermarks with which peers have confirmed tombstones. Heartbeats may not have brought them, and this node must
-    /// recognize an older copy of a peer's disk once the tombstones are gone.
+    /// Advances <see cref="RememberedWatermarks.Received"/>, unless the disk rejects the write. Peers reap tombstones on the strength of
+    /// these watermarks, so they become visible only after they are durable.
     /// </summary>
-    internal Task RecordConfirmationsAsync(IEnumerable<MemberWatermark> confirmations)
+    internal Task TryRecordReceivedAsync(ImmutableDictionary<string, ulong> watermarks) => TrySaveAsync(state => state with
     {
-        lock (_lock)
-        {
-            foreach (var (nodeId, watermark) in confirmations)
-            {
-                var peer = GetRemembered(nodeId);
-                SetPeer(nodeId, peer with { Latest = Math.Max(peer.Latest, watermark), Reaped = Math.Max(peer.Reaped, watermark) });
-            }
-        }
-
-        return TryFlushAsync();
-    }
-
-    /// <summary>Records that this node has received all writes that a peer held for it when the peer reported a watermark.</summary>
-    internal void RecordReceived(string nodeId, ulong watermark)
-    {
-        lock (_lock)
-        {
-            SetPeer(nodeId, GetRemembered(nodeId) with { Received = watermark });
-        }
-    }
+        Peers = state.Peers.SetItems(state.Peers.Select(peer =>
+            KeyValuePair.Create(peer.Key, WithReceived(peer.Value, watermarks.GetValueOrDefault(peer.Key))))),
+    });
 
     /// <summary>Records that a rollback has been handled, and raises the watermark above what its witnesses remember.</summary>
     /// <param name="handled">The witnesses whose reports were taken into account.</param>
@@ -228,25 +196,28 @@ internal sealed class DiskWatermarks
     internal Task IncrementAsync(MemberRecord? self) => SaveAsync(state => state with { Own = WatermarkOf(state, self) + 1 });
 
     /// <summary>Persists what has been recorded since the last write, unless the disk rejects it.</summary>
-    internal async Task TryFlushAsync()
-    {
-        try
-        {
-            if (_state != _durable)
-            {
-                await SaveAsync(static state => state);
-            }
-        }
-        catch (StoreException)
-        {
-            // A full disk must stop neither reads nor reaping. The next heartbeat interval retries the write.
-        }
-    }
+    internal Task TryFlushAsync() => _state == _durable ? Task.CompletedTask : TrySaveAsync(static state => state);
 
     private static ulong WatermarkOf(SavedWatermarks state, MemberRecord? self) =>
         Math.Max(state.Own, (self?.DiskGeneration ?? 0) << DiskGenerationShift);
 
-    private void SetPeer(string nodeId, RememberedWatermarks peer) => _state = _state with { Peers = _state.Peers.SetItem(nodeId, peer) };
+    private static RememberedWatermarks WithReceived(RememberedWatermarks peer, ulong watermark)
+    {
+        var otherHistories = peer.Received.Where(received => !DiskHistory.IsSame(received, watermark));
+        return watermark > peer.LatestReceived ? peer with { Received = [.. otherHistories.TakeLast(MaxHistories - 1), watermark] } : peer;
+    }
+
+    private async Task TrySaveAsync(Func<SavedWatermarks, SavedWatermarks> change)
+    {
+        try
+        {
+            await SaveAsync(change);
+        }
+        catch (StoreException)
+        {
+            // A full disk must not stop reads or anti-entropy. The callers repeat the write periodically.
+        }
+    }
 
     /// <summary>Persists a change, and only then applies it to the state, which heartbeats may have updated in the meantime.</summary>
     private Task<bool> SaveAsync(Func<SavedWatermarks, SavedWatermarks> change) => _serializer.RunAsync(async () =>

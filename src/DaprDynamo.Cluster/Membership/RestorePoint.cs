@@ -11,9 +11,6 @@ internal sealed record RestorePoint(ulong Watermark, ImmutableSortedSet<ulong> L
     /// <summary>At this limit, every value counts as new, so none is erased.</summary>
     private const int MaxGenerations = 512;
 
-    /// <summary>The watermark that this node remembered at that start for the peer that has yet to confirm it.</summary>
-    internal ulong PeerWatermark { get; init; }
-
     private bool IsFull => LaterGenerations.Count >= MaxGenerations;
 
     /// <summary>Returns whether a value may have been written after this start.</summary>

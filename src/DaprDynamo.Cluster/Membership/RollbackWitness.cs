@@ -3,14 +3,11 @@ using DaprDynamo.Cluster.Messages;
 namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>The report of a peer that remembers a later state of this node's disk than the one with which the node started.</summary>
-internal sealed record RollbackWitness(RememberedWatermarks Remembered, RestorePoint Point, ulong PeerWatermark)
+internal sealed record RollbackWitness(RememberedWatermarks Remembered, RestorePoint Point)
 {
-    internal bool HasReapedSinceCopy => Remembered.Reaped > Point.Watermark;
-
     /// <summary>Whether this node had already lost the copy's data once before, so that it may never have passed the data on.</summary>
     internal bool SawEarlierDataLoss => !DiskHistory.IsSame(Remembered.Latest, Point.Watermark);
 
-    internal bool HasKeptItsDisk => DiskHistory.IsSame(PeerWatermark, Point.PeerWatermark);
-
-    internal bool HasReceivedCopy => Remembered.Received > Point.Watermark;
+    internal bool HasReceivedCopy =>
+        Remembered.Received.Any(received => received > Point.Watermark && DiskHistory.IsSame(received, Point.Watermark));
 }

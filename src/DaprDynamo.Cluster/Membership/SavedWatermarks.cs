@@ -29,7 +29,7 @@ internal sealed record SavedWatermarks(
         var peers = Empty.Peers;
         for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
         {
-            peers = peers.Add(reader.ReadString(), RememberedWatermarks.WithUnknownPast(reader.ReadUInt64()));
+            peers = peers.Add(reader.ReadString(), new(reader.ReadUInt64(), []));
         }
 
         // Releases before 0.4.0 wrote nothing more.
@@ -40,13 +40,13 @@ internal sealed record SavedWatermarks(
 
         foreach (var (nodeId, peer) in peers)
         {
-            peers = peers.SetItem(nodeId, peer with { Reaped = reader.ReadUInt64(), Received = reader.ReadUInt64() });
+            peers = peers.SetItem(nodeId, peer with { Received = [.. ReadNumbers(reader)] });
         }
 
         var unconfirmed = Empty.Unconfirmed;
         for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
         {
-            unconfirmed = unconfirmed.Add(reader.ReadString(), ReadRestorePoint(reader));
+            unconfirmed = unconfirmed.Add(reader.ReadString(), new(reader.ReadUInt64(), [.. ReadNumbers(reader)]));
         }
 
         return new(isShutDown, own, peers, unconfirmed);
@@ -67,8 +67,7 @@ internal sealed record SavedWatermarks(
 
         foreach (var peer in Peers.Values)
         {
-            writer.Write(peer.Reaped);
-            writer.Write(peer.Received);
+            WriteNumbers(writer, peer.Received);
         }
 
         writer.Write7BitEncodedInt(Unconfirmed.Count);
@@ -76,26 +75,22 @@ internal sealed record SavedWatermarks(
         {
             writer.Write(nodeId);
             writer.Write(point.Watermark);
-            writer.Write(point.PeerWatermark);
-            writer.Write7BitEncodedInt(point.LaterGenerations.Count);
-            foreach (var generation in point.LaterGenerations)
-            {
-                writer.Write(generation);
-            }
+            WriteNumbers(writer, point.LaterGenerations);
         }
 
         writer.Flush();
         return bytes.ToArray();
     }
 
-    private static RestorePoint ReadRestorePoint(BinaryReader reader)
-    {
-        var point = new RestorePoint(reader.ReadUInt64(), []) { PeerWatermark = reader.ReadUInt64() };
-        for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
-        {
-            point = point.WithGeneration(reader.ReadUInt64());
-        }
+    private static List<ulong> ReadNumbers(BinaryReader reader) =>
+        [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => reader.ReadUInt64())];
 
-        return point;
+    private static void WriteNumbers(BinaryWriter writer, IReadOnlyCollection<ulong> numbers)
+    {
+        writer.Write7BitEncodedInt(numbers.Count);
+        foreach (var number in numbers)
+        {
+            writer.Write(number);
+        }
     }
 }

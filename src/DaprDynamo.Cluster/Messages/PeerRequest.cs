@@ -100,8 +100,7 @@ public abstract record PeerRequest
                     f.OptionalKey(3, m?.After),
                     f.OptionalKey(4, m?.UpTo),
                     f.List(5, m?.Digests, KeyDigestFields)))
-            ?? VariantField(ref f, 10, m as ConfirmTombstones, (ref f, m) =>
-                new(f.List(1, m?.Tombstones, TombstoneFields)) { Watermarks = f.List(2, m?.Watermarks, MemberWatermarkFields) })
+            ?? VariantField(ref f, 10, m as ConfirmTombstones, (ref f, m) => new(f.List(1, m?.Tombstones, TombstoneFields)))
             ?? VariantField(ref f, 11, m as ReapTombstones, (ref f, m) =>
                 new(f.List(1, m?.Tombstones, TombstoneFields)) { PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound) });
         var epoch = f.Number(12, m?.RingEpoch);
@@ -278,9 +277,6 @@ public abstract record PeerRequest
     private static KeyDigest KeyDigestFields(ref FieldCodec f, KeyDigest m) => new(f.Key(1, m.Key), f.Fixed64(2, m.Digest));
 
     private static Tombstone TombstoneFields(ref FieldCodec f, Tombstone m) => new(f.Key(1, m.Key), f.Record(2, m.Versions));
-
-    private static MemberWatermark MemberWatermarkFields(ref FieldCodec f, MemberWatermark m) =>
-        new(f.Text(1, m.NodeId), f.Number(2, m.Watermark));
 
     private static MemberVersion MemberVersionFields(ref FieldCodec f, MemberVersion m) =>
         new(f.Text(1, m.NodeId), f.Number(2, m.Incarnation), f.Number(3, m.Version));

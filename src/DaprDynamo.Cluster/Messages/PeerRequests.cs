@@ -85,14 +85,7 @@ internal sealed record CompareKeys(int Partition, ulong Leaves, Key? After, Key?
 /// </summary>
 /// <param name="Tombstones">The tombstones.</param>
 internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones)
-    : PeerRequest(maxEpochLag: 0, readsStoredData: true)
-{
-    /// <summary>In a round's second request, each member's <see cref="TombstonesConfirmed.DiskWatermark"/> from the first.</summary>
-    public ImmutableArray<MemberWatermark> Watermarks { get; init; } = [];
-}
-
-/// <summary>A member's disk watermark.</summary>
-internal readonly record struct MemberWatermark(string NodeId, ulong Watermark);
+    : PeerRequest(maxEpochLag: 0, readsStoredData: true);
 
 /// <summary>
 /// Reaping, phase 2: all members have agreed that the tombstones may be purged. The receiver removes each one unless its record has

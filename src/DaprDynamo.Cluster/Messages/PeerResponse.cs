@@ -40,6 +40,8 @@ public abstract record PeerResponse
             Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields),
             Remembered = f.LengthDelimitedField(20, m?.Remembered, RememberedWatermarks.Fields),
             StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
+            MayHaveHints = f.Flag(22, m?.MayHaveHints),
+            UrgentWatermark = f.Number(23, m?.UrgentWatermark),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))
@@ -48,7 +50,6 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 8, m as TombstonesConfirmed, (ref f, m) => new(f.PackedIntegers(1, m?.Verdicts))
         {
             PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound),
-            DiskWatermark = f.Number(3, m?.DiskWatermark),
         })
         ?? VariantField(ref f, 9, m as TombstonesReaped, (ref f, m) => TombstonesReaped.Instance)
         ?? VariantField(ref f, 10, m as MembersSynced, (ref f, m) =>

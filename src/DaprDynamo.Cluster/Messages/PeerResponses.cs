@@ -90,6 +90,12 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 
     /// <summary>The generation in the dots that the responder issues; 0 while it is starting, and from releases before 0.4.0.</summary>
     public ulong StorageGeneration { get; init; }
+
+    /// <summary>Whether the responder may have held a hint at its reported watermark or since; false from releases before 0.4.0.</summary>
+    public bool MayHaveHints { get; init; }
+
+    /// <summary>The responder's watermark that the requester must receive before the responder can reap; 0 if it is not waiting.</summary>
+    public ulong UrgentWatermark { get; init; }
 }
 
 /// <summary>The response to <see cref="FindCluster"/> from a node that has not joined a cluster either.</summary>
@@ -195,12 +201,6 @@ internal sealed record KeysCompared(ImmutableArray<Key> Different, Key? Compared
 internal sealed record TombstonesConfirmed(ImmutableArray<TombstoneVerdict> Verdicts) : PeerResponse
 {
     /// <summary>
-    /// A watermark above that of every copy of the responder's disk that lacks the tombstones; 0 if it confirmed none, and from releases
-    /// before 0.4.0.
-    /// </summary>
-    public ulong DiskWatermark { get; init; }
-
-    /// <summary>
     /// An upper bound of the Paxos ballot numbers that the responder has promised for the keys of the requested tombstones; 0 if it has
     /// promised none.
     /// </summary>
@@ -229,7 +229,7 @@ internal enum TombstoneVerdict
     HintPending = 3,
 
     /// <summary>
-    /// The member cannot take part right now: it is already reaping as many tombstones as it can, or its store is busy or full.
+    /// The member is already reaping as many tombstones as it can, is waiting for anti-entropy, or has a busy or full store.
     /// </summary>
     Busy = 4,
 }

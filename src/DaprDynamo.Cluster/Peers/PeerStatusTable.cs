@@ -9,10 +9,17 @@ internal sealed class PeerStatusTable(TimeProvider time)
     private readonly ConcurrentDictionary<string, Report> _latestHeartbeatResponses = new(StringComparer.Ordinal);
 
     /// <summary>The peer's latest status; null if it has not responded yet.</summary>
-    internal MemberStatus? this[string nodeId] => _latestHeartbeatResponses.GetValueOrDefault(nodeId)?.Pong.Status;
+    internal MemberStatus? this[string nodeId] => LatestOf(nodeId)?.Status;
 
     /// <summary>The peer's latest health report; null if it has not responded yet, or runs a release before 0.3.0.</summary>
-    internal NodeHealth? HealthOf(string nodeId) => _latestHeartbeatResponses.GetValueOrDefault(nodeId)?.Pong.Health;
+    internal NodeHealth? HealthOf(string nodeId) => LatestOf(nodeId)?.Health;
+
+    /// <summary>The peer's latest response; null if it has not responded yet.</summary>
+    internal Pong? LatestOf(string nodeId) => _latestHeartbeatResponses.GetValueOrDefault(nodeId)?.Pong;
+
+    /// <summary>Returns whether the peer has responded to a heartbeat that was sent at or after a timestamp.</summary>
+    internal bool HasRespondedSince(string nodeId, long timestamp) =>
+        _latestHeartbeatResponses.GetValueOrDefault(nodeId)?.SentAt >= timestamp;
 
     /// <summary>The time since the peer last responded to a heartbeat; null if it never has.</summary>
     internal TimeSpan? TimeSinceResponse(string nodeId) => _latestHeartbeatResponses.TryGetValue(nodeId, out var report)

@@ -15,8 +15,7 @@ namespace DaprDynamo.Cluster.Reaping;
 /// member if it holds no record for the key. Neither may hold a hint for the key. Each member also keeps the tombstone in memory as a
 /// fence, which rejects older versions from then on (see <see cref="TombstoneFences"/>).</item>
 /// <item>Read the clocks again, and check that the ring is unchanged. A member that restarted has lost its fences, and a member with a
-/// different ring may have sent an old value to a member that was not asked. This step also passes on all members' disk watermarks, so
-/// that each member can detect a restore that brings the deleted values back.</item>
+/// different ring may have sent an old value to a member that was not asked.</item>
 /// <item>Tell the replicas to delete the tombstones that all members approved. A replica does so only if its record is unchanged. If this
 /// request is lost, the tombstone is harmless, and a later round reaps it.</item>
 /// </list>
@@ -49,11 +48,7 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
             return rejected;
         }
 
-        var watermarks = view.MemberIds
-            .Zip(memberResponses, static (nodeId, response) => new MemberWatermark(nodeId, response!.DiskWatermark))
-            .Where(static member => member.Watermark > 0)
-            .ToImmutableArray();
-        var after = await QueryAllMembersAsync(view, nodeId => ReadClockIfSameRingAsync(view, nodeId, watermarks));
+        var after = await QueryAllMembersAsync(view, nodeId => ReadClockIfSameRingAsync(view, nodeId));
         if (!before.Zip(after).All(clocks => AreTombstoneFencesStillHeld(clocks.First!.Value, clocks.Second)) || !IsRingUnchanged(view))
         {
             // The members' approvals to purge the tombstones are no longer valid, because a member restarted, stopped responding or took
@@ -86,11 +81,11 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
         : (await SendWithRetryAsync(view, nodeId, Ping.Instance) as Pong)?.Clock;
 
     /// <summary>Reads a member's clock; null if the member does not respond, or its view of the ring differs from this node's.</summary>
-    private async Task<ClockEcho?> ReadClockIfSameRingAsync(ClusterView view, string nodeId, ImmutableArray<MemberWatermark> watermarks)
+    private async Task<ClockEcho?> ReadClockIfSameRingAsync(ClusterView view, string nodeId)
     {
         // Check that the member has the same ring as this node, by sending an empty ConfirmTombstones request. The member rejects the
         // request unless it has the same ring epoch and no ring change in progress.
-        var response = await ConfirmAsync(view, nodeId, new ConfirmTombstones([]) { Watermarks = watermarks });
+        var response = await ConfirmAsync(view, nodeId, new ConfirmTombstones([]));
         return response is null ? null : await ReadClockAsync(view, nodeId);
     }
 
@@ -105,28 +100,21 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
         return response?.Verdicts.Length == request.Tombstones.Length ? response : null;
     }
 
-    /// <summary>Returns the first member's objection to reaping the tombstone at an index; null if all members agree to reap it.</summary>
-    private static ReapDelayReason? FindReapDelayReason(TombstonesConfirmed?[] memberResponses, int tombstoneIndex)
-    {
-        foreach (var memberResponse in memberResponses)
+    /// <summary>
+    /// Returns a member's objection to reaping the tombstone at an index; null if all members agree to reap it. A busy member is reported
+    /// last, because it may be waiting for the same hint or repair as another member.
+    /// </summary>
+    private static ReapDelayReason? FindReapDelayReason(TombstonesConfirmed?[] memberResponses, int tombstoneIndex) => memberResponses
+        .Select(response => response?.Verdicts[tombstoneIndex] switch
         {
-            switch (memberResponse?.Verdicts[tombstoneIndex])
-            {
-                case TombstoneVerdict.Confirmed:
-                    break;
-                case TombstoneVerdict.HintPending:
-                    return ReapDelayReason.HintPending;
-                case TombstoneVerdict.Busy:
-                    return ReapDelayReason.MemberBusy;
-                case null:
-                    return ReapDelayReason.MemberUnreachable;
-                default:
-                    return ReapDelayReason.ReplicaDiffers;
-            }
-        }
-
-        return null;
-    }
+            TombstoneVerdict.Confirmed => (ReapDelayReason?)null,
+            TombstoneVerdict.HintPending => ReapDelayReason.HintPending,
+            TombstoneVerdict.Busy => ReapDelayReason.MemberBusy,
+            null => ReapDelayReason.MemberUnreachable,
+            _ => ReapDelayReason.ReplicaDiffers,
+        })
+        .Where(static reason => reason is not null)
+        .MinBy(static reason => reason == ReapDelayReason.MemberBusy);
 
     private async Task RemoveAsync(ClusterView view, IReadOnlyList<Tombstone> tombstones, ulong closedUpTo)
     {

@@ -21,7 +21,7 @@ namespace DaprDynamo.Cluster.Reaping;
 /// </list>
 /// </summary>
 internal sealed class TombstoneResponder(
-    NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, TombstoneFences fences)
+    NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, TombstoneFences fences, ReapingGate gate)
 {
     /// <summary>
     /// Returns, for each tombstone, whether this node agrees that it may be reaped (purged). The node also starts to filter the deleted
@@ -31,21 +31,9 @@ internal sealed class TombstoneResponder(
     {
         var view = node.Members.Current;
         var results = await Task.WhenAll(request.Tombstones.Select(tombstone => ConfirmAsync(view, tombstone)));
-        var watermark = 0UL;
-        if (results.Any(static result => result.Verdict == TombstoneVerdict.Confirmed))
-        {
-            watermark = await node.Members.DiskWatermarks.RecordReapingAsync(view.MemberIds, node.Members.OwnRecord);
-        }
-
-        if (!request.Watermarks.IsEmpty)
-        {
-            await node.Members.DiskWatermarks.RecordConfirmationsAsync(request.Watermarks.Where(member => member.NodeId != node.SelfId));
-        }
-
         return new TombstonesConfirmed([.. results.Select(static result => result.Verdict)])
         {
             PromisedBallotUpperBound = results.Select(static result => result.ClosedUpTo).DefaultIfEmpty().Max(),
-            DiskWatermark = watermark,
         };
     }
 
@@ -116,7 +104,7 @@ internal sealed class TombstoneResponder(
 
             // Check the record through a store update rather than a read, even if nothing changes. Updates of a key are ordered, so the
             // check also sees a write that is not yet durable.
-            var (isAsExpected, closed) =
+            var (isAsExpected, closed, changedAtMs) =
                 await records.ChangeWithRegisterAndResultAsync(
                     tombstone.Key, held => DecideBallotInvalidation(tombstone.Key, held, expected));
             var closedUpTo = closed?.PromisedBallot.Number ?? 0;
@@ -132,7 +120,13 @@ internal sealed class TombstoneResponder(
             // replicas.
             var hasPendingWrite = closed is { Accepted: not null }
                 || await hints.ContainsAsync(tombstone.Key, view.PreferenceListOf(tombstone.Key).ReplicaIds);
-            return (hasPendingWrite ? TombstoneVerdict.HintPending : TombstoneVerdict.Confirmed, closedUpTo);
+            if (hasPendingWrite)
+            {
+                return (TombstoneVerdict.HintPending, closedUpTo);
+            }
+
+            var hasPassed = changedAtMs is null || gate.TryPass(changedAtMs.Value);
+            return (hasPassed ? TombstoneVerdict.Confirmed : TombstoneVerdict.Busy, closedUpTo);
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
@@ -156,12 +150,12 @@ internal sealed class TombstoneResponder(
         var register = held.Register is null ? null : registers.DecodeOrDefault(key, held.Register);
         if (!isAsExpected || register is null or { Accepted: not null })
         {
-            return new(held, new BallotInvalidationResult(isAsExpected, register));
+            return new(held, new BallotInvalidationResult(isAsExpected, register, held.Record?.ChangedAtMs));
         }
 
         var closed = register.InvalidateBallots();
         var next = closed == register ? held : held with { Register = RegisterStore.Encode(closed) };
-        return new(next, new BallotInvalidationResult(IsRecordAsExpected: true, closed));
+        return new(next, new BallotInvalidationResult(IsRecordAsExpected: true, closed, held.Record?.ChangedAtMs));
     }
 
     /// <summary>
@@ -176,5 +170,6 @@ internal sealed class TombstoneResponder(
     /// <summary>The result of invalidating the ballots in a key's Paxos register before its tombstone is reaped.</summary>
     /// <param name="IsRecordAsExpected">Whether the key's stored record was the one that the caller expected.</param>
     /// <param name="Register">The resulting register; null if the key has none.</param>
-    private readonly record struct BallotInvalidationResult(bool IsRecordAsExpected, Register? Register);
+    /// <param name="ChangedAtMs">When the record last changed; null if the key has none.</param>
+    private readonly record struct BallotInvalidationResult(bool IsRecordAsExpected, Register? Register, long? ChangedAtMs);
 }

@@ -19,7 +19,7 @@ internal enum ReapDelayReason
     /// <summary>A member still has an undelivered hint, or an accepted but uncommitted Paxos proposal, for the key.</summary>
     HintPending,
 
-    /// <summary>A member is already reaping as many tombstones as it can, or its store is busy or full.</summary>
+    /// <summary>A member is reaping as many tombstones as it can, is waiting for anti-entropy, or has a busy or full store.</summary>
     MemberBusy,
 }
 

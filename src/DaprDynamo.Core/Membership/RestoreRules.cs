@@ -9,11 +9,11 @@ public enum ReplicaEvidence
     /// <summary>The replica has not responded.</summary>
     Unknown,
 
-    /// <summary>The replica's data proves nothing: it may be older than the copy, or it is incomplete.</summary>
+    /// <summary>The replica may have missed writes that the copy holds, so its data proves nothing.</summary>
     None,
 
-    /// <summary>The replica's data is newer than the copy, but the replica may have missed writes that the copy holds.</summary>
-    IsNewer,
+    /// <summary>The replica has received the writes from before an earlier start of the node, and has not met the node since.</summary>
+    HasReceivedPart,
 
     /// <summary>The replica has received every write that the copy holds.</summary>
     HasReceivedAll,
@@ -26,23 +26,18 @@ public enum ReplicaEvidence
 public static class RestoreRules
 {
     /// <summary>Selects the replicas that, by all lacking a restored value, prove that it was deleted.</summary>
-    /// <param name="otherReplicas">The evidence of each of the partition's replicas, except the restored node.</param>
+    /// <param name="otherReplicas">The evidence of the key's other replicas.</param>
     /// <returns>The replicas' IDs; empty if all values must be kept; null if the result depends on an unresponsive replica.</returns>
     public static ImmutableArray<string>? SelectReferenceReplicas(IReadOnlyDictionary<string, ReplicaEvidence> otherReplicas)
     {
         ArgumentNullException.ThrowIfNull(otherReplicas);
-        ImmutableArray<string> newer =
-        [
-            .. otherReplicas.Keys.Where(nodeId => otherReplicas[nodeId] >= ReplicaEvidence.IsNewer).Order(StringComparer.Ordinal),
-        ];
-
-        // If all other replicas are newer, one of them has received each write that two replicas acknowledged.
-        if (newer.Length == otherReplicas.Count || otherReplicas.Values.Contains(ReplicaEvidence.HasReceivedAll))
+        var evidence = otherReplicas.Values;
+        if (evidence.Contains(ReplicaEvidence.Unknown) && !evidence.Contains(ReplicaEvidence.HasReceivedAll))
         {
-            return newer;
+            return null;
         }
 
-        return otherReplicas.Values.Contains(ReplicaEvidence.Unknown) ? null : ImmutableArray<string>.Empty;
+        return [.. otherReplicas.Keys.Where(nodeId => otherReplicas[nodeId] > ReplicaEvidence.None).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Simulation.Nodes;
 
 /// <summary>Writes an engine's log to the run's trace. A logged error fails the seed, unless a disk fault caused it.</summary>
-internal sealed class NodeLogger(Simulator simulator, string nodeId, Action<string> onWarning) : ILogger<StorageNode>
+internal sealed class NodeLogger(Simulator simulator, string nodeId) : ILogger<StorageNode>
 {
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -21,11 +21,6 @@ internal sealed class NodeLogger(Simulator simulator, string nodeId, Action<stri
         simulator.Digest.Add((int)logLevel);
         simulator.Digest.Add(nodeId);
         simulator.Trace.Write(simulator.NowTicks, nodeId, $"log {logLevel}: {formatter(state, exception)} {exception?.Message ?? ""}");
-        if (logLevel == LogLevel.Warning)
-        {
-            onWarning(formatter(state, exception));
-        }
-
         if (logLevel >= LogLevel.Error && exception is not StoreException)
         {
             simulator.Fail($"{nodeId} logged an error: {formatter(state, exception)} {exception}");

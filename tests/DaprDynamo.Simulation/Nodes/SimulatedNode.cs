@@ -59,9 +59,6 @@ internal sealed class SimulatedNode(
     /// <summary>How often the node was given an empty disk.</summary>
     internal int DisksReplaced { get; private set; }
 
-    /// <summary>Called with each warning that the engine logs.</summary>
-    internal Action<string>? OnWarning { get; set; }
-
     internal int StartCount => _startCount;
 
     internal bool IsUp => Engine is not null;
@@ -91,7 +88,7 @@ internal sealed class SimulatedNode(
         member = member with { Address = new Uri($"http://{Host}"), Discovery = Discovery ?? member.Discovery };
         var engineRandom = streams.Open($"engine {NodeId} {_startCount}");
         _startCount++;
-        var logger = new NodeLogger(simulator, NodeId, warning => OnWarning?.Invoke(warning));
+        var logger = new NodeLogger(simulator, NodeId);
         var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, logger);
         Process = process;
         Clock = clock;

@@ -1,3 +1,5 @@
+using DaprDynamo.Simulation.Faults;
+
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
@@ -68,8 +70,12 @@ internal static class CapacityGenerator
             MaxKeysForEventDeduplication = Pick(watches.MaxKeysForEventDeduplication, 0, 8),
             MaxConcurrentReadsPerStream = Pick(watches.MaxConcurrentReadsPerStream, 2, 4),
         };
+
+        // Waiting expedites anti-entropy, which hides other faults. Only a run that rolls disks back depends on the wait.
+        var hasRollbacks = run.Faults.Kinds.Any(kind => kind is FaultKind.OlderCopy or FaultKind.RunningCopy);
         picked = picked with
         {
+            MaxReapingWaitMs = hasRollbacks ? limits.MaxReapingWaitMs : 0,
             BulkOperationMemoryBudgetBytes = PickLong(limits.BulkOperationMemoryBudgetBytes, 1, 200),
             BulkReadMemoryBudgetBytes = PickLong(limits.BulkReadMemoryBudgetBytes, 1, 8 * 1024 * 1024),
             MaxRecordBytesWithoutReservation = PickLong(limits.MaxRecordBytesWithoutReservation, 0, 3),

@@ -201,7 +201,7 @@ internal static class FaultPairGenerator
         var restore = new RestoreOptions(
             restored,
             NodesWithFlag: random.Pick([0, restored, random.Next(restored + 1)]),
-            Within: random.BetweenMs(4_000, 10_000),
+            Within: random.BetweenMs(6_000, 20_000),
             StopProbability: random.Pick([0.3, 1, 1]),
             MaxStartGap: Ms(random.Pick([100, 3_000, 3_000, 3_000, 15_000])))
         {
@@ -211,7 +211,7 @@ internal static class FaultPairGenerator
         {
             Nodes = nodes,
             Restore = restore,
-            Engine = run.Engine with { TombstoneGraceMs = random.Next(0, 1_000), MessageLifetimeMs = 2_000 },
+            Engine = run.Engine with { TombstoneGraceMs = random.Next(0, 1_000), MessageLifetimeMs = 2_000, Capacity = new() },
             Clients = run.Clients with
             {
                 Operations = 400,

@@ -11,8 +11,7 @@ namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
 /// Records what a restore leaves on the disks, and checks that a value whose tombstone was reaped never spreads from a restored node to a
-/// replica that was not restored. If several replicas of a key are restored, such a value can look like the last copy of a write. It may
-/// then return, but only after one of those replicas has warned of that.
+/// replica that was not restored.
 /// </summary>
 internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
 {
@@ -49,19 +48,6 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
         var reaped = _reaped.Where(pair => ReplicasOf(pair.Key).Except(restored).Any()).ToDictionary();
         var records = history.Entries.Select(entry => entry.Key).Distinct().ToDictionary(key => key, MergeRecords);
         var state = new RestoredState(simulator.Now, records, reaped);
-        foreach (var node in restored)
-        {
-            var doubtfulKeys = reaped.Keys
-                .Where(key => ReplicasOf(key).Contains(node) && ReplicasOf(key).Intersect(restored).Count() > 1).ToList();
-            node.OnWarning += warning =>
-            {
-                if (warning.Contains("may reappear", StringComparison.Ordinal))
-                {
-                    doubtfulKeys.ForEach(key => reaped.Remove(key));
-                }
-            };
-        }
-
         State = restored.Count >= options.Quorum.WriteQuorum ? state : null;
         foreach (var node in cluster.Nodes.Except(restored))
         {

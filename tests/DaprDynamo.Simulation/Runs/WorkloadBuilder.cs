@@ -36,6 +36,9 @@ internal static class WorkloadBuilder
             MaxTransfers = 1,
             TransferPageSizeBytes = 1,
             TombstoneGraceMs = 1_000,
+
+            // Waiting expedites anti-entropy, which would repair what a fault or an injected bug has caused.
+            Capacity = new() { MaxReapingWaitMs = 0 },
         },
         Clients = new ClientOptions
         {

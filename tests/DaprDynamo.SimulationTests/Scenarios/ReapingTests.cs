@@ -31,7 +31,8 @@ public class ReapingTests
     [Fact]
     public void Each_member_is_asked_only_once_whether_a_tombstone_may_be_reaped()
     {
-        using var scenario = Scenario.Start(Engine, nodes: 3);
+        // As with the default settings, anti-entropy runs several times within the grace period, so reaping need not wait for it.
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 4_000 }, nodes: 3);
         var asked = 0;
         scenario.Cluster.Network.OnRequestArriving = request =>
             asked += request is ConfirmTombstones confirm ? confirm.Tombstones.Length : 0;

@@ -1,40 +1,27 @@
-using System.Text;
-using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
-using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
-using DaprDynamo.Storage;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
 
 /// <summary>Some or all of three nodes are restored from snapshots, and start in any order, long after one another.</summary>
-public sealed class RestoreOrderTests : IDisposable
+public sealed class RestoreOrderTests : RestoreScenarioTests
 {
-    private static readonly TimeSpan LongerThanAnyTimeout = TimeSpan.FromSeconds(20);
-    private static readonly Key Deleted = Scenario.SomeKey;
-    private static readonly Key Kept = Key.FromText("kept");
-
-    private readonly Scenario _scenario = Scenario.Start(
-        new StorageNodeOptions { ExchangeIntervalMs = 4_000, MembershipSyncTimeoutMs = 1_000, TombstoneGraceMs = 2_000 }, nodes: 3);
-
     public static TheoryData<string, bool> StartOrders => new()
     {
         { "012", false }, { "021", false }, { "120", false }, { "201", false }, { "012", true }, { "201", true },
     };
-
-    private List<SimulatedNode> Nodes => [.. _scenario.Cluster.Nodes];
 
     [Theory]
     [MemberData(nameof(StartOrders))]
     public void Write_survives_although_the_newest_snapshot_lacks_it(string order, bool isDeclared)
     {
         var lagging = Nodes[2].NodeId;
-        var unblock = _scenario.Cluster.Network.Conditions.Block((from, to, request) =>
+        var unblock = Sim.Cluster.Network.Conditions.Block((from, to, request) =>
             (from == lagging || to == lagging) && (request is CompareRoots || (request is MergeReplica merge && merge.Key == Kept)));
         Put(Nodes[0], Kept, quorum: 2);
         var copies = Snapshot(count: 2);
@@ -47,7 +34,7 @@ public sealed class RestoreOrderTests : IDisposable
         unblock();
         StartSlowly(order);
 
-        Assert.All(Nodes, node => Assert.Equal(["1"], ReadLinearizable(_scenario, node, Kept)));
+        Assert.All(Nodes, node => Assert.Equal(["1"], ReadLinearizable(Sim, node, Kept)));
     }
 
     [Theory]
@@ -55,11 +42,9 @@ public sealed class RestoreOrderTests : IDisposable
     public void Reaped_value_does_not_return_with_one_restored_node(string order, bool isDeclared)
     {
         Put(Nodes[0], Deleted, quorum: 3);
-        var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is CompareRoots);
         var copies = Snapshot(count: 1);
         DeleteAndReap();
         StopAllAndRestore(copies, isDeclared);
-        unblock();
 
         StartSlowly(order);
 
@@ -76,7 +61,7 @@ public sealed class RestoreOrderTests : IDisposable
         StartSlowly(order);
 
         AssertStaysDeleted();
-        Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[0], Kept));
     }
 
     [Theory]
@@ -90,7 +75,7 @@ public sealed class RestoreOrderTests : IDisposable
         foreach (var key in keys.Append(Deleted))
         {
             Put(Nodes[0], key, quorum: restored.Length, "new");
-            _scenario.Run(TimeSpan.FromSeconds(1));
+            Sim.Run(TimeSpan.FromSeconds(1));
         }
 
         var removedKeys = new List<Key>();
@@ -101,27 +86,27 @@ public sealed class RestoreOrderTests : IDisposable
         Assert.Empty(removedKeys);
         Assert.All(
             keys.Append(Deleted),
-            key => Assert.Equal(["new"], Scenario.ValuesOf(_scenario.Execute(Nodes[2], new ReadKey(key, 3)).Versions)));
+            key => Assert.Equal(["new"], Scenario.ValuesOf(Sim.Execute(Nodes[2], new ReadKey(key, 3)).Versions)));
     }
 
     [Fact]
     public void Declared_restore_does_not_vote_while_the_only_witness_is_down()
     {
         var (restored, witness, absent) = (Nodes[0], Nodes[1], Nodes[2]);
-        var sameTag = IfMatch(WriteLinearizable(_scenario, restored, Kept, "old", Condition.NoValue));
+        var sameTag = IfMatch(WriteLinearizable(Sim, restored, Kept, "old", Condition.NoValue));
         var copies = Snapshot(count: 1);
         absent.Crash();
-        _scenario.Run(TimeSpan.FromSeconds(5));
-        Assert.True(WriteLinearizable(_scenario, restored, Kept, "first", sameTag).HasWritten);
+        Sim.Run(TimeSpan.FromSeconds(5));
+        Assert.True(WriteLinearizable(Sim, restored, Kept, "first", sameTag).HasWritten);
         StopAllAndRestore(copies, isDeclared: true);
         StartSlowly("02");
 
-        Assert.False(WriteLinearizable(_scenario, restored, Kept, "second", sameTag).HasWritten);
+        Assert.False(WriteLinearizable(Sim, restored, Kept, "second", sameTag).HasWritten);
         Assert.Contains(witness.NodeId, restored.Engine!.NotReadyReason, StringComparison.Ordinal);
 
         witness.Start();
-        _scenario.Run(LongerThanAnyTimeout);
-        Assert.Equal(["first"], ReadLinearizable(_scenario, restored, Kept));
+        Sim.Run(LongerThanAnyTimeout);
+        Assert.Equal(["first"], ReadLinearizable(Sim, restored, Kept));
     }
 
     [Fact]
@@ -134,23 +119,23 @@ public sealed class RestoreOrderTests : IDisposable
         StopAllAndRestore(older, isDeclared: true);
         StartSlowly("012");
         DeleteAndReap();
-        _scenario.Run(LongerThanAnyTimeout);
+        Sim.Run(LongerThanAnyTimeout);
 
         StopAllAndRestore(newer, isDeclared: true);
         StartSlowly("120");
 
-        Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[0], Kept));
     }
 
     [Fact]
     public void Ordinary_restart_with_a_peer_down_keeps_its_vote()
     {
-        var created = WriteLinearizable(_scenario, Nodes[0], Kept, "old", Condition.NoValue);
+        var created = WriteLinearizable(Sim, Nodes[0], Kept, "old", Condition.NoValue);
         Nodes.ForEach(node => node.Crash());
 
         StartSlowly("02");
 
-        Assert.True(WriteLinearizable(_scenario, Nodes[0], Kept, "new", IfMatch(created)).HasWritten);
+        Assert.True(WriteLinearizable(Sim, Nodes[0], Kept, "new", IfMatch(created)).HasWritten);
     }
 
     [Fact]
@@ -158,29 +143,28 @@ public sealed class RestoreOrderTests : IDisposable
     {
         Put(Nodes[0], Kept, quorum: 3);
         Put(Nodes[0], Deleted, quorum: 3);
-        var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is CompareRoots);
         var copies = Snapshot(count: 1);
         DeleteAndReap();
         StopAllAndRestore(copies, isDeclared: true);
-        unblock();
         StartSlowly("01");
-        Assert.Contains(Nodes[2].NodeId, Nodes[0].Engine!.NotServingReason, StringComparison.Ordinal);
+        Assert.Contains(Nodes[2].NodeId, Nodes[0].Engine!.NotReadyReason, StringComparison.Ordinal);
 
-        _scenario.Run(LongerThanAnyTimeout);
-        _scenario.Remove(Nodes[1], Nodes[2].NodeId);
-        _scenario.RunUntil(() => Nodes[0].Engine!.NotReadyReason is null, "the restored node is ready");
-        _scenario.Run(LongerThanAnyTimeout);
+        Sim.Run(LongerThanAnyTimeout);
+        Sim.Remove(Nodes[1], Nodes[2].NodeId);
+        Sim.RunUntil(() => Nodes[0].Engine!.NotReadyReason is null, "the restored node is ready");
+        Sim.Run(LongerThanAnyTimeout);
 
-        Assert.Equal(["1"], ReadLinearizable(_scenario, Nodes[0], Kept));
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[0], Kept));
     }
 
     [Fact]
-    public void Member_whose_heartbeats_failed_during_the_reaping_detects_the_restore()
+    public void Member_whose_heartbeats_failed_after_the_delete_detects_the_restore()
     {
         Put(Nodes[0], Deleted, quorum: 3);
         var copies = Snapshot(count: 1);
-        var unblock = _scenario.Cluster.Network.Conditions.Block((from, _, request) => from == Nodes[2].NodeId && request is Ping);
-        DeleteAndReap();
+        var unblock = Sim.Cluster.Network.Conditions.Block((from, _, request) => from == Nodes[2].NodeId && request is Ping);
+        Assert.Equal(OperationStatus.Deleted, Sim.Delete(Nodes[0]).Status);
+        Sim.Run(LongerThanAnyTimeout);
         StopAllAndRestore(copies, isDeclared: false);
         unblock();
 
@@ -188,55 +172,4 @@ public sealed class RestoreOrderTests : IDisposable
 
         AssertStaysDeleted();
     }
-
-    public void Dispose() => _scenario.Dispose();
-
-    private void Put(SimulatedNode at, Key key, int quorum, string value = "1") =>
-        Assert.True(_scenario.Execute(at, WriteKey.Put(key, quorum, Encoding.UTF8.GetBytes(value), VersionVector.Empty)).HasWritten);
-
-    private List<MemoryRecordStore> Snapshot(int count)
-    {
-        _scenario.Run(TimeSpan.FromSeconds(2));
-        return [.. Nodes.Take(count).Select(node => node.Disk.TakeSnapshot())];
-    }
-
-    private void DeleteAndReap()
-    {
-        Assert.Equal(OperationStatus.Deleted, _scenario.Delete(Nodes[0]).Status);
-        _scenario.RunUntil(() => Nodes.TrueForAll(node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
-    }
-
-    private void RestoreFromBeforeDelete(int count, bool isDeclared)
-    {
-        Put(Nodes[0], Deleted, quorum: 3);
-        var copies = Snapshot(count);
-        DeleteAndReap();
-        _scenario.Run(LongerThanAnyTimeout);
-        StopAllAndRestore(copies, isDeclared);
-    }
-
-    private void StopAllAndRestore(List<MemoryRecordStore> copies, bool isDeclared)
-    {
-        Nodes.ForEach(node => node.Crash());
-        foreach (var (node, copy) in Nodes.Zip(copies))
-        {
-            node.RestoreDisk(copy, isDeclared);
-        }
-    }
-
-    /// <summary>Starts the nodes whose indexes are the digits of a string.</summary>
-    private void StartSlowly(string order)
-    {
-        foreach (var digit in order)
-        {
-            Nodes[digit - '0'].Start();
-            _scenario.Run(LongerThanAnyTimeout);
-        }
-    }
-
-    private void AssertStaysDeleted() => Assert.All(Nodes, node =>
-    {
-        Assert.False(Scenario.StoredAt(node).IsLive);
-        Assert.Equal(OperationStatus.NotFound, _scenario.Get(node, quorum: 3).Status);
-    });
 }

@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Membership;
-using DaprDynamo.Cluster.Messages;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Cluster;
@@ -15,20 +14,21 @@ public class SavedWatermarksTests
         var saved = SavedWatermarks.Decode(Released);
 
         Assert.Equal((true, 7UL), (saved.IsShutDown, saved.Own));
-        Assert.Equal(new RememberedWatermarks(Latest: 9, Reaped: 9, Received: 0), saved.Peers["a"]);
+        Assert.Equal(9UL, saved.Peers["a"].Latest);
+        Assert.Empty(saved.Peers["a"].Received);
     }
 
     [Fact]
     public void New_fields_follow_the_released_format_and_survive_a_round_trip()
     {
         var empty = SavedWatermarks.Empty;
-        var saved = new SavedWatermarks(true, 7, empty.Peers.Add("a", new(9, 5, 3)), empty.Unconfirmed.Add("b", new(6, [11, 12])));
+        var saved = new SavedWatermarks(true, 7, empty.Peers.Add("a", new(9, [3, 5])), empty.Unconfirmed.Add("b", new(6, [11, 12])));
 
         var bytes = saved.Encode();
         var read = SavedWatermarks.Decode(bytes);
 
         Assert.Equal(Released, bytes[..Released.Length]);
-        Assert.Equal(saved.Peers, read.Peers);
+        Assert.Equal([3UL, 5UL], read.Peers["a"].Received.ToList());
         Assert.Equal(6UL, read.Unconfirmed["b"].Watermark);
         Assert.Equal([11UL, 12UL], read.Unconfirmed["b"].LaterGenerations);
     }

@@ -97,13 +97,13 @@ internal sealed class MessageGenerator(ulong seed)
             Echo()),
         new CoordinateOperation(
             WriteKey.Linearizable(Key(), Quorum(), value: null, Condition.None with { IfNoneMatchTags = ListOf(Tag) }), Id(), Echo()),
-        new ConfirmTombstones([]) { Watermarks = ListOf(() => new MemberWatermark(NodeId(), Number())) },
-        new TombstonesConfirmed([]) { DiskWatermark = Number() },
-        new Ping { Remembered = new(Number(), Number(), Number()) },
+        new Ping { Remembered = new(Number(), ListOf(Number)) },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
         {
-            Remembered = new(Number(), Number(), Number()),
+            Remembered = new(Number(), ListOf(Number)),
             StorageGeneration = Number(),
+            MayHaveHints = Flag(),
+            UrgentWatermark = Number(),
         },
         new PrepareRequest(Key(), Ballot()),
         new AcceptRequest(Key(), Proposal(), ProposalBasis.Of(Maybe(Record().Context), values: null), Echo()),

@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+
+namespace DaprDynamo.Cluster.AntiEntropy;
+
+/// <summary>
+/// Establishes that this node has received every write that its peers held for its partitions, which advances
+/// <see cref="RememberedWatermarks.Received"/>:
+/// <list type="number">
+/// <item>Note the peers' watermarks at a time when none has a hint, so that their writes are on replicas.</item>
+/// <item>Wait until anti-entropy has compared each shared partition with each peer.</item>
+/// <item>Check that no peer has restarted in between, because it could have returned with an older disk.</item>
+/// </list>
+/// </summary>
+internal sealed class ExchangeRound
+{
+    private readonly NodeContext _node;
+    private readonly PeerStatusTable _statuses;
+    private readonly ClusterView _view;
+    private readonly ImmutableDictionary<string, Pong> _heartbeatsAtStart;
+    private readonly long _startedAt;
+    private long? _comparedAt;
+
+    private ExchangeRound(NodeContext node, PeerStatusTable statuses, ClusterView view, ImmutableArray<string> peerIds)
+    {
+        _node = node;
+        _statuses = statuses;
+        _view = view;
+        _heartbeatsAtStart = peerIds.ToImmutableDictionary(nodeId => nodeId, nodeId => statuses.LatestOf(nodeId)!);
+        _startedAt = node.Time.GetTimestamp();
+        UncomparedPeerIds = peerIds;
+    }
+
+    internal ImmutableArray<string> UncomparedPeerIds { get; private set; }
+
+    /// <summary>The watermarks that the round establishes, by node ID.</summary>
+    internal ImmutableDictionary<string, ulong> Watermarks =>
+        _heartbeatsAtStart.ToImmutableDictionary(static pair => pair.Key, static pair => pair.Value.Status.DiskWatermark);
+
+    /// <returns>The round; null if the peers have nothing new, or if writes may be in transit as hints or in a ring change.</returns>
+    internal static ExchangeRound? TryStart(NodeContext node, PeerStatusTable statuses, ClusterView view)
+    {
+        var peerIds = view.MemberIds.Remove(node.SelfId);
+        var hasNews = false;
+        foreach (var nodeId in peerIds)
+        {
+            if (statuses.LatestOf(nodeId) is not { MayHaveHints: false, Health: not { HasHintsForSender: true } } pong)
+            {
+                return null;
+            }
+
+            hasNews |= pong.Status.DiskWatermark > node.Members.DiskWatermarks.GetRemembered(nodeId).LatestReceived;
+        }
+
+        return hasNews && !view.Ring.IsChanging ? new(node, statuses, view, peerIds) : null;
+    }
+
+    internal ExchangeRoundState Advance(ClusterView view, ComparedPartitions comparisons)
+    {
+        if (view.RingEpoch != _view.RingEpoch || !view.MemberIds.SequenceEqual(_view.MemberIds) || _heartbeatsAtStart.Any(HasRestarted))
+        {
+            return ExchangeRoundState.Void;
+        }
+
+        UncomparedPeerIds = UncomparedPeerIds.RemoveAll(nodeId => _view.PartitionsSharedBy(_node.SelfId, nodeId)
+            .All(partition => comparisons.FindLatestComparison(nodeId, partition)?.StartedAt >= _startedAt));
+        if (!UncomparedPeerIds.IsEmpty)
+        {
+            return ExchangeRoundState.InProgress;
+        }
+
+        _comparedAt ??= _node.Time.GetTimestamp();
+        var isConfirmed = _heartbeatsAtStart.All(start => _statuses.HasRespondedSince(start.Key, _comparedAt.Value) && !HasRestarted(start));
+        return isConfirmed ? ExchangeRoundState.Complete : ExchangeRoundState.InProgress;
+    }
+
+    private bool HasRestarted(KeyValuePair<string, Pong> start) => _statuses.LatestOf(start.Key)!.Clock.Session != start.Value.Clock.Session;
+}
+
+internal enum ExchangeRoundState
+{
+    InProgress,
+    Complete,
+
+    /// <summary>The members have changed or one has restarted, so the round proves nothing.</summary>
+    Void,
+}

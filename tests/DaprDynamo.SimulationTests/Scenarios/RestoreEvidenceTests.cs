@@ -1,0 +1,120 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.Storage;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>A restored node erases a value only if a replica proves that it was deleted, and reaping leaves that proof behind.</summary>
+public sealed class RestoreEvidenceTests : RestoreScenarioTests
+{
+    [Fact]
+    public void Write_that_never_left_the_restored_node_survives_although_both_peers_are_newer()
+    {
+        var unblock = WriteOnlyToFirstNode();
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 1);
+        DeleteAndReap();
+        StopAllAndRestore(copies, isDeclared: true);
+        unblock();
+
+        StartSlowly("120");
+
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[1], Kept));
+    }
+
+    [Fact]
+    public void Copy_of_a_lost_disk_brings_back_a_write_that_never_left_that_disk()
+    {
+        var unblock = WriteOnlyToFirstNode();
+        var copies = Snapshot(count: 1);
+        Nodes[0].LoseDisk();
+        unblock();
+        StartSlowly("0");
+        Put(Nodes[0], Deleted, quorum: 3);
+        DeleteAndReap();
+        StopAllAndRestore(copies, isDeclared: true);
+
+        StartSlowly("120");
+
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[1], Kept));
+    }
+
+    [Fact]
+    public void Reaped_value_does_not_return_with_a_copy_that_is_restored_twice()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        List<MemoryRecordStore> copies = [.. Snapshot(count: 1), .. Snapshot(count: 1)];
+        DeleteAndReap();
+
+        foreach (var copy in copies)
+        {
+            StopAllAndRestore([copy], isDeclared: true);
+            StartSlowly("120");
+            AssertStaysDeleted();
+        }
+    }
+
+    [Theory]
+    [InlineData("021")]
+    [InlineData("201")]
+    public void Reaped_value_does_not_return_with_a_copy_from_a_restart_during_an_outage(string order)
+    {
+        Nodes[2].Crash();
+        Nodes[0].Crash();
+        StartSlowly("0");
+        Put(Nodes[0], Deleted, quorum: 2);
+        var copies = Snapshot(count: 1);
+        StartSlowly("2");
+        DeleteAndReap();
+        Sim.Run(LongerThanAnyTimeout);
+        StopAllAndRestore(copies, isDeclared: true);
+
+        StartSlowly(order);
+
+        AssertStaysDeleted();
+    }
+
+    [Fact]
+    public void Deleted_value_does_not_return_if_the_peers_disks_were_full_until_their_restart()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 1);
+        Assert.Equal(OperationStatus.Deleted, Sim.Delete(Nodes[0]).Status);
+        Sim.RunUntil(() => Nodes.TrueForAll(node => Scenario.StoredAt(node).IsTombstone), "all replicas have the tombstone");
+        Nodes[1..].ForEach(node => node.Disk.IsFull = true);
+        Sim.Run(LongerThanAnyTimeout);
+        StopAllAndRestore(copies, isDeclared: true);
+        Nodes.ForEach(node => node.Disk.IsFull = false);
+
+        StartSlowly("120");
+
+        AssertStaysDeleted();
+    }
+
+    [Fact]
+    public void Reaped_value_does_not_return_if_the_peers_also_start_with_the_flag()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 1);
+        DeleteAndReap();
+        StopAllAndRestore([.. copies, .. Nodes[1..].Select(node => node.Disk.TakeSnapshot())], isDeclared: true);
+
+        StartSlowly("120");
+
+        AssertStaysDeleted();
+        Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
+    }
+
+    /// <returns>An action that lets the write reach the other replicas.</returns>
+    private Action WriteOnlyToFirstNode()
+    {
+        var unblock = Sim.Cluster.Network.Conditions.Block((_, _, request) =>
+            request is CompareRoots || (request is MergeReplica merge && merge.Key == Kept));
+        Put(Nodes[0], Kept, quorum: 1);
+        Assert.All(Nodes[1..], node => Assert.Null(StoredPages.RecordOf(node.Disk.DurableStore, Kept)));
+        return unblock;
+    }
+}
