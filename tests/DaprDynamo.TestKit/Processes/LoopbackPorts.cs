@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.TestKit.Processes;
 
@@ -19,7 +20,8 @@ public static class LoopbackPorts
     /// </summary>
     public static int FindFreeRange(int count)
     {
-        var limit = MinEphemeralPort() - count;
+        // Leave room for the default peer ports, also those of a node that the portal places above the range.
+        var limit = MinEphemeralPort() - count - (2 * NodeDefaults.PeerPortDistance);
         for (var tries = 0; tries < Tries; tries++)
         {
             var first = Random.Shared.Next(MinPort, limit);
@@ -56,6 +58,6 @@ public static class LoopbackPorts
 
         var first = File.ReadAllText(path).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)[0];
         var port = int.Parse(first, CultureInfo.InvariantCulture);
-        return port > MinPort + 1_000 ? port : DefaultMinEphemeralPort;
+        return port > MinPort + 3_000 ? port : DefaultMinEphemeralPort;
     }
 }

@@ -64,12 +64,15 @@ internal static class StartCommand
     }
 
     /// <summary>Finds a free port above those of the local members, in case the new node will run on this machine.</summary>
-    internal static int FindPort(ClusterSnapshot cluster)
+    internal static int FindPort(ClusterSnapshot cluster) =>
+        FindPort(cluster, [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)]);
+
+    internal static int FindPort(ClusterSnapshot cluster, HashSet<int> takenPorts)
     {
-        var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet();
         var last = cluster.Nodes.Values.Where(node => node.Address.Uri.IsLoopback).Select(node => node.Address.Uri.Port)
             .DefaultIfEmpty(FirstPort - 1).Max();
-        return Enumerable.Range(last + 1, ushort.MaxValue - last).FirstOrDefault(port => !taken.Contains(port), FirstPort);
+        return Enumerable.Range(last + 1, ushort.MaxValue - last)
+            .FirstOrDefault(port => !takenPorts.Overlaps([port, port + NodeDefaults.PeerPortDistance]), FirstPort);
     }
 
     /// <summary>Returns the new node's zone; null for the default zone. A replacement inherits the dead member's zone.</summary>

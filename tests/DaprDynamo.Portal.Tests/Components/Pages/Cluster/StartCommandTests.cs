@@ -26,6 +26,10 @@ public sealed class StartCommandTests
         StringComparison.Ordinal);
 
     [Fact]
+    public void Suggested_port_and_its_peer_port_are_both_free() =>
+        Assert.Equal(5086, StartCommand.FindPort(LoopbackCluster(), takenPorts: [5084, 6085]));
+
+    [Fact]
     public void Command_for_a_replacement_node_uses_the_zone_of_the_dead_node()
     {
         var cluster = DefaultCluster()
