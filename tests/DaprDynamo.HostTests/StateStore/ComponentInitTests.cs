@@ -90,7 +90,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     {
         await InitAndStopAsync(cluster.NodeAddress);
         var requests = 0;
-        using var handler = new RespondingHandler(_ =>
+        using var handler = new StubHandler(_ =>
         {
             Interlocked.Increment(ref requests);
             return new(HttpStatusCode.ServiceUnavailable);

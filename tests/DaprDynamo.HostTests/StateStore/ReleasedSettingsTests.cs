@@ -27,7 +27,7 @@ public sealed class ReleasedSettingsTests
         var privateFolder = Directory.CreateDirectory(Path.Combine(folder.Path, ".daprdynamo"));
         File.Copy(Release.Of(version).PathOfFixture("components.json"), Path.Combine(privateFolder.FullName, "components.json"));
         var requests = new ConcurrentQueue<string>();
-        using var handler = new RespondingHandler(request =>
+        using var handler = new StubHandler(request =>
         {
             requests.Enqueue($"{request.RequestUri!.GetLeftPart(UriPartial.Authority)} {request.Headers.Authorization}");
             return new(HttpStatusCode.Unauthorized);

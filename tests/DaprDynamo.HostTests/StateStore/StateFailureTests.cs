@@ -168,7 +168,7 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     {
         var sidecarInitTimeout = TimeSpan.FromSeconds(5);
         var probes = 0;
-        using var handler = new RespondingHandler(request =>
+        using var handler = new StubHandler(request =>
         {
             Interlocked.Add(ref probes, request.RequestUri!.AbsolutePath == KeyApi.NodesPath ? 0 : 1);
             var response = Problem(HttpStatusCode.ServiceUnavailable, type);

@@ -27,7 +27,7 @@ public sealed class ArgumentTests
     };
 
     private readonly DaprDynamoClient _client = new(
-        new HttpClient(new RespondingHandler(_ => throw new InvalidOperationException("A request was sent."))),
+        new HttpClient(new StubHandler(_ => throw new InvalidOperationException("A request was sent."))),
         new() { BaseAddress = new Uri("http://store") });
 
     [Theory]

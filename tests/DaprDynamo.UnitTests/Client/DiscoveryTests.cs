@@ -36,7 +36,7 @@ public sealed class DiscoveryTests
         var logger = new FakeLogger<DaprDynamoClient>();
         var services = new ServiceCollection().AddSingleton<ILogger<DaprDynamoClient>>(logger);
         var client = services.AddDaprDynamoClient(options => options.Nodes = ["node-1"]);
-        client.ConfigurePrimaryHttpMessageHandler(() => new RespondingHandler(request =>
+        client.ConfigurePrimaryHttpMessageHandler(() => new StubHandler(request =>
             request.RequestUri!.AbsolutePath.EndsWith(KeyApi.NodesPath, StringComparison.Ordinal)
                 ? ScriptedNodes.CreateResponse(HttpStatusCode.Forbidden, """{"errorCode":"ERR_DIRECT_INVOKE","message":"access denied"}""")
                 : ScriptedNodes.Problem(404, ProblemTypes.NotFound)));
@@ -52,7 +52,7 @@ public sealed class DiscoveryTests
     public async Task Every_kind_of_request_sends_the_client_version_header()
     {
         var versions = new ConcurrentDictionary<string, string?>();
-        var handler = new RespondingHandler(request =>
+        var handler = new StubHandler(request =>
         {
             versions[request.RequestUri!.AbsolutePath] = request.Headers.TryGetValues(ClientVersion.HeaderName, out var values)
                 ? values.Single()

@@ -197,7 +197,7 @@ public sealed class OutcomeTests
     }
 
     private static DaprDynamoClient Client(Func<HttpRequestMessage, HttpResponseMessage> answer) =>
-        new(new HttpClient(new RespondingHandler(answer)), new() { BaseAddress = new Uri("http://store") }, new ImmediateTimeProvider());
+        new(new HttpClient(new StubHandler(answer)), new() { BaseAddress = new Uri("http://store") }, new ImmediateTimeProvider());
 
     private static DaprDynamoClient Client(ScriptedNodes nodes) =>
         new(new HttpClient(nodes), new() { Nodes = ["http://n1", "http://n2"] }, new ImmediateTimeProvider());

@@ -139,7 +139,7 @@ public sealed class ReconfigurationTests
     private static async Task<string> SendAsync(IServiceCollection services)
     {
         var sent = "";
-        services.AddHttpClient(nameof(DaprDynamoClient)).ConfigurePrimaryHttpMessageHandler(() => new RespondingHandler(request =>
+        services.AddHttpClient(nameof(DaprDynamoClient)).ConfigurePrimaryHttpMessageHandler(() => new StubHandler(request =>
         {
             if (request.Method == HttpMethod.Get)
             {

@@ -25,7 +25,7 @@ public sealed class RegistrationTests
         };
         foreach (var client in clients)
         {
-            client.ConfigurePrimaryHttpMessageHandler(() => new RespondingHandler(request =>
+            client.ConfigurePrimaryHttpMessageHandler(() => new StubHandler(request =>
             {
                 sent.Add($"{request.RequestUri} {request.Headers.Authorization}");
                 return new HttpResponseMessage(HttpStatusCode.Created) { Content = new StringContent("""{"clock":"c"}""") };
@@ -91,7 +91,7 @@ public sealed class RegistrationTests
         var sent = new List<string>();
         var services = new ServiceCollection();
         services.AddDaprDynamoClient(options => options.Nodes = ["node-1", "node-2"])
-            .ConfigurePrimaryHttpMessageHandler(() => new RespondingHandler(request =>
+            .ConfigurePrimaryHttpMessageHandler(() => new StubHandler(request =>
             {
                 lock (sent)
                 {
@@ -133,7 +133,7 @@ public sealed class RegistrationTests
         }
 
         services.AddDaprDynamoClient(options => options.BaseAddress = new Uri("http://one"))
-            .ConfigurePrimaryHttpMessageHandler(() => new RespondingHandler(_ =>
+            .ConfigurePrimaryHttpMessageHandler(() => new StubHandler(_ =>
             {
                 tries++;
                 return new HttpResponseMessage(HttpStatusCode.BadGateway);

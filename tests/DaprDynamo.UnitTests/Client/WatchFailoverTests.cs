@@ -100,7 +100,7 @@ public sealed class WatchFailoverTests
     }
 
     private static DaprDynamoClient Client(Func<HttpRequestMessage, HttpResponseMessage> respond, TimeProvider? time = null) => new(
-        new HttpClient(new RespondingHandler(request => request.RequestUri!.AbsolutePath == KeyApi.NodesPath
+        new HttpClient(new StubHandler(request => request.RequestUri!.AbsolutePath == KeyApi.NodesPath
             ? ScriptedNodes.CreateResponse(HttpStatusCode.NotFound, "no such page", "text/html")
             : respond(request))),
         new DaprDynamoClientOptions { Nodes = ["http://n1", "http://n2", "http://n3"], TimeoutMs = 600_000 },

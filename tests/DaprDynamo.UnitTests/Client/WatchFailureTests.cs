@@ -18,7 +18,7 @@ public sealed class WatchFailureTests
     public async Task Watch_accepts_event_streams_and_problem_JSON_and_skips_unknown_events()
     {
         string? accept = null;
-        var client = Client(new RespondingHandler(request =>
+        var client = Client(new StubHandler(request =>
         {
             accept = request.Headers.NonValidated["Accept"].ToString();
             return Stream();
@@ -37,7 +37,7 @@ public sealed class WatchFailureTests
     [InlineData(200, "text/html", "<html>Sign in</html>")]
     public async Task Watch_throws_on_a_permanent_error_response_instead_of_retrying(int status, string mediaType, string body)
     {
-        var client = Client(new RespondingHandler(_ => ScriptedNodes.CreateResponse((HttpStatusCode)status, body, mediaType)));
+        var client = Client(new StubHandler(_ => ScriptedNodes.CreateResponse((HttpStatusCode)status, body, mediaType)));
 
         var watch = client.WatchAsync().FirstAsync().AsTask();
         foreach (var call in (Task[])[watch, client.GetWatchPositionAsync(), client.WaitForChangeAsync<int>("a", null)])
@@ -53,7 +53,7 @@ public sealed class WatchFailureTests
         var responses = new Queue<HttpResponseMessage>(
             [ScriptedNodes.ProxyError(502), ScriptedNodes.Problem(504, ProblemTypes.Unreachable), ScriptedNodes.Rejection(), Stream()]);
 
-        Assert.Equal("a", (await Client(new RespondingHandler(_ => responses.Dequeue())).WatchAsync().FirstAsync()).Key);
+        Assert.Equal("a", (await Client(new StubHandler(_ => responses.Dequeue())).WatchAsync().FirstAsync()).Key);
         Assert.Contains("502", Assert.Single(_logger.Warnings()), StringComparison.Ordinal);
     }
 
