@@ -1,3 +1,4 @@
+using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Time;
@@ -14,10 +15,13 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
     /// <summary>How long faults continue after the last start, so that they can hit the purge and the refill.</summary>
     private static readonly TimeSpan RefillTime = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan MaxWaitForReaping = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<SimulatedNode, MemoryRecordStore> _snapshots = [];
     private List<SimulatedNode> _targets = [];
     private ScheduledEvent? _outage;
     private bool _hasRestored;
+    private bool _isWaitingForReaping = options is { WaitsForReaping: true };
 
     /// <summary>Whether all nodes have started again, or the run has no restore.</summary>
     internal bool IsOver { get; private set; } = options is null;
@@ -42,6 +46,11 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
         }
 
         simulator.Schedule(options.Within, null, () => TryRestore());
+        if (options.WaitsForReaping)
+        {
+            _targets.ForEach(WatchReaping);
+            simulator.Schedule(options.Within + MaxWaitForReaping, null, EndWaitForReaping);
+        }
     }
 
     /// <returns>False if the node is not going to be restored.</returns>
@@ -57,10 +66,11 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
         return true;
     }
 
-    /// <returns>False if a snapshot or the outage is still to come, or the restore has already happened.</returns>
+    /// <returns>False if a snapshot, the outage or the reaping is still to come, or the restore has already happened.</returns>
     internal bool TryRestore()
     {
-        if (options is null || _hasRestored || _snapshots.Count < _targets.Count || _outage is { IsFinished: false })
+        var isTooEarly = _snapshots.Count < _targets.Count || _outage is { IsFinished: false } || _isWaitingForReaping;
+        if (options is null || _hasRestored || isTooEarly)
         {
             return false;
         }
@@ -84,5 +94,19 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
         cluster.OnRestored?.Invoke(_targets);
         simulator.Schedule(delay + RefillTime, null, () => IsOver = true);
         return true;
+    }
+
+    private void WatchReaping(SimulatedNode node) => node.Disk.RecordRemoved += (key, _) =>
+    {
+        if (_snapshots.TryGetValue(node, out var snapshot) && StoredPages.RecordOf(snapshot, key) is { Versions.IsLive: true })
+        {
+            simulator.Schedule(random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(1)), null, EndWaitForReaping);
+        }
+    };
+
+    private void EndWaitForReaping()
+    {
+        _isWaitingForReaping = false;
+        TryRestore();
     }
 }

@@ -10,4 +10,7 @@ internal sealed record RestoreOptions(int Nodes, int NodesWithFlag, TimeSpan Wit
 {
     /// <summary>The time from which one node is down until the restore, so that it lags and witnesses nothing; null for none.</summary>
     public TimeSpan? OutageFrom { get; init; }
+
+    /// <summary>Whether the restore is postponed until a value in a snapshot has been reaped, which frequent faults delay.</summary>
+    public bool WaitsForReaping { get; init; }
 }

@@ -201,23 +201,25 @@ internal static class FaultPairGenerator
         var restore = new RestoreOptions(
             restored,
             NodesWithFlag: random.Pick([0, restored, random.Next(restored + 1)]),
-            Within: random.BetweenMs(6_000, 20_000),
+            Within: random.BetweenMs(4_000, 10_000),
             StopProbability: random.Pick([0.3, 1, 1]),
             MaxStartGap: Ms(random.Pick([100, 3_000, 3_000, 3_000, 15_000])))
         {
             OutageFrom = random.Chance(0.4) ? random.BetweenMs(0, 2_000) : null,
         };
+        var deleteShare = random.Pick([0, 0.3, 0.3]);
+        var mayReap = deleteShare > 0 && restore.OutageFrom is null && restored < nodes;
         run = run with
         {
             Nodes = nodes,
-            Restore = restore,
+            Restore = restore with { WaitsForReaping = mayReap && random.Chance(0.7) },
             Engine = run.Engine with { TombstoneGraceMs = random.Next(0, 1_000), MessageLifetimeMs = 2_000, Capacity = new() },
             Clients = run.Clients with
             {
                 Operations = 400,
                 ThinkTimeMean = restore.Within / 45,
                 BlindWriteProbability = 0.6,
-                DeleteShare = random.Pick([0, 0.3, 0.3]),
+                DeleteShare = deleteShare,
 
                 // Linearizability is promised only if a minority is restored, and with the flag.
                 Linearizable = restore is { Nodes: 1, NodesWithFlag: 1 } ? run.Clients.Linearizable : null,
@@ -227,7 +229,10 @@ internal static class FaultPairGenerator
         return WithTriggers(run, random,
         [
             .. PickTriggers(random, RequestSteps, kinds, [0.002, 0.01], maxDurationMs: 4_000),
-            .. PickTriggers(random, BackgroundSteps, kinds, [0.02, 0.1], maxDurationMs: 2_000),
+            .. PickTriggers(random, [.. BackgroundSteps.Except([ProtocolStep.Purge])], kinds, [0.02, 0.1], maxDurationMs: 2_000),
+
+            // A run erases only a few values, if any.
+            .. PickTriggers(random, [ProtocolStep.Purge], kinds, [1], maxDurationMs: 2_000),
         ]);
     }
 
