@@ -10,7 +10,7 @@ namespace DaprDynamo.Storage;
 
 /// <summary>
 /// The transaction that changes records, Paxos registers and receipts (stored outcomes of idempotent writes), and commits them to the
-/// write-ahead log. An operation sees the earlier writes of the same transaction. Only <see cref="CommittedCounts"/> is thread-safe.
+/// write-ahead log. An operation sees the earlier writes of the same transaction. Only the two counts are thread-safe.
 /// </summary>
 internal sealed class RecordSession(
     ReadSession database, WriteAheadLog log, RecordCache cache, RowFilters filters, StoreExceptionFactory exceptions, RecordCounts counts)
@@ -22,6 +22,9 @@ internal sealed class RecordSession(
     // The estimated size of a record in the database, without its key and values.
     private const int RowOverheadSizeBytes = 64;
 
+    // Ends the retries of a read if repairs do not help.
+    private const int MaxRepairsPerRead = 8;
+
     // The records and Paxos registers that the current transaction has changed, by key. They are kept here until the commit, because the
     // cache and the write-ahead log hold only committed data.
     private readonly Dictionary<Key, CachedKeyState> _uncommittedKeys = [];
@@ -29,6 +32,10 @@ internal sealed class RecordSession(
     private RecordCounts _uncommittedCounts = counts;
     private RecordCounts _committedCounts = counts;
     private long _uncommittedGrowthSizeBytes;
+    private volatile int _repairCount;
+
+    /// <summary>The number of repairs of corrupt keys since the store was opened.</summary>
+    public int RepairCount => _repairCount;
 
     /// <summary>The record counts as of the last commit.</summary>
     public RecordCounts CommittedCounts => Volatile.Read(ref _committedCounts);
@@ -162,14 +169,26 @@ internal sealed class RecordSession(
         }
     }
 
-    /// <summary>Runs a <see cref="PartitionRewrite"/>, which commits independently of the current transaction.</summary>
-    public void RewritePartition(int partition)
+    /// <summary>Repairs the table in which a read has found a corrupt key. The repair commits independently of this transaction.</summary>
+    /// <param name="corruption">What the read has found.</param>
+    /// <param name="repairCount">The <see cref="RepairCount"/> before the read. If it has changed, the read can simply be repeated.</param>
+    /// <param name="attempt">How often the read has been repeated.</param>
+    public void Repair(CorruptKeyException corruption, int repairCount, int attempt)
     {
-        var change = log.RewritePartition(partition);
-        _uncommittedCounts = _uncommittedCounts.Add(change);
-        Volatile.Write(ref _committedCounts, _committedCounts.Add(change));
+        if (repairCount != _repairCount)
+        {
+            return;
+        }
 
-        // Rows that the corrupt key had hidden may be cached as absent.
+        if (attempt >= MaxRepairsPerRead)
+        {
+            throw exceptions.Corrupt("a table has corrupt keys even after its repair");
+        }
+
+        log.Repair(corruption);
+        _repairCount++;
+
+        // The repair may have changed rows that are cached.
         cache.Clear();
     }
 
@@ -216,7 +235,7 @@ internal sealed class RecordSession(
             return logged.Record;
         }
 
-        var record = filters.FindRecord(database, key);
+        var record = FindInDatabase(key, static (filters, database, key) => filters.FindRecord(database, key));
         if (record is not null)
         {
             cache.Offer(key, CachedKeyState.Of(record), writeCount);
@@ -238,8 +257,25 @@ internal sealed class RecordSession(
         }
 
         // Cache the register on its first use, because the next Paxos phase needs it again.
-        var register = log.Find(key) is { IsRegisterCached: true } logged ? logged.Register : filters.FindRegister(database, key);
+        var register = log.Find(key) is { IsRegisterCached: true } logged
+            ? logged.Register
+            : FindInDatabase(key, static (filters, database, key) => filters.FindRegister(database, key));
         cache.Add(key, CachedKeyState.Of(register));
         return register;
+    }
+
+    private T FindInDatabase<T>(Key key, Func<RowFilters, ReadSession, Key, T> find)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            try
+            {
+                return find(filters, database, key);
+            }
+            catch (CorruptKeyException corruption)
+            {
+                Repair(corruption, _repairCount, attempt);
+            }
+        }
     }
 }

@@ -21,6 +21,7 @@ public sealed class SqliteRecordStore : IRecordStore
     private readonly PartitionSpace _space;
     private readonly StoreComponents _components;
     private readonly StoredKeyScanner _keyScanner;
+    private readonly RepairingReader _reader;
     private readonly Lazy<Task> _closeTask;
     private ulong _generation;
 
@@ -30,6 +31,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _generation = generation;
         _components = parts;
         _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.File.KeyIndexHealth, parts.Readers, parts.DatabaseWriter);
+        _reader = new(parts.Readers, parts.RecordWriter);
         _closeTask = new(CloseAsync);
         Receipts = new SqliteReceiptStore(parts);
     }
@@ -141,7 +143,7 @@ public sealed class SqliteRecordStore : IRecordStore
             || (!_components.Log.Find(key).IsRegisterCached && !_components.File.Filters.Registers.MayContain(key.RingPosition));
         return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(cached.Register)
-            : _components.Readers.ReadAsync(session => ReadRegisterFromDisk(session, key, writeCount), cancellationToken);
+            : _reader.ReadAsync(session => ReadRegisterFromDisk(session, key, writeCount), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -149,10 +151,10 @@ public sealed class SqliteRecordStore : IRecordStore
         int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
         ValidatePageArguments(partition, limit);
-        return _components.Readers.ReadAsync<IReadOnlyList<KeyValuePair<Key, StoredRegister>>>(
-            session =>
-                session.Registers.ReadPage(
-                    partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), cancellationToken),
+        return _reader.ScanAsync<IReadOnlyList<KeyValuePair<Key, StoredRegister>>>(
+            (session, check) => session.Registers.ReadPage(
+                partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), check, cancellationToken),
+            onFullDisk: KeyCheck.ValidityOnly,
             cancellationToken);
     }
 
@@ -161,23 +163,11 @@ public sealed class SqliteRecordStore : IRecordStore
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null)
     {
         ValidatePageArguments(partition, limit);
-        return ReadOrRepairAsync();
-
-        async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadOrRepairAsync()
-        {
-            if (await _components.Readers.ReadAsync(Read, cancellationToken).ConfigureAwait(false) is { } page)
-            {
-                return page;
-            }
-
-            await _components.RecordWriter.WriteAsync(writer => writer.RewritePartition(partition), cancellationToken)
-                .ConfigureAwait(false);
-            return await _components.Readers.ReadAsync(Read, cancellationToken).ConfigureAwait(false)
-                ?? throw _components.File.ExceptionFactory.Corrupt($"partition {partition} has a corrupt key even after its repair");
-        }
-
-        List<KeyValuePair<Key, StoredRecord>>? Read(ReadSession session) => session.Records.ReadPage(
-            partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), onCorrupt, cancellationToken);
+        return _reader.ScanAsync<IReadOnlyList<KeyValuePair<Key, StoredRecord>>>(
+            (session, check) => session.Records.ReadPage(
+                partition, after, limit, _components.Log.GetMemTableEntriesAfter(partition, after), check, onCorrupt, cancellationToken),
+            onFullDisk: onCorrupt is null ? KeyCheck.ValidityOnly : KeyCheck.None,
+            cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -218,7 +208,7 @@ public sealed class SqliteRecordStore : IRecordStore
         ArgumentException.ThrowIfNullOrEmpty(ownerId);
         ArgumentOutOfRangeException.ThrowIfNegative(afterSequence);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        return _components.Readers.ReadAsync<IReadOnlyList<Hint>>(
+        return _reader.ReadAsync<IReadOnlyList<Hint>>(
             session => session.Hints.ReadPage(ownerId, afterSequence, limit, cancellationToken), cancellationToken);
     }
 
@@ -271,7 +261,7 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask DisposeAsync() => new(_closeTask.Value);
 
     private ValueTask<StoredRecord?> ReadFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
-        _components.Readers.ReadAsync(session => ReadFromDisk(session, key, writeCount), cancellationToken);
+        _reader.ReadAsync(session => ReadFromDisk(session, key, writeCount), cancellationToken);
 
     private StoredRecord? ReadFromDisk(ReadSession session, Key key, long writeCount)
     {

@@ -69,7 +69,7 @@ internal static class SqliteStoreFactory
                 new SpaceReclaimer(
                     () => changes.WriteAsync(static writer => writer.StartFlushOfDeletes(), CancellationToken.None),
                     database, time, logger),
-                new RowFilterBuilder(file.Filters, migration, space, database, readPool, time),
+                new RowFilterBuilder(file.Filters, migration, space, database, new RepairingReader(readPool, changes).ReadAsync, time),
                 new KeyIndexVerifier(file.KeyIndexHealth, migration, space, log, database, readPool, time));
             var store = new SqliteRecordStore(
                 space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));

@@ -194,7 +194,6 @@ internal sealed class TransferSource(
                 after = key;
                 if (register is null)
                 {
-                    records.CorruptKeys.Add(key);
                     if (!request.SkipsCorrupt)
                     {
                         throw RegisterStore.CreateCorruptException(key);

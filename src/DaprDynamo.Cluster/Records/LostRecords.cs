@@ -9,6 +9,12 @@ namespace DaprDynamo.Cluster.Records;
 /// <param name="Keys">The keys of the latest unacknowledged ones, oldest first.</param>
 public sealed record LostRecords(long Total, long Unacknowledged, ImmutableArray<Key> Keys)
 {
+    /// <summary>
+    /// The start of the name under which a store keeps a corrupt record whose key it cannot recover. Its first character is the highest
+    /// one, so that a scan in progress still reaches the record.
+    /// </summary>
+    public const string PlaceholderPrefix = "\U0010FFFFlost+found/";
+
     internal const int MaxKeys = 100;
 
     internal static readonly LostRecords None = new(0, 0, []);

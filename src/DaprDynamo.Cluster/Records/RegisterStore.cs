@@ -97,16 +97,23 @@ internal sealed class RegisterStore
 
     /// <summary>
     /// Reads one page of a partition's Paxos registers (per-key Paxos state), like <see cref="IRecordStore.ReadRegistersAsync"/>. A corrupt
-    /// register is returned as null.
+    /// register is returned as null, and queued for repair.
     /// </summary>
     internal async ValueTask<IReadOnlyList<KeyValuePair<Key, Register?>>> ReadPageAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
         var stored = await _store.ReadRegistersAsync(partition, after, limit, cancellationToken);
         List<KeyValuePair<Key, Register?>> page = [.. stored.Select(pair => KeyValuePair.Create(pair.Key, TryDecode(pair.Value)))];
-        foreach (var (key, register) in page.Where(static pair => pair.Value is { Accepted: not null }))
+        foreach (var (key, register) in page)
         {
-            _inProgress.Update(key, register!);
+            if (register is null)
+            {
+                _records.CorruptKeys.Add(key);
+            }
+            else if (register.Accepted is not null)
+            {
+                _inProgress.Update(key, register);
+            }
         }
 
         return page;

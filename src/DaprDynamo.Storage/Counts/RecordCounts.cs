@@ -26,17 +26,14 @@ internal sealed record RecordCounts(long LiveKeys, long Conflicts, long Tombston
 
     /// <summary>Returns the counts after a corrupt record is removed.</summary>
     /// <param name="siblings">The number of values according to the record's database row (0 for a tombstone); null if there was no
-    /// row.</param>
+    /// row, and negative if the row was not counted.</param>
     public RecordCounts WithCorruptRecordRemoved(long? siblings) => siblings switch
     {
-        null => this,
+        null or < 0 => this,
         0 => this with { Tombstones = Tombstones - 1 },
         1 => this with { LiveKeys = LiveKeys - 1 },
         _ => this with { LiveKeys = LiveKeys - 1, Conflicts = Conflicts - 1 },
     };
-
-    public RecordCounts Add(RecordCounts change) =>
-        new(LiveKeys + change.LiveKeys, Conflicts + change.Conflicts, Tombstones + change.Tombstones);
 
     /// <summary>Converts the counts to the statistics that <see cref="IRecordStore"/> reports.</summary>
     public StoreStatistics ToStatistics(HintCounts hints, long sizeBytes) => new(LiveKeys, Conflicts, Tombstones, hints.Total, sizeBytes);

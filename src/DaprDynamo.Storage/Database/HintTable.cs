@@ -14,6 +14,8 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
     private readonly LargeValueTable _largeValues = new(connection, "hints", "owner");
     private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE owner = ?1 AND key = ?2");
 
+    private readonly SqliteStatement _selectSequence = new(connection, "SELECT sequence FROM hints WHERE owner = ?1 AND key = ?2");
+
     private readonly SqliteStatement _selectPage =
         new(connection, $"{SelectSql} WHERE owner = ?1 AND sequence > ?2 ORDER BY sequence LIMIT ?3");
 
@@ -32,6 +34,7 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
         return row.Read() ? Read(row, ownerId) : null;
     }
 
+    /// <exception cref="CorruptKeyException">A hint cannot be found by its key, so it could never be removed.</exception>
     public List<Hint> ReadPage(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
     {
         var page = new List<Hint>();
@@ -39,6 +42,13 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
         while (row.Read())
         {
             cancellationToken.ThrowIfCancellationRequested();
+            using var indexed = _selectSequence.Read(ownerId, row.Bytes(1));
+            var isIndexed = indexed.Read();
+            if (!isIndexed || indexed.Integer(0) != row.Integer(0))
+            {
+                throw new CorruptKeyException(static session => session.RebuildHints());
+            }
+
             page.Add(Read(row, ownerId));
         }
 
@@ -74,6 +84,7 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
     public void Dispose()
     {
         _find.Dispose();
+        _selectSequence.Dispose();
         _selectPage.Dispose();
         _add.Dispose();
         _replace.Dispose();

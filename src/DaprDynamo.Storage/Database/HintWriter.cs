@@ -1,7 +1,9 @@
+using System.Text;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -50,6 +52,38 @@ internal sealed class HintWriter(
         }
 
         return after;
+    }
+
+    /// <summary>
+    /// Rebuilds the table of hints and its index without the corrupt hints. Their owners get those writes from the other replicas.
+    /// </summary>
+    public void Rebuild()
+    {
+        trackWrittenBytes(0);
+        SqliteFile.Run(connection, "CREATE TABLE old_hints AS SELECT * FROM hints NOT INDEXED; DELETE FROM hints");
+        var counts = HintCounts.None;
+        using (var insert = new SqliteStatement(connection, "INSERT OR IGNORE INTO hints SELECT * FROM old_hints WHERE rowid = ?1"))
+        using (var select = new SqliteStatement(connection, $"""
+            SELECT rowid, owner, key, epoch, changed_at_ms, seal, {LargeValueTable.ValueSql("hints", "owner", "versions")}
+            FROM old_hints AS hints
+            """))
+        using (var row = select.Read())
+        {
+            while (row.Read())
+            {
+                var ownerId = Encoding.UTF8.GetString(row.BorrowBytes(1));
+                var epoch = unchecked((ulong)row.Integer(3));
+                if (row.Integer(5) == RowChecksum.OfRecord(ownerId, row.BorrowBytes(2), epoch, row.Integer(4), row.BorrowBytes(6)))
+                {
+                    insert.Run(row.Integer(0));
+                    counts = raw.sqlite3_changes(connection.Handle) > 0 ? counts.WithHintAdded(ownerId) : counts;
+                }
+            }
+        }
+
+        SqliteFile.Run(connection, "DROP TABLE old_hints");
+        SqliteFile.Run(connection, "DELETE FROM large_hints WHERE (owner, key) NOT IN (SELECT owner, key FROM hints)");
+        Counts = counts with { LastSequence = Counts.LastSequence };
     }
 
     // Reads a hint, and handles two kinds of corruption. A hint with a wrong checksum is removed and treated as absent, so that a new one

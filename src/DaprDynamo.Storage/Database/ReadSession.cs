@@ -14,10 +14,6 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 
     public RegisterTable Registers { get; } = new(connection, space);
 
-    public KeyHashScanner RecordKeyHashes { get; } = new(connection, space, "records");
-
-    public KeyHashScanner RegisterKeyHashes { get; } = new(connection, space, "registers");
-
     public ReceiptTable Receipts { get; } = new(connection);
 
     public HintTable Hints { get; } = new(connection, exceptions);
@@ -30,8 +26,6 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
         LiveKeys.Dispose();
         RecordKeys.Dispose();
         Registers.Dispose();
-        RecordKeyHashes.Dispose();
-        RegisterKeyHashes.Dispose();
         Receipts.Dispose();
         Hints.Dispose();
         Metadata.Dispose();

@@ -15,6 +15,9 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
         connection,
         $"SELECT partition, {ListedKeyRow.ColumnsSql} FROM records WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key");
 
+    private readonly SqliteStatement _selectPrevious = new(
+        connection, "SELECT partition, key FROM records WHERE (partition, key) < (?1, ?2) ORDER BY partition DESC, key DESC LIMIT 1");
+
     /// <summary>
     /// Adds the keys of several partitions to a batch. Each partition is a separate read, because a seek in an earlier release's layout
     /// reads the neighbouring large values. One read of all partitions could occupy its thread for so long that other reads time out, and
@@ -42,7 +45,8 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
     public void AddPartitionTo(RecordKeyBatch batch, int partition)
     {
         var count = 0;
-        using var row = _selectFrom.Read(partition, batch.First?.Utf8 ?? default);
+        var start = batch.First is { } first && !IsSeekMisled(partition, first) ? first.Utf8 : default;
+        using var row = _selectFrom.Read(partition, start);
         while (row.Read())
         {
             if (RowKey.Read(row, space) is not { } key)
@@ -55,7 +59,7 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
                 return;
             }
 
-            // Skip a row that precedes the range. A seek lands on such a row only if a corrupt key has misled it.
+            // Skip a row that precedes the range. The scan starts that early only because of a corrupt key.
             if (space.PartitionOf(key) < partition || key < batch.First)
             {
                 continue;
@@ -71,5 +75,17 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
         }
     }
 
-    public void Dispose() => _selectFrom.Dispose();
+    public void Dispose()
+    {
+        _selectFrom.Dispose();
+        _selectPrevious.Dispose();
+    }
+
+    // A key that corruption has made lower makes a seek skip intact rows. RowRepair would take their absence from the index for a delete.
+    private bool IsSeekMisled(int partition, Key first)
+    {
+        using var row = _selectPrevious.Read(partition, first.Utf8);
+        var hasRow = row.Read();
+        return hasRow && RowKey.Read(row, space) is null;
+    }
 }

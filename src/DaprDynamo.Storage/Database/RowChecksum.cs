@@ -11,7 +11,7 @@ namespace DaprDynamo.Storage.Database;
 /// </summary>
 internal static class RowChecksum
 {
-    /// <summary>A checksum that no record has. It marks a row that <see cref="PartitionRewrite"/> could not restore.</summary>
+    /// <summary>A checksum that no row has. It marks a row that <see cref="RowRepair"/> could not restore.</summary>
     public const long Unreadable = -1;
 
     /// <summary>Computes the checksum of a record or a hint.</summary>

@@ -16,24 +16,34 @@ internal sealed class RowFilters
     public RowFilter Receipts { get; } = new();
 
     /// <summary>Reads a key's record from the database, unless the filter proves that there is none.</summary>
+    /// <exception cref="CorruptKeyException">The search may have missed the record.</exception>
     public StoredRecord? FindRecord(ReadSession session, Key key) =>
-        Records.MayContain(key.RingPosition) ? CountIfAbsent(Records, session.Records.Find(key)) : null;
+        Find(Records, session.Records.Rows, session, key, static (session, key) => session.Records.Find(key));
 
     /// <summary>Reads a key's Paxos register from the database, unless the filter proves that there is none.</summary>
+    /// <exception cref="CorruptKeyException">The search may have missed the register.</exception>
     public StoredRegister? FindRegister(ReadSession session, Key key) =>
-        Registers.MayContain(key.RingPosition) ? CountIfAbsent(Registers, session.Registers.Find(key)) : null;
+        Find(Registers, session.Registers.Rows, session, key, static (session, key) => session.Registers.Find(key));
 
     /// <summary>Combines a receipt's ring position and request ID. The multiplier, 2^64 divided by the golden ratio, mixes bits.</summary>
     public static ulong HashOf(ReceiptKey key) => key.RingPosition ^ unchecked(key.RequestId * 0x9E3779B97F4A7C15);
 
-    private static T? CountIfAbsent<T>(RowFilter filter, T? row)
+    private static T? Find<T>(RowFilter filter, PartitionedRows rows, ReadSession session, Key key, Func<ReadSession, Key, T?> search)
         where T : class
     {
-        if (row is null)
+        if (!filter.MayContain(key.RingPosition))
         {
-            filter.CountFutileLookup();
+            return null;
         }
 
-        return row;
+        if (search(session, key) is { } found)
+        {
+            return found;
+        }
+
+        filter.CountFutileLookup();
+
+        // The row can exist now, if a concurrent repair has put it back in order.
+        return rows.IsAbsent(key) ? null : search(session, key);
     }
 }

@@ -15,6 +15,7 @@ namespace DaprDynamo.Storage.Database;
 internal sealed class WriteSession : IWriteSession
 {
     private readonly SqliteConnection _connection;
+    private readonly PartitionSpace _space;
     private readonly SqliteFile _file;
     private readonly ILogger _logger;
     private readonly RecordTable _records;
@@ -39,6 +40,7 @@ internal sealed class WriteSession : IWriteSession
         SqliteConnection connection, PartitionSpace space, SqliteFile file, RecordCounts records, HintCounts hints, ILogger logger)
     {
         _connection = connection;
+        _space = space;
         _file = file;
         _logger = logger;
         _recordCounts = _committedRecordCounts = records;
@@ -174,7 +176,7 @@ internal sealed class WriteSession : IWriteSession
             }
             else if (state.IsRecordCached)
             {
-                _records.Remove(key);
+                _records.Rows.Remove(key);
                 TrackWrittenBytes(0);
             }
 
@@ -185,7 +187,7 @@ internal sealed class WriteSession : IWriteSession
             }
             else if (state.IsRegisterCached)
             {
-                _registers.Remove(key);
+                _registers.Rows.Remove(key);
                 TrackWrittenBytes(0);
             }
         }
@@ -223,18 +225,23 @@ internal sealed class WriteSession : IWriteSession
         return next;
     }
 
-    /// <summary>Runs a <see cref="PartitionRewrite"/>, and returns the change of the record counts.</summary>
-    public RecordCounts RewritePartition(PartitionSpace space, int partition)
+    /// <summary>Runs a <see cref="RowRepair"/> for the records or the registers of some partitions.</summary>
+    public void RepairRows(bool areRecords, long firstPartition, long lastPartition)
     {
         TrackWrittenBytes(0);
-        ProtectDiskReserve(storesValues: false);
-        var change = new PartitionRewrite(_connection, _file, space, _records, this, partition).Run();
-        _recordCounts = _recordCounts.Add(change);
-        _logger.LogWarning(
-            "Found a corrupt key or checksum in {File}, and rewrote partition {Partition} to repair it. Check the disk",
-            _file.ExceptionFactory.DatabasePath, partition);
-        return change;
+        var repair = new RowRepair(_connection, _file, _space, _records, _registers, KeyIndex);
+        if (areRecords)
+        {
+            repair.RestoreRecords(_records.Rows.ExtractMisplacedRows(firstPartition, lastPartition));
+        }
+        else
+        {
+            repair.RestoreRegisters(_registers.Rows.ExtractMisplacedRows(firstPartition, lastPartition));
+        }
     }
+
+    /// <inheritdoc cref="HintWriter.Rebuild"/>
+    public void RebuildHints() => _hints.Rebuild();
 
     public void PutReceipts(IEnumerable<StoredReceipt> receipts)
     {

@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
-using DaprDynamo.Storage.Counts;
 using DaprDynamo.Storage.Database;
 using Microsoft.Extensions.Logging;
 
@@ -129,17 +128,17 @@ internal sealed class WriteAheadLog
         }
     }
 
-    /// <summary>Flushes the logs, runs a <see cref="PartitionRewrite"/>, and returns the change of the record counts.</summary>
-    public RecordCounts RewritePartition(int partition)
+    /// <summary>Repairs a table between two flushes. It starts no flush, because the corrupt key would mislead those writes.</summary>
+    public void Repair(CorruptKeyException corruption)
     {
         if (FsyncFailure is { } failure)
         {
             throw failure;
         }
 
-        FlushAll();
-        return _databaseWriter.WriteAsync(session => session.RewritePartition(_space, partition), CancellationToken.None)
-            .GetAwaiter().GetResult();
+        FinishFlush();
+        Wait(_databaseWriter.WriteAsync(corruption.Repair, CancellationToken.None));
+        _logger.LogWarning("Found a corrupt key or checksum in the database, and repaired the affected rows. Check the disk");
     }
 
     /// <summary>

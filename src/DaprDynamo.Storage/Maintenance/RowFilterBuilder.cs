@@ -11,7 +11,7 @@ internal sealed class RowFilterBuilder(
     LayoutMigration migration,
     PartitionSpace space,
     GroupCommitWriter<WriteSession> databaseWriter,
-    ReadPool readers,
+    Func<Func<ReadSession, long>, CancellationToken, ValueTask<long>> readAsync,
     TimeProvider time)
 {
     /// <summary>The time between two checks for filters that are due.</summary>
@@ -19,8 +19,8 @@ internal sealed class RowFilterBuilder(
 
     private readonly (RowFilter Filter, PartitionScan Scan)[] _tables =
     [
-        (filters.Records, static (session, filter, partition) => session.RecordKeyHashes.AddPartitionTo(filter, partition)),
-        (filters.Registers, static (session, filter, partition) => session.RegisterKeyHashes.AddPartitionTo(filter, partition)),
+        (filters.Records, static (session, filter, partition) => session.Records.Rows.AddPartitionTo(filter, partition)),
+        (filters.Registers, static (session, filter, partition) => session.Registers.Rows.AddPartitionTo(filter, partition)),
         (filters.Receipts, (session, filter, partition) => session.Receipts.AddRangeTo(filter, space.RingPositionRangeOf(partition))),
     ];
 
@@ -58,7 +58,7 @@ internal sealed class RowFilterBuilder(
             var rowCount = 0L;
             foreach (var partition in Enumerable.Range(0, space.Count))
             {
-                rowCount += await readers.ReadAsync(session => scan(session, built, partition), closing).ConfigureAwait(false);
+                rowCount += await readAsync(session => scan(session, built, partition), closing).ConfigureAwait(false);
             }
 
             filter.CompleteBuild(rowCount);

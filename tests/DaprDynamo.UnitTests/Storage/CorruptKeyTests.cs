@@ -1,7 +1,11 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
+using DaprDynamo.Storage.Database;
+using DaprDynamo.Storage.Maintenance;
+using DaprDynamo.TestKit.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static DaprDynamo.TestKit.Storage.StoreSamples;
 using static DaprDynamo.UnitTests.Storage.StoreKeys;
@@ -13,6 +17,7 @@ public sealed class CorruptKeyTests : IDisposable
 {
     private const byte Partition = 5;
     private const int PageSize = 7;
+    private const int PartitionOffset = -1;
 
     private static readonly CancellationToken None = CancellationToken.None;
     private static readonly PartitionSpace Space = new(8);
@@ -28,6 +33,10 @@ public sealed class CorruptKeyTests : IDisposable
     [InlineData(7, 0x02, 200)]
     [InlineData(0, 0x4A, 200)]
     [InlineData(0, 0x10, 2000)]
+    [InlineData(PartitionOffset, 0x02, 200)]
+    [InlineData(PartitionOffset, 0x04, 200)]
+    [InlineData(PartitionOffset, 0x40, 2000)]
+    [InlineData(PartitionOffset, 0x80, 200)]
     public async Task Paged_scan_restores_a_corrupt_key_and_misses_no_row(int offset, byte mask, int valueSize)
     {
         var value = new string('v', valueSize);
@@ -61,7 +70,7 @@ public sealed class CorruptKeyTests : IDisposable
     }
 
     [Fact]
-    public async Task Removing_the_neighbour_of_a_corrupt_key_does_not_remove_the_corrupt_row()
+    public async Task Removing_the_neighbours_of_a_corrupt_key_removes_exactly_their_rows()
     {
         await FillAsync("old");
         Corrupt(Keys[29], offset: 0, mask: 0x80);
@@ -69,37 +78,167 @@ public sealed class CorruptKeyTests : IDisposable
 
         await store.ChangeAllAsync(Keys[30..], _ => null);
 
-        Assert.Contains(Keys[29], await ScanAsync(store));
+        Assert.Equal(Keys[..30], await ScanAsync(store));
     }
 
+    /// <summary>Cached records are removed without a search. That updates the key index, but misses the hidden rows.</summary>
     [Fact]
-    public async Task Value_that_was_deleted_while_its_key_was_corrupt_is_not_restored()
+    public async Task Values_that_were_removed_while_a_key_was_corrupt_are_not_restored()
     {
         await FillAsync("old");
-        Corrupt(Keys[^1], offset: 0, mask: 0x80);
+        Corrupt(Keys[29], offset: 0, mask: 0x80);
+        var removed = Keys.FindAll(key => _folder.Execute($"""
+            DELETE FROM live_keys WHERE key = x'{Hex(key)}'
+            AND NOT EXISTS (SELECT 1 FROM records WHERE partition = {Partition} AND key = x'{Hex(key)}' AND hex(key) = '{Hex(key)}')
+            """) > 0);
+        _folder.Execute($"UPDATE facts SET value = value - {removed.Count} WHERE name = 'live_keys'");
         await using var store = await OpenAsync();
-        await store.ChangeAsync(Keys[^1], _ => Tombstone(), None);
-        await store.ChangeAsync(Keys[^1], _ => null, None);
-        var corrupt = new List<Key>();
+        var unreadable = new List<Key>();
 
-        Assert.Equal(Keys[..^1], await ScanAsync(store, corrupt.Add));
-        Assert.Equal([Keys[^1]], corrupt);
+        Assert.InRange(removed.Count, 2, Keys.Count);
+        Assert.Equal(Keys.Except(removed), await ScanAsync(store, unreadable.Add));
+        Assert.Equal(removed, unreadable);
+        await Assert.AllAsync(unreadable, async key => Assert.True(await store.ReplaceCorruptAsync(key, record: null, None)));
+        Assert.Equal(Keys.Count - removed.Count, (await store.ReadStatisticsAsync(None)).LiveKeys);
     }
 
-    [Fact]
-    public async Task Row_whose_key_cannot_be_recovered_is_reported_as_a_corrupt_record()
+    [Theory]
+    [InlineData(0, 0x80)]
+    [InlineData(0, 0x01)]
+    [InlineData(PartitionOffset, 0x02)]
+    public async Task Lookup_misses_no_record_although_a_key_is_corrupt(int offset, byte mask)
     {
         await FillAsync("old");
-        _folder.Execute("UPDATE records SET key = x'FF', seal = 1 WHERE key = (SELECT min(key) FROM records)");
+        var intact = await File.ReadAllBytesAsync(_folder.DatabasePath);
+        foreach (var key in Keys.Where(static (_, index) => index % 7 == 1))
+        {
+            await File.WriteAllBytesAsync(_folder.DatabasePath, intact);
+            Corrupt(key, offset, mask);
+            await using var store = await OpenAsync();
+
+            await AssertAllHaveAsync(store, "old");
+        }
+    }
+
+    [Theory]
+    [InlineData("key = x'FF', seal = 1", false)]
+    [InlineData("key = x'FF', changed_at_ms = 7", true)]
+    public async Task Unreadable_row_gets_a_placeholder_only_if_the_key_index_cannot_name_it(string changeSql, bool isPlaceholder)
+    {
+        await FillAsync("old");
+        _folder.Execute($"UPDATE records SET {changeSql} WHERE key = (SELECT max(key) FROM records)");
         await using var store = await OpenAsync();
         var corrupt = new List<Key>();
 
         await ScanAsync(store, corrupt.Add);
 
-        Assert.True(await store.ReplaceCorruptAsync(Assert.Single(corrupt), record: null, None));
-        Assert.Equal(Keys[1..], await ScanAsync(store));
+        Assert.Equal(isPlaceholder, Assert.Single(corrupt) != Keys[^1]);
+        Assert.True(await store.ReplaceCorruptAsync(corrupt[0], record: null, None));
+        Assert.Equal(Keys[..^1], await ScanAsync(store));
         Assert.Equal(Keys.Count - 1, (await store.ReadStatisticsAsync(None)).LiveKeys);
     }
+
+    [Fact]
+    public async Task Repair_needs_no_space_for_a_copy_of_the_partition()
+    {
+        var value = new string('v', 600);
+        await FillAsync(value);
+        Corrupt(Keys[29], offset: 0, mask: 0x80);
+        await using var store = await OpenAsync(maxSizeBytes: new FileInfo(_folder.DatabasePath).Length + (3 * 4096));
+
+        Assert.Equal(Keys, await ScanAsync(store));
+    }
+
+    [Fact]
+    public async Task Scan_skips_a_corrupt_row_if_the_disk_is_too_full_for_its_repair()
+    {
+        await FillAsync("old");
+        _folder.Execute("""
+            UPDATE records SET epoch = 7 WHERE key = (SELECT min(key) FROM records);
+            CREATE TABLE ballast (bytes);
+            CREATE TRIGGER fill_disk BEFORE DELETE ON records BEGIN INSERT INTO ballast VALUES (zeroblob(1000000)); END
+            """);
+        await using var store = await OpenAsync(maxSizeBytes: 1);
+        var corrupt = new List<Key>();
+
+        Assert.Equal(Keys[1..], await ScanAsync(store, corrupt.Add));
+        Assert.Equal(Keys[0], corrupt[0]);
+        Assert.Equal(Keys[0], (await Assert.ThrowsAsync<StoreCorruptException>(() => ScanAsync(store))).Key);
+    }
+
+    [Fact]
+    public async Task Listing_from_the_records_misses_no_neighbour_of_a_corrupt_key()
+    {
+        await FillAsync("old");
+        _folder.Execute($"{EarlierStoreFormats.RevertSql(5)}; VACUUM");
+        var intact = await File.ReadAllBytesAsync(_folder.DatabasePath);
+        for (var corrupt = 26; corrupt < 34; corrupt++)
+        {
+            await File.WriteAllBytesAsync(_folder.DatabasePath, intact);
+            Corrupt(Keys[corrupt], offset: 0, mask: 0x01);
+            await using var store = SqliteStoreFactory.Open(
+                new() { Folder = _folder.FullPath }, Space, new FakeTimeProvider(), NullLogger.Instance,
+                readVolumeSpace: _ => (LayoutMigration.MinFreeSizeBytes - 1, 1L << 30));
+
+            var listed = await store.ScanKeysAsync(Query(Space, 100) with { After = Keys[corrupt - 2] }, None);
+
+            Assert.Equal(Keys[corrupt - 1], listed.Keys[0].Key);
+        }
+    }
+
+    /// <summary>An acceptor whose register reads as absent forgets its promise and its accepted proposal.</summary>
+    [Theory]
+    [InlineData(0, 0x80, false)]
+    [InlineData(0, 0x01, false)]
+    [InlineData(0, 0x4A, false)]
+    [InlineData(PartitionOffset, 0x02, false)]
+    [InlineData(0, 0x80, true)]
+    [InlineData(PartitionOffset, 0x02, true)]
+    public async Task Register_with_a_corrupt_key_reads_as_corrupt_and_hides_no_other(int offset, byte mask, bool isScan)
+    {
+        await using (var filled = await OpenAsync())
+        {
+            await Task.WhenAll(Keys.Select(key =>
+                filled.ChangeRegisterAsync(key, _ => new(Record("v"), Register($"{key}")), None).AsTask()));
+        }
+
+        // SQLite stores a checksum of 2^31 or more in six bytes, and a smaller one in four.
+        var checksum = BitConverter.GetBytes(RowChecksum.OfRegister(Keys[29].Utf8.Span, Keys[29].Utf8.Span));
+        Flip([Partition, .. Keys[29].Utf8.Span, .. checksum.Take(checksum[3] >= 0x80 ? 6 : 4).Reverse()], 1 + offset, mask);
+        await using var store = await OpenAsync();
+
+        var registers = isScan
+            ? [.. (await store.ReadRegistersAsync(Partition, after: null, limit: 100, None)).Select(static pair => pair.Value)]
+            : await Task.WhenAll(Keys.Select(key => store.ReadRegisterAsync(key, None).AsTask()));
+
+        Assert.Same(StoredRegister.Corrupt, registers[29]);
+        Assert.Equal(Keys.Count, registers.Length);
+        Assert.All(Keys.Zip(registers), pair => Assert.Contains(Text(pair.Second), new[] { $"{pair.First}", "" }));
+    }
+
+    [Theory]
+    [InlineData(0x80, false)]
+    [InlineData(0x01, false)]
+    [InlineData(0x80, true)]
+    public async Task Hint_with_a_corrupt_key_does_not_keep_the_hints_from_being_delivered(byte mask, bool isInIndex)
+    {
+        await using (var filled = await OpenAsync())
+        {
+            await Task.WhenAll(Keys.Select(key => filled.ChangeHintAsync("node-2", key, _ => Record("v"), None).AsTask()));
+        }
+
+        byte[] before = isInIndex ? "2"u8.ToArray() : [30];
+        Flip([.. before, .. Keys[29].Utf8.Span], offset: 1, mask);
+        await using var store = await OpenAsync();
+
+        var hints = await store.ReadHintsAsync("node-2", afterSequence: 0, limit: 100, None);
+        await Task.WhenAll(hints.Select(hint => store.ChangeHintAsync("node-2", hint.Key, _ => null, None).AsTask()));
+
+        Assert.Equal(isInIndex ? Keys : Keys.Except([Keys[29]]), hints.Select(static hint => hint.Key));
+        Assert.Empty(await store.CountHintsAsync(None));
+    }
+
+    private static string Hex(Key key) => Convert.ToHexString(key.Utf8.Span);
 
     private static async Task AssertAllHaveAsync(SqliteRecordStore store, string value)
     {
@@ -121,8 +260,9 @@ public sealed class CorruptKeyTests : IDisposable
         return keys;
     }
 
-    private Task<SqliteRecordStore> OpenAsync() => SqliteRecordStore.OpenAsync(
-        new() { Folder = _folder.FullPath, ReadConnections = 1 }, Space, TimeProvider.System, NullLogger.Instance, None);
+    private Task<SqliteRecordStore> OpenAsync(long maxSizeBytes = long.MaxValue) => SqliteRecordStore.OpenAsync(
+        new() { Folder = _folder.FullPath, ReadConnections = 1, MaxSizeBytes = maxSizeBytes },
+        Space, TimeProvider.System, NullLogger.Instance, None);
 
     private async Task FillAsync(string value)
     {
@@ -130,15 +270,16 @@ public sealed class CorruptKeyTests : IDisposable
         await store.ChangeAllAsync(Keys, _ => Record(value));
     }
 
-    private void Corrupt(Key key, int offset, byte mask)
+    // Only in the records table is the key followed by the time of the change, 1,000. The actor epoch, 1, takes no bytes.
+    private void Corrupt(Key key, int offset, byte mask) => Flip([Partition, .. key.Utf8.Span, 0x03, 0xE8], 1 + offset, mask);
+
+    private void Flip(byte[] pattern, int offset, byte mask)
     {
-        // Only in the records table is the key followed by the time of the change, 1,000. The actor epoch, 1, takes no bytes.
-        byte[] rowStart = [Partition, .. key.Utf8.Span, 0x03, 0xE8];
         var bytes = File.ReadAllBytes(_folder.DatabasePath);
-        Assert.True(bytes.AsSpan().IndexOf(rowStart) >= 0);
-        for (var at = bytes.AsSpan().IndexOf(rowStart); at >= 0; at = bytes.AsSpan().IndexOf(rowStart))
+        Assert.True(bytes.AsSpan().IndexOf(pattern) >= 0);
+        for (var at = bytes.AsSpan().IndexOf(pattern); at >= 0; at = bytes.AsSpan().IndexOf(pattern))
         {
-            bytes[at + 1 + offset] ^= mask;
+            bytes[at + offset] ^= mask;
         }
 
         File.WriteAllBytes(_folder.DatabasePath, bytes);

@@ -91,7 +91,7 @@ public sealed class RowFilterTests : IDisposable
     }
 
     [Fact]
-    public async Task Corrupt_partition_of_one_row_hides_no_other_row()
+    public async Task Filter_contains_the_key_of_a_row_whose_partition_was_corrupt()
     {
         const byte Partition = 5;
         var keys = Numbered("k/", 500).Where(key => Space.PartitionOf(key) == Partition).ToList();
@@ -105,13 +105,9 @@ public sealed class RowFilterTests : IDisposable
         bytes[bytes.AsSpan().IndexOf(rowStart)] = 0x7f;
         await File.WriteAllBytesAsync(_folder.DatabasePath, bytes);
         await using var store = await OpenAsync(maxLogSizeBytes: 0);
-        var withoutFilter = await ReadValuesAsync();
         await BuildFiltersAsync(store);
 
-        Assert.Equal((null, "v"), (withoutFilter[1], withoutFilter[^1]));
-        Assert.Equal(withoutFilter, await ReadValuesAsync());
-
-        Task<string?[]> ReadValuesAsync() => Task.WhenAll(keys.Select(async key => Value(await store.ReadAsync(key, None))));
+        await Assert.AllAsync(keys, async key => Assert.Equal("v", Value(await store.ReadAsync(key, None))));
     }
 
     [Fact]

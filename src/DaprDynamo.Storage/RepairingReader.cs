@@ -1,0 +1,39 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Storage.Commits;
+using DaprDynamo.Storage.Database;
+
+namespace DaprDynamo.Storage;
+
+/// <summary>Runs reads on a <see cref="ReadPool"/>. If a corrupt key aborts one, it repairs the table and repeats the read.</summary>
+internal sealed class RepairingReader(ReadPool readers, GroupCommitWriter<RecordSession> writer)
+{
+    public async ValueTask<T> ReadAsync<T>(Func<ReadSession, T> read, CancellationToken cancellationToken)
+    {
+        for (var attempt = 0; ; attempt++)
+        {
+            var repairCount = writer.Session.RepairCount;
+            try
+            {
+                return await readers.ReadAsync(read, cancellationToken).ConfigureAwait(false);
+            }
+            catch (CorruptKeyException corruption)
+            {
+                await writer.WriteAsync(session => session.Repair(corruption, repairCount, attempt), cancellationToken)
+                    .ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Like <see cref="ReadAsync"/>, but uses a weaker check if the disk is too full for the repair.</summary>
+    public async ValueTask<T> ScanAsync<T>(Func<ReadSession, KeyCheck, T> scan, KeyCheck onFullDisk, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await ReadAsync(session => scan(session, KeyCheck.Full), cancellationToken).ConfigureAwait(false);
+        }
+        catch (StoreFullException)
+        {
+            return await ReadAsync(session => scan(session, onFullDisk), cancellationToken).ConfigureAwait(false);
+        }
+    }
+}
