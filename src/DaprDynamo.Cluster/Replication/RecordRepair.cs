@@ -133,6 +133,12 @@ internal sealed class RecordRepair(
             return null;
         }
 
+        // Read the registers first, because a concurrent commit moves a proposal from the register into the record.
+        if (await registers.FetchLastCommitAsync(view, key, owners, deadline, stopping) is not { } committed)
+        {
+            return null;
+        }
+
         var responses = await ReadFromAsync(owners);
         if (!responses.TrueForAll(response => response is ReplicaRead or PeerFailure { IsCorrupt: true }))
         {
@@ -141,7 +147,7 @@ internal sealed class RecordRepair(
 
         // Merge the replicas' responses. If no replica has the key, also read from the other members, because one of them may hold a hint
         // for the key, or a record that it has not yet transferred to the replicas.
-        var versions = MergeAll(responses);
+        var versions = MergeAll(responses).Merge(committed);
         return versions.IsEmpty
             ? MergeAll(await ReadFromAsync(others.Except(owners).Where(nodeId => !detector.IsSuspect(nodeId))))
             : versions;

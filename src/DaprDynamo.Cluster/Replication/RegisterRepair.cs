@@ -36,7 +36,7 @@ internal sealed class RegisterRepair(
     {
         // Do nothing if the key's Paxos state is intact, or if this node is no longer a replica of the key. A former replica keeps the
         // corrupt state until it drops the partition, so that a member that copies the partition from it learns that data is missing.
-        if (!await IsCorruptAsync(key, stopping) || !view.IsReplica(node.SelfId, key))
+        if (await ReadIfIntactAsync(key, stopping) is not null || !view.IsReplica(node.SelfId, key))
         {
             return true;
         }
@@ -75,16 +75,40 @@ internal sealed class RegisterRepair(
         return isRepaired;
     }
 
-    private async Task<bool> IsCorruptAsync(Key key, CancellationToken stopping)
+    /// <summary>
+    /// Fetches the write of the proposal that this node has committed last, for the repair of a corrupt record. The other replicas may only
+    /// have accepted it. If the restored record lacked it, this node's register would keep every proposer from completing it.
+    /// </summary>
+    /// <returns>The write; empty if no replica holds it as an accepted proposal, and null if a replica did not respond.</returns>
+    internal async Task<DottedVersionVectorSet?> FetchLastCommitAsync(
+        ClusterView view, Key key, IEnumerable<string> replicaIds, Deadline deadline, CancellationToken stopping)
+    {
+        var committedId = (await ReadIfIntactAsync(key, stopping))?.LastCommittedProposalId ?? default;
+        if (committedId == default)
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
+        var read = new PrepareRequest(key, Ballot.None);
+        var responses = await Task.WhenAll(replicaIds.Select(nodeId => replicas.RequestAsync(view, nodeId, read, deadline, stopping)));
+        if (!responses.All(response => response is AcceptorResponse or PeerFailure { IsCorrupt: true }))
+        {
+            return null;
+        }
+
+        var accepted = responses.OfType<AcceptorResponse>().Select(static response => response.Register.Accepted);
+        return accepted.FirstOrDefault(proposal => proposal?.Id == committedId)?.NewRecord ?? DottedVersionVectorSet.Empty;
+    }
+
+    private async Task<Register?> ReadIfIntactAsync(Key key, CancellationToken stopping)
     {
         try
         {
-            await registers.ReadAsync(key, stopping);
-            return false;
+            return await registers.ReadAsync(key, stopping);
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
-            return true;
+            return null;
         }
     }
 

@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
@@ -68,6 +69,24 @@ public class RegisterHandoverTests
         scenario.RunUntil(() => RegisterStore.TryDecode(StoredAt(corrupt, key)!) is not null, "the register is repaired");
 
         Assert.Equal(["decided"], Scenario.ValuesOf(Scenario.StoredAt(corrupt)));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Repaired_record_contains_the_write_that_only_its_own_node_has_committed(int nodes)
+    {
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = int.MaxValue }, nodes);
+        var (corrupt, acceptor, key) = (scenario.PreferenceList[0], scenario.PreferenceList[1], Scenario.SomeKey);
+        Accept(acceptor);
+        Put(corrupt, key, Register.Empty.Promise(Accepted.Id.Ballot)!.Commit(Accepted.Id, []));
+        StoredPages.ResultOf(corrupt.Disk.DurableStore.ChangeAsync(key, _ => new(Accepted.NewRecord, 0, 0), CancellationToken.None));
+        corrupt.Disk.Corrupt(null, key);
+
+        SendPrepare(scenario, corrupt, Ballot.None);
+        scenario.RunUntil(() => !corrupt.Disk.IsCorrupt(null, key), "the record is repaired");
+
+        Assert.Equal(["decided"], ReadLinearizable(scenario, corrupt, key));
     }
 
     [Fact]
