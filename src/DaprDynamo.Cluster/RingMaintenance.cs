@@ -28,14 +28,16 @@ internal sealed class RingMaintenance
         TransferSource = new TransferSource(node, epochs, local.Ledger, local.Records, local.Registers);
         Merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
-        var leaveHandoff = new LeaveHandoff(node, barrier, transfer);
+        var leaveHandoff = new LeaveHandoff(node, local.Records, local.Losses, barrier, transfer);
         var copy = new PartitionCopier(node, local.Ledger, peers.Statuses, transfer, barrier);
         var copyRepair = new IncompleteCopyRepair(node, local.Ledger, peers.Detector, transfer);
         OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
-        var leader = new RingChangeLeader(node, peers.Client, peers.Detector, peers.Statuses, barrier, OwnershipTransfer, local.Hints);
-        Coordinator = new RingChangeCoordinator(node, peers.Client, peers.Detector, Leases, proposals, leader, gossip, random);
+        var leader = new RingChangeLeader(
+            node, peers.Client, peers.Detector, peers.Statuses, barrier, OwnershipTransfer, leaveHandoff, local.Hints);
+        Coordinator = new RingChangeCoordinator(
+            node, peers.Client, peers.Detector, Leases, proposals, leader, leaveHandoff, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(
             node, local.Ledger, local.Records, local.Records.Trees, peers.Detector, barrier, handoff, registerCleaner);

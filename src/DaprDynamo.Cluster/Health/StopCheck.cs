@@ -38,8 +38,7 @@ internal sealed class StopCheck(
 
     private static readonly StopVerdict RingChanged = new(Safety.Unknown, [], ["The ring changed during the check. Repeat the check."]);
 
-    private static readonly StopVerdict HasLostRecords = new(
-        Safety.Unsafe, [], ["The disk holds the only list of the node's lost records. Run 'daprdynamo lost-records --acknowledge' first."]);
+    private static readonly StopVerdict HasLostRecords = new(Safety.Unsafe, [], [LostRecordLedger.AcknowledgeFirstMessage]);
 
     private volatile AntiEntropyComparison? _antiEntropyComparison;
 

@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
@@ -15,7 +17,8 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// disconnected.</item>
 /// </list>
 /// </summary>
-internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, KeyStateTransfer transfer)
+internal sealed class LeaveHandoff(
+    NodeContext node, LocalRecords records, LostRecordLedger losses, RingChangeBarrier barrier, KeyStateTransfer transfer)
 {
     private readonly HashSet<(int Partition, string OwnerId)> _pushed = [];
     private ulong _ringEpoch;
@@ -62,6 +65,25 @@ internal sealed class LeaveHandoff(NodeContext node, RingChangeBarrier barrier, 
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Checks that no evidence of a lost record would leave with this node. Transfers skip a corrupt record, so it must first be restored
+    /// or counted as lost, and an operator must have acknowledged the count.
+    /// </summary>
+    internal async Task<Approval> CheckLossesAreAcknowledgedAsync(ClusterView view)
+    {
+        // A repair needs all replicas and a working disk. Waiting would deadlock, because no member can be removed during a leave.
+        var canRepair = node.Disk.State == DiskState.Healthy && !view.MemberIds.Any(barrier.IsDown);
+        foreach (var key in canRepair ? records.CorruptKeys.Keys : [])
+        {
+            if (await records.FindCorruptionAsync(key, CancellationToken.None) is not null)
+            {
+                return Approval.Denied("The node is still restoring corrupt records from other replicas.");
+            }
+        }
+
+        return losses.Current.Unacknowledged > 0 ? Approval.Denied(LostRecordLedger.AcknowledgeFirstMessage) : Approval.Granted;
     }
 
     private static bool IsShrinking(ClusterView view, int partition) =>

@@ -55,6 +55,7 @@ internal sealed class RingChangeCoordinator(
     RingChangeLeases leases,
     RingChangeProposer proposer,
     RingChangeLeader leader,
+    LeaveHandoff leaveHandoff,
     MemberGossip gossip,
     Random random)
 {
@@ -270,6 +271,12 @@ internal sealed class RingChangeCoordinator(
         if (view.Ring.OldRing.Members.Length < 2)
         {
             return new RingChangeRejected("The last member cannot leave.");
+        }
+
+        // The last step checks this again, but waiting there blocks all other ring changes.
+        if (await leaveHandoff.CheckLossesAreAcknowledgedAsync(view) is { IsDenied: true } unacknowledged)
+        {
+            return new RingChangeRejected(unacknowledged.Reason);
         }
 
         var leaving = RingPlans.Leave(view.Settings.Space, view.Settings.Quorum.Replicas, [.. view.Members.Values], own);

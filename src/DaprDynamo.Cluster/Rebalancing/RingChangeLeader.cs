@@ -20,6 +20,7 @@ internal sealed class RingChangeLeader(
     PeerStatusTable statuses,
     RingChangeBarrier barrier,
     OwnershipTransfer transfer,
+    LeaveHandoff leaveHandoff,
     HintStore hints)
 {
     private volatile bool _hasCancelledJoin;
@@ -216,6 +217,6 @@ internal sealed class RingChangeLeader(
         var pendingHints = await hints.CountAsync();
         return pendingHints.Count > 0
             ? Approval.Denied("The node is still delivering pending writes (hints) to other members.")
-            : Approval.Granted;
+            : await leaveHandoff.CheckLossesAreAcknowledgedAsync(node.Members.Current);
     }
 }

@@ -71,6 +71,20 @@ internal sealed class LocalRecords(
         }
     }
 
+    /// <summary>Reads a record and returns the corruption error; null if the record is readable after all.</summary>
+    internal async Task<StoreCorruptException?> FindCorruptionAsync(Key key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ReadAsync(key, cancellationToken);
+            return null;
+        }
+        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        {
+            return corruption;
+        }
+    }
+
     /// <inheritdoc cref="IRecordStore.HasRecordAsync"/>
     internal ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) => store.HasRecordAsync(key, cancellationToken);
 

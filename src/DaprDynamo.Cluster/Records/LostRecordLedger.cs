@@ -6,6 +6,9 @@ namespace DaprDynamo.Cluster.Records;
 /// <summary>Persists this node's <see cref="LostRecords"/>. Without them, a lost key would look like a deleted one. Thread-safe.</summary>
 internal sealed class LostRecordLedger(IRecordStore store, LostRecords saved)
 {
+    internal const string AcknowledgeFirstMessage =
+        "The disk holds the only list of the node's lost records. Run 'daprdynamo lost-records --acknowledge' first.";
+
     private const string MetadataName = "lost-records";
 
     private readonly AsyncSerializer _updates = new();

@@ -64,14 +64,15 @@ internal sealed class RecordRepair(
     {
         try
         {
-            if (await FindCorruptionAsync(key, stopping) is { } corruption)
+            if (await records.FindCorruptionAsync(key, stopping) is { } corruption)
             {
                 if (await FetchAsync(view, key, deadline, trace, stopping) is not { } versions)
                 {
                     return false;
                 }
 
-                if (versions.IsEmpty)
+                var isLost = versions.IsEmpty && !IsLeftToAntiEntropy(view, key);
+                if (isLost)
                 {
                     // Count the loss before removing its only evidence, so that a crash in between cannot hide it.
                     await losses.AddAsync(key);
@@ -84,7 +85,7 @@ internal sealed class RecordRepair(
                 var isReplaced = await records.ReplaceCorruptAsync(key, record);
                 if (isReplaced)
                 {
-                    RecordOutcome(key, corruption, isLost: versions.IsEmpty);
+                    RecordOutcome(key, corruption, isLost);
                 }
             }
 
@@ -105,19 +106,13 @@ internal sealed class RecordRepair(
         }
     }
 
-    /// <summary>Reads a record and returns the corruption error; null if the record is readable after all.</summary>
-    private async Task<StoreCorruptException?> FindCorruptionAsync(Key key, CancellationToken stopping)
-    {
-        try
-        {
-            await records.ReadAsync(key, stopping);
-            return null;
-        }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
-        {
-            return corruption;
-        }
-    }
+    /// <summary>
+    /// Returns whether a key is a placeholder in a partition that has other replicas. They know the record by its real key, so their lack
+    /// of the placeholder is no evidence of a loss.
+    /// </summary>
+    private bool IsLeftToAntiEntropy(ClusterView view, Key key) =>
+        key.ToString().StartsWith(LostRecords.PlaceholderPrefix, StringComparison.Ordinal)
+        && view.PreferenceListOf(key).ReplicaIds.Any(nodeId => nodeId != node.SelfId);
 
     /// <summary>
     /// Merges the records of all other replicas; null if one of them does not respond, because it may hold a newer write.

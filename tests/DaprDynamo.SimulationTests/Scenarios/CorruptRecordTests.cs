@@ -1,11 +1,15 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.TestKit.Storage;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
@@ -125,6 +129,57 @@ public class CorruptRecordTests
         }
     }
 
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(3, 0)]
+    public void Record_with_an_unknown_key_counts_as_lost_only_if_it_has_no_other_replica(int nodes, int lostCount)
+    {
+        using var scenario = Scenario.Start(Engine, nodes);
+        var (damaged, placeholder) = (scenario.PreferenceList[0], Key.FromText($"{LostRecords.PlaceholderPrefix}0-0"));
+        StoredPages.ResultOf(damaged.Disk.DurableStore.ChangeAsync(placeholder, _ => StoreSamples.Record("v"), CancellationToken.None));
+        damaged.Disk.Corrupt(null, placeholder);
+
+        scenario.Execute(damaged, new ReadKey(placeholder, null));
+        scenario.RunUntil(() => !damaged.Disk.IsCorrupt(null, placeholder), "the placeholder is removed");
+
+        Assert.Equal(lostCount, damaged.Engine!.Admin.LostRecords.Unacknowledged);
+    }
+
+    [Fact]
+    public void Leave_does_not_start_until_lost_records_are_acknowledged()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2, quorum: new(1, 1, 1));
+        var leaver = WriteToAllReplicas(scenario, "lost");
+        leaver.Disk.Corrupt(null, Scenario.SomeKey);
+        scenario.Get(leaver);
+        scenario.RunUntil(() => leaver.Engine!.Admin.LostRecords.Total == 1, "the loss is counted");
+
+        scenario.Leave(leaver);
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(MemberState.Ready, leaver.Engine!.Membership.Current.Members[leaver.NodeId].State);
+        AssertLeavesOnlyAfterAcknowledgement(scenario, leaver);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Leave_waits_for_the_outcome_of_a_corrupt_record_that_its_transfer_skipped(int replicas)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2, quorum: new(replicas, 1, 1));
+        var leaver = scenario.PreferenceList[0];
+        StoredPages.ResultOf(leaver.Disk.DurableStore.ChangeAsync(Scenario.SomeKey, _ => StoreSamples.Record("v"), CancellationToken.None));
+        leaver.Disk.Corrupt(null, Scenario.SomeKey);
+        var allowRepair = scenario.Cluster.Network.Conditions.Block((_, _, request) => request is ReadReplica);
+
+        scenario.Leave(leaver);
+        scenario.Run(TimeSpan.FromSeconds(30));
+        allowRepair();
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        AssertLeavesOnlyAfterAcknowledgement(scenario, leaver);
+    }
+
     [Fact]
     public void Join_completes_while_the_replica_needed_to_repair_a_corrupt_record_is_down()
     {
@@ -149,6 +204,14 @@ public class CorruptRecordTests
         away.Start();
         scenario.RunUntil(() => keys.All(key => !damaged.Disk.IsCorrupt(null, key)), "the records are repaired");
         Assert.All(keys, key => Assert.Equal(OperationStatus.Found, scenario.Execute(damaged, new ReadKey(key, 2)).Status));
+    }
+
+    private static void AssertLeavesOnlyAfterAcknowledgement(Scenario scenario, SimulatedNode leaver)
+    {
+        Assert.False(leaver.Engine!.Admin.HasLeftCluster);
+        Assert.Contains("lost-records --acknowledge", leaver.Engine.Admin.RingChangeWaitReason, StringComparison.Ordinal);
+        Assert.True(scenario.Invoke(leaver, node => node.Engine!.Admin.AcknowledgeLostRecordsAsync(total: 1)));
+        scenario.RunUntil(() => leaver.Engine.Admin.HasLeftCluster, "the node has left");
     }
 
     /// <summary>Writes a value, waits until all replicas hold it, and returns the coordinator.</summary>
