@@ -1,4 +1,6 @@
 using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.LocalCluster.Clients;
@@ -18,14 +20,15 @@ internal sealed class ClusterRecovery(ClusterClients cluster)
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Plans the recovery without changing anything.</summary>
+    /// <returns>The plan, and a warning for each lost member that may still be running.</returns>
     /// <exception cref="ToolException">A recovery is impossible or unnecessary, or a supposedly lost member is running.</exception>
-    internal async Task<RecoveryPlan> PlanAsync(CancellationToken cancellationToken)
+    internal async Task<(RecoveryPlan Plan, List<string> Warnings)> PlanAsync(CancellationToken cancellationToken)
     {
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var ring = await cluster.Admin.ReadRingAsync(cluster.Node, key: null, cancellationToken);
         var plan = RecoveryPlan.Create(members, ring);
-        await RequireStoppedAsync(FindRemaining(plan, members), members, cancellationToken);
-        return plan;
+        var warnings = await RequireStoppedAsync(FindRemaining(plan, members), members, cancellationToken);
+        return (plan, warnings);
     }
 
     /// <summary>Removes the plan's lost members, and waits until the survivors are ready.</summary>
@@ -96,29 +99,52 @@ internal sealed class ClusterRecovery(ClusterClients cluster)
     /// Checks that the members respond neither to the selected node nor to the tool. A node on the smaller side of a network partition
     /// sees the working majority as lost.
     /// </summary>
-    private Task RequireStoppedAsync(List<MemberResponse> lost, MembersResponse members, CancellationToken cancellationToken) =>
-        Task.WhenAll(lost.Where(member => !member.IsRemoved).Select(async member =>
-        {
-            var isRunning = !RecoveryPlan.IsLost(member) || await RespondsAsync(member, members, cancellationToken);
-            if (isRunning)
-            {
-                throw new ToolException(
-                    $"{member.NodeId} is running at {member.Address}, so it was not removed. "
-                    + "If 'members' shows it as not responding, repair the network between the nodes, or stop that node.");
-            }
-        }));
-
-    private async Task<bool> RespondsAsync(MemberResponse member, MembersResponse members, CancellationToken cancellationToken)
+    /// <returns>A warning for each member that the tool could not check.</returns>
+    private async Task<List<string>> RequireStoppedAsync(
+        List<MemberResponse> lost, MembersResponse members, CancellationToken cancellationToken)
     {
+        var probes = lost.Where(member => !member.IsRemoved).Select(member => ProbeAsync(member, members, cancellationToken));
+        return [.. (await Task.WhenAll(probes)).OfType<string>()];
+    }
+
+    /// <returns>A warning if the member may be running; null if its address refuses connections or belongs to another node.</returns>
+    /// <exception cref="ToolException">The member is running, or a server that may be the member responds.</exception>
+    private async Task<string?> ProbeAsync(MemberResponse member, MembersResponse members, CancellationToken cancellationToken)
+    {
+        var isRunning = !RecoveryPlan.IsLost(member);
         try
         {
-            var theirs = await cluster.Admin.ReadMembersAsync(cluster.AddressOf(member, members), cancellationToken);
-            return theirs.Members.Any(other => other.IsSelf && other.NodeId == member.NodeId);
+            if (!isRunning)
+            {
+                var theirs = await cluster.Admin.ReadMembersAsync(cluster.AddressOf(member, members), cancellationToken);
+                isRunning = theirs.Members.Any(other => other.IsSelf && other.NodeId == member.NodeId);
+            }
         }
-        catch (Exception failure) when (failure is DaprDynamoException or ToolException)
+        catch (DaprDynamoException failure) when (IsFromRunningServer(failure))
         {
-            // The member is not at that address, or it advertises only a Dapr app ID, which the tool cannot contact.
-            return false;
+            throw new ToolException(
+                $"{member.NodeId} may be running at {member.Address}, so it was not removed: {failure.GetBaseException().Message} "
+                + $"Stop the server at that address. If it is not {member.NodeId}, use 'remove --force'.");
         }
+        catch (DaprDynamoException failure)
+        {
+            var isRefused = failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+            return isRefused ? null : $"Could not check whether {member.NodeId} is stopped: {failure.Message}";
+        }
+        catch (ToolException)
+        {
+            return $"Could not check whether {member.NodeId} is stopped: it advertises only its Dapr app ID.";
+        }
+
+        return !isRunning ? null : throw new ToolException(
+            $"{member.NodeId} is running at {member.Address}, so it was not removed. "
+            + "If 'members' shows it as not responding, repair the network between the nodes, or stop that node.");
     }
+
+    /// <summary>
+    /// A wrong token or an expired certificate can cut a running node off from its peers and from the tool alike. Other errors without a
+    /// problem type may come from a proxy in front of a dead node.
+    /// </summary>
+    private static bool IsFromRunningServer(DaprDynamoException failure) => failure
+        is DaprDynamoUnauthorizedException or { ProblemType: not null } or { InnerException.InnerException: AuthenticationException };
 }

@@ -16,7 +16,7 @@ internal sealed record RecoveryPlan(
     /// <exception cref="ToolException">The cluster cannot be recovered through that node, or needs no forced removal.</exception>
     internal static RecoveryPlan Create(MembersResponse members, RingResponse ring)
     {
-        if (members.Members.Count == 0 || members.Members.Any(member => member.IsSelf && !IsPresent(member)))
+        if (members.Members.Count == 0 || members.Members.Any(member => member.IsSelf && HasDeparted(member)))
         {
             throw new ToolException("The node is not a member of the cluster. Pass the URL of a surviving member with --address.");
         }
@@ -43,12 +43,11 @@ internal sealed record RecoveryPlan(
                 owners.Any(lostIds.Contains) && owners.Count(missingIds.Contains) >= ring.WriteQuorum),
             PartitionsLost: ring.Partitions - surviving.Count);
 
-        // A careless call must not evict a restarting node from a working cluster.
-        var isWorking = hasMajority && plan.PartitionsLost == 0 && survivors.TrueForAll(IsServing);
-        if (isWorking && lost.Count > 0 && lost.TrueForAll(IsPresent))
+        // A careless call must not evict a restarting node from a cluster that needs no force to change its ring.
+        if (lost.Count > 0 && hasMajority && plan.PartitionsLost == 0)
         {
             throw new ToolException(
-                $"A majority of the members is ready, so nothing was changed. Start or replace {string.Join(", ", lostIds)}, "
+                $"A majority of the members responds, so nothing was changed. Start or replace {string.Join(", ", lostIds)}, "
                 + "or use 'remove'.");
         }
 
@@ -79,5 +78,5 @@ internal sealed record RecoveryPlan(
         yield return "Make sure that the lost nodes cannot start again with their data: they could serve clients as a second cluster.";
     }
 
-    private static bool IsPresent(MemberResponse member) => member is { IsRemoved: false, State: not MemberState.Left };
+    private static bool HasDeparted(MemberResponse member) => member.IsRemoved || member.State == MemberState.Left;
 }

@@ -19,14 +19,14 @@ internal static class RecoverCommand
         return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
-            var plan = await new ClusterRecovery(cluster).PlanAsync(run.Stopping);
+            var (plan, warnings) = await new ClusterRecovery(cluster).PlanAsync(run.Stopping);
             if (plan.Lost.Count == 0)
             {
                 await run.PrintAsync(plan, "All members respond, so there is nothing to recover.");
                 return ExitCodes.Success;
             }
 
-            foreach (var line in plan.Describe())
+            foreach (var line in plan.Describe().Concat(warnings))
             {
                 await run.Terminal.WriteMessageAsync(line);
             }

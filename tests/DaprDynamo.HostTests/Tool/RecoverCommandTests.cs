@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Output;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -14,7 +17,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     private readonly SortedDictionary<string, MemberResponse> _members = new(StringComparer.Ordinal);
     private readonly List<string> _removedIds = [];
     private WebApplication _server = null!;
-    private string? _idBehindPartition;
+    private IResult? _responseOfE;
     private Func<IResult?> _beforeRemoval = static () => null;
 
     public async Task InitializeAsync()
@@ -70,29 +73,63 @@ public sealed class RecoverCommandTests : IAsyncLifetime
         Assert.Equal(removedCount, _removedIds.Count);
     }
 
-    [Fact]
-    public Task Recovery_is_rejected_while_a_majority_is_ready()
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, false)]
+    [InlineData(true, true)]
+    public Task Recovery_is_rejected_while_a_majority_responds(bool isSurvivorReady, bool isRemovalInProgress)
     {
-        _members["c"] = _members["c"] with { Health = MemberHealth.Up };
+        _members["c"] = _members["c"] with { Health = MemberHealth.Up, IsReady = isSurvivorReady };
+        _members["d"] = _members["d"] with { IsRemoved = isRemovalInProgress };
         return AssertRejectedAsync();
     }
 
     [Fact]
-    public async Task Copies_of_a_survivor_that_is_unready_despite_a_majority_count_as_missing()
+    public async Task Copies_of_a_survivor_that_may_be_incomplete_count_as_missing()
     {
-        _members["c"] = _members["c"] with { Health = MemberHealth.Up, IsReady = false };
-        _members["d"] = _members["d"] with { Health = MemberHealth.Up };
+        _members["b"] = _members["b"] with { IncompleteCopies = new(Partitions: 1, WaitsFor: ["c"]) };
 
         var result = (await RecoverAsync("n")).ShouldEndWith(ExitCodes.Failed);
 
-        Assert.Contains("1 of 4 partitions", result.Messages, StringComparison.Ordinal);
+        Assert.Contains("3 of 4 partitions", result.Messages, StringComparison.Ordinal);
     }
 
     [Fact]
     public Task Recovery_is_rejected_if_the_tool_reaches_a_lost_member()
     {
-        _idBehindPartition = "e";
+        _responseOfE = MembersSeenBy("e");
         return AssertRejectedAsync();
+    }
+
+    [Theory]
+    [InlineData(StatusCodes.Status401Unauthorized, ProblemTypes.Unauthorized)]
+    [InlineData(StatusCodes.Status503ServiceUnavailable, ProblemTypes.NotServing)]
+    public Task Recovery_is_rejected_if_a_lost_member_responds_with_an_error(int status, string type)
+    {
+        _responseOfE = Results.Problem("Not now.", statusCode: status, type: type);
+        return AssertRejectedAsync();
+    }
+
+    [Fact]
+    public Task Recovery_is_rejected_if_a_server_at_the_address_of_a_lost_member_fails_the_TLS_handshake()
+    {
+        _members["e"] = _members["e"] with { Address = _members["e"].Address.Replace("http:", "https:", StringComparison.Ordinal) };
+        return AssertRejectedAsync();
+    }
+
+    [Fact]
+    public async Task Prompt_names_the_members_that_the_tool_could_not_check()
+    {
+        using var closedPort = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        closedPort.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _members["c"] = _members["c"] with { Address = $"http://127.0.0.1:{((IPEndPoint)closedPort.LocalEndPoint!).Port}" };
+        _members["d"] = _members["d"] with { Address = "http://d" };
+
+        var result = (await RecoverAsync("n")).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.DoesNotContain("whether c is stopped", result.Messages, StringComparison.Ordinal);
+        Assert.Matches("whether d is stopped.*Dapr app ID", result.Messages);
+        Assert.Matches("whether e is stopped.*502", result.Messages);
     }
 
     [Fact]
@@ -143,7 +180,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     private IResult Respond(HttpRequest request) => request.Path.Value!.Split('/')[1..] switch
     {
         ["admin", "members"] => MembersSeenBy("a"),
-        [var id, "admin", "members"] when id == _idBehindPartition => MembersSeenBy(id),
+        ["e", "admin", "members"] when _responseOfE is not null => _responseOfE,
         ["admin", "ring"] => Results.Json(Ring()),
         ["admin", "members", var id, "remove"] when request.Query["force"] == "true" => _beforeRemoval() ?? Remove(id),
         _ => Results.StatusCode(StatusCodes.Status502BadGateway),
