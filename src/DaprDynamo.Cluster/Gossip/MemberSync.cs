@@ -46,6 +46,15 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
             return new PeerFailure(PeerFailureKind.Refused, $"The cluster already has the maximum of {MemberGossip.MaxMembers} members.");
         }
 
+        var isOutdatedNonMember = SecondClusterRules.IsOutdatedNonMember(node.Members.Current, request);
+        if (isOutdatedNonMember && SecondClusterRules.HasUnknownRingChange(node.Members.Current, request.Records))
+        {
+            var reason = $"{request.SenderId} and {node.SelfId} belong to two clusters that have split from one, and cannot be merged. "
+                + "Keep clients away from one of them, back up what you need from it, and stop its nodes.";
+            node.Alerts.Warn($"split from {request.SenderId}", reason);
+            return new PeerFailure(PeerFailureKind.Refused, reason);
+        }
+
         await MergeAsync(request.Records);
         var view = node.Members.Current;
         var known = request.Versions.ToDictionary(version => version.NodeId, StringComparer.Ordinal);
@@ -64,17 +73,19 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
             MarkSynced(request.SenderId);
         }
 
-        return new MembersSynced(clusterId, ahead, wanted);
+        // Versions do not show whether the sender is part of a second cluster, so it must first push its newer records.
+        var isUnverified = isOutdatedNonMember && !wanted.IsEmpty;
+        return new MembersSynced(clusterId, isUnverified ? [] : ahead, wanted);
     }
 
     /// <summary>Initiates a sync with a member.</summary>
     internal Task SyncAsync(ClusterView view, string nodeId, CancellationToken stopping) =>
-        SyncAsync(nodeId, (request, deadline) => replicas.RequestAsync(view, nodeId, request, deadline, stopping));
+        SyncAsync(nodeId, isSeed: false, (request, deadline) => replicas.RequestAsync(view, nodeId, request, deadline, stopping));
 
     /// <summary>
     /// Exchanges member records with a peer. The caller supplies the send function, so the peer can be a seed that is not a known member.
     /// </summary>
-    internal async Task SyncAsync(string nodeId, Func<PeerRequest, Deadline, Task<PeerResponse>> send)
+    internal async Task SyncAsync(string nodeId, bool isSeed, Func<PeerRequest, Deadline, Task<PeerResponse>> send)
     {
         var advertised = node.Members.Current;
         var response =
@@ -90,6 +101,11 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         }
 
         node.Alerts.Resolve($"refusal of {nodeId}");
+        if (isSeed && SecondClusterRules.IsSecondCluster(advertised, theirs))
+        {
+            return;
+        }
+
         await MergeAsync(theirs.Records);
         if (theirs.Wanted.IsEmpty)
         {
@@ -137,7 +153,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
     private async Task MergeAsync(ImmutableArray<MemberRecord> received)
     {
-        var records = backupCheck.WithholdNewerOwnRecord(received);
+        var records = backupCheck.WithholdNewerOwnRecord([.. received.Select(ReplaceSuccessorWithRemoval)]);
         if (records.IsEmpty)
         {
             return;
@@ -170,6 +186,23 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         {
             node.Alerts.Warn("removal", $"{node.SelfId} was removed from the cluster. To rejoin, start it with an empty data directory.");
         }
+    }
+
+    /// <summary>
+    /// Turns the record of a node that has taken this node's ID since its removal into that removal. With the successor's record, this node
+    /// would serve its stale data as that member. The result has the lowest version, so it never replaces the successor's record on a peer.
+    /// </summary>
+    private MemberRecord ReplaceSuccessorWithRemoval(MemberRecord received)
+    {
+        if (received.NodeId != node.SelfId || received.Address == node.Members.Address || node.Members.MayRejoin
+            || node.Members.OwnRecord is not { } own)
+        {
+            return received;
+        }
+
+        var isSuccessor = !received.IsRemoved && (own.IsRemoved || received.Incarnation > own.Incarnation);
+        var removal = new MemberRecord(own.NodeId, own.Address, own.Zone, MemberState.Left, received.Incarnation, Version: 0, Tokens: []);
+        return isSuccessor ? removal with { IsRemoved = true } : received;
     }
 
     /// <summary>

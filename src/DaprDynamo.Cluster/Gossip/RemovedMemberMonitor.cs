@@ -62,26 +62,21 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
             return null;
         }
 
-        var fact = $"{removed.NodeId} was removed by force, but is running at {removed.Address}";
-        var knowsOfRemoval = !theirs.Wanted.Contains(removed.NodeId);
-        if (!knowsOfRemoval && theirs.Records.Any(IsUnknownRingChange))
+        var isSecondCluster = SecondClusterRules.IsSecondCluster(view, theirs);
+        if (!isSecondCluster && theirs.Wanted.Contains(removed.NodeId))
         {
-            // Sending the records would merge the two rings by gossip, and each may have removed the other's members.
-            return $"{fact} in a second cluster. Keep clients away from that cluster, back up what you need from it, and stop its nodes.";
-        }
-
-        if (!knowsOfRemoval)
-        {
+            // A second cluster that has removed this node withholds its records, and rejects these.
             var push = request with { Records = [.. view.Members.Values] };
-            await transport.SendAsync(removed, push, Deadline.After(RequestTimeout, node.Time), stopping);
+            var pushResponse = await transport.SendAsync(removed, push, Deadline.After(RequestTimeout, node.Time), stopping);
+            isSecondCluster = pushResponse is PeerFailure { Kind: PeerFailureKind.Refused };
         }
 
-        return $"{fact}. This cluster lacks any writes that it has accepted since. "
-            + "Stop it. It can rejoin only with an empty data directory.";
+        var fact = $"{removed.NodeId} was removed by force, but is running at {removed.Address}";
+        return isSecondCluster
+            ? $"{fact} in a second cluster. Keep clients away from that cluster, back up what you need from it, and stop its nodes."
+            : $"{fact}. This cluster lacks any writes that it has accepted since. "
+                + "Stop it. It can rejoin only with an empty data directory.";
 
         bool HasRejoined(MemberRecord newer) => newer.NodeId == removed.NodeId && !newer.IsRemoved;
-
-        bool IsUnknownRingChange(MemberRecord newer) =>
-            newer.IsRemoved || newer.RingChangeStepCount > (view.Members.GetValueOrDefault(newer.NodeId)?.RingChangeStepCount ?? 0);
     }
 }

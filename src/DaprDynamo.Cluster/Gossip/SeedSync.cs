@@ -56,7 +56,7 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
     }
 
     private Task SyncAsync(Seed seed, CancellationToken stopping) =>
-        sync.SyncAsync(seed.Name, (request, deadline) => bootstrapper.QueryAsync(seed, request, deadline, stopping));
+        sync.SyncAsync(seed.Name, isSeed: true, (request, deadline) => bootstrapper.QueryAsync(seed, request, deadline, stopping));
 
     /// <summary>
     /// Returns whether a member has not answered a heartbeat recently. The failure detector is not used, because another node at the
