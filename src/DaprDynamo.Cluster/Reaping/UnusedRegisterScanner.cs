@@ -69,11 +69,7 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
             var unused = new List<Tombstone>();
             foreach (var (key, register) in page)
             {
-                if (register is null)
-                {
-                    records.CorruptKeys.Add(key);
-                }
-                else if (register.Accepted is null && !await records.HasRecordAsync(key, stopping))
+                if (register is { Accepted: null } && !await records.HasRecordAsync(key, stopping))
                 {
                     var wasUsed = TrackAndCheckRecentlyUsed(key, register);
                     if (!wasUsed)

@@ -79,7 +79,7 @@ internal sealed class RegisterRepair(
     /// Fetches the write of the proposal that this node has committed last, for the repair of a corrupt record. The other replicas may only
     /// have accepted it. If the restored record lacked it, this node's register would keep every proposer from completing it.
     /// </summary>
-    /// <returns>The write; empty if no replica holds it as an accepted proposal, and null if a replica did not respond.</returns>
+    /// <returns>The write; empty if the other replicas' records suffice, and null if the repair must be retried.</returns>
     internal async Task<DottedVersionVectorSet?> FetchLastCommitAsync(
         ClusterView view, Key key, IEnumerable<string> replicaIds, Deadline deadline, CancellationToken stopping)
     {
@@ -96,8 +96,17 @@ internal sealed class RegisterRepair(
             return null;
         }
 
-        var accepted = responses.OfType<AcceptorResponse>().Select(static response => response.Register.Accepted);
-        return accepted.FirstOrDefault(proposal => proposal?.Id == committedId)?.NewRecord ?? DottedVersionVectorSet.Empty;
+        var others = responses.OfType<AcceptorResponse>().Select(static response => response.Register).ToList();
+        var newest = others.Select(static register => register.Accepted).OfType<Proposal>().MaxBy(static proposal => proposal.Id);
+        if (newest is null || newest.Id < committedId || others.Exists(register => register.LastCommittedProposalId >= committedId))
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
+        // A later proposal may repeat the write, but may not be chosen yet. Wait if the others can complete it without this node. If they
+        // cannot, there are only two replicas, and the next proposer is bound to complete it.
+        var canOthersComplete = responses.Length >= Majority.Of(responses.Length + 1);
+        return newest.Id > committedId && canOthersComplete ? null : newest.NewRecord;
     }
 
     private async Task<Register?> ReadIfIntactAsync(Key key, CancellationToken stopping)

@@ -72,21 +72,29 @@ public class RegisterHandoverTests
     }
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void Repaired_record_contains_the_write_that_only_its_own_node_has_committed(int nodes)
+    [InlineData(2, false)]
+    [InlineData(3, false)]
+    [InlineData(2, true)]
+    [InlineData(3, true)]
+    public void Repaired_record_contains_the_write_that_only_its_own_node_has_committed(int nodes, bool isProposedAgain)
     {
         using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = int.MaxValue }, nodes);
         var (corrupt, acceptor, key) = (scenario.PreferenceList[0], scenario.PreferenceList[1], Scenario.SomeKey);
-        Accept(acceptor);
+        var held = isProposedAgain ? Accepted with { Id = new(new Ballot(Accepted.Id.Ballot.Number + 1, 1), Step: 1) } : Accepted;
+        Put(acceptor, key, Register.Empty.Promise(held.Id.Ballot)!.Accept(held)!);
         Put(corrupt, key, Register.Empty.Promise(Accepted.Id.Ballot)!.Commit(Accepted.Id, []));
         StoredPages.ResultOf(corrupt.Disk.DurableStore.ChangeAsync(key, _ => new(Accepted.NewRecord, 0, 0), CancellationToken.None));
         corrupt.Disk.Corrupt(null, key);
 
         SendPrepare(scenario, corrupt, Ballot.None);
+        scenario.Run(TimeSpan.FromSeconds(5));
+
+        // The acceptor discovers the planted proposal only when it starts.
+        acceptor.Crash();
+        acceptor.Start();
         scenario.RunUntil(() => !corrupt.Disk.IsCorrupt(null, key), "the record is repaired");
 
-        Assert.Equal(["decided"], ReadLinearizable(scenario, corrupt, key));
+        Assert.Equal(["decided"], Scenario.ValuesOf(Scenario.StoredAt(corrupt)));
     }
 
     [Fact]
