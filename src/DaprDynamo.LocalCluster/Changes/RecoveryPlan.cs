@@ -30,7 +30,8 @@ internal sealed record RecoveryPlan(
 
         var lostIds = lost.ConvertAll(member => member.NodeId);
         var surviving = ring.PreferenceLists.Where(owners => !owners.All(lostIds.Contains)).ToList();
-        var hasMajority = ring.Members.Count(owner => !lostIds.Contains(owner.NodeId)) * 2 > ring.Members.Count;
+        var voters = members.Members.Where(OwnsPartitions).ToList();
+        var hasMajority = voters.Count(voter => !IsLost(voter)) * 2 > voters.Count;
 
         // Without a majority no survivor is ready, so only then does being unready say nothing about its data.
         var doubtful = survivors.Where(member => hasMajority ? !IsServing(member) : member.IncompleteCopies is not null);
@@ -57,6 +58,9 @@ internal sealed record RecoveryPlan(
     /// <summary>Returns whether a member has yet to be removed: it does not respond, or its removal is unfinished.</summary>
     internal static bool IsLost(MemberResponse member) =>
         member.State != MemberState.Left && (member.IsRemoved || member.Health == MemberHealth.Suspect);
+
+    /// <summary>Returns whether a member is in the ring. <see cref="RingResponse.Members"/> also lists nodes that wait to join.</summary>
+    internal static bool OwnsPartitions(MemberResponse member) => member.State is MemberState.Ready or MemberState.Leaving;
 
     /// <summary>Returns whether a member can serve all its partitions. Releases before 0.3.0 do not report their readiness.</summary>
     internal static bool IsServing(MemberResponse member) =>

@@ -70,9 +70,10 @@ internal static class RecoverCommand
 
     private static IEnumerable<string> DescribeNextSteps(RecoveryPlan plan, RingResponse ring, MembersResponse members)
     {
-        if (ring.Members.Count < ring.Replicas)
+        var copies = members.Members.Count(RecoveryPlan.OwnsPartitions);
+        if (copies < ring.Replicas)
         {
-            yield return $"Each key has only {ring.Members.Count} of {ring.Replicas} copies. Take a backup now. Then add nodes until "
+            yield return $"Each key has only {copies} of {ring.Replicas} copies. Take a backup now. Then add nodes until "
                 + $"'members' shows {ring.Replicas} as Ready. Start each with the cluster's tokens and an empty data directory:";
             yield return NodeStartCommandLine.Build("NEW_ID", members);
         }

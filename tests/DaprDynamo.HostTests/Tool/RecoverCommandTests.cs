@@ -85,6 +85,18 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Nodes_that_wait_to_join_count_neither_towards_the_majority_nor_as_copies()
+    {
+        _members["c"] = _members["c"] with { Health = MemberHealth.Up, State = MemberState.New };
+        _members["f"] = _members["c"] with { NodeId = "f" };
+
+        var result = (await RecoverAsync("y")).ShouldSucceed();
+
+        Assert.Equal(["d", "e"], _removedIds);
+        Assert.Contains("only 2 of 3 copies", result.Messages, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Copies_of_a_survivor_that_may_be_incomplete_count_as_missing()
     {
         _members["b"] = _members["b"] with { IncompleteCopies = new(Partitions: 1, WaitsFor: ["c"]) };
@@ -111,7 +123,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public Task Recovery_is_rejected_if_a_server_at_the_address_of_a_lost_member_fails_the_TLS_handshake()
+    public Task Recovery_is_rejected_if_a_lost_member_fails_the_TLS_handshake()
     {
         _members["e"] = _members["e"] with { Address = _members["e"].Address.Replace("http:", "https:", StringComparison.Ordinal) };
         return AssertRejectedAsync();
