@@ -56,7 +56,6 @@ public sealed class KeyListTests : PortalTestContext
         // Open the watch first, so that the list does not reload when it becomes live.
         using var otherPage = Services.GetRequiredService<KeyWatchHub>().Subscribe(new("", _ => false, NeedsDetails: false), () => { });
         await Poll.UntilAsync(() => otherPage.Status.State == WatchState.Live, () => $"The watch is not live. {otherPage.Status}");
-        _keys.All[0] = _keys.All[0] with { ExpiresAt = DateTimeOffset.UtcNow.AddHours(1) };
         var list = RenderLiveList();
         await RewriteAndAwaitLookupAsync();
         await RewriteAndAwaitLookupAsync();
