@@ -91,6 +91,19 @@ internal sealed class LargeValueTable(SqliteConnection connection, string table,
     /// <summary>Removes a row's large value, if it has one.</summary>
     public void Remove(SqliteValue scope, ReadOnlyMemory<byte> key) => _remove.Run(scope, key);
 
+    /// <summary>Rebuilds the table's index, in which one corrupt key can hide many values.</summary>
+    public void RebuildIndex()
+    {
+        try
+        {
+            SqliteFile.Run(connection, $"REINDEX large_{table}");
+        }
+        catch (SqliteException duplicate) when (duplicate.SqliteErrorCode == raw.SQLITE_CONSTRAINT)
+        {
+            // A misled write has stored a key twice. The rows whose values stay hidden are restored from other replicas.
+        }
+    }
+
     public void Dispose()
     {
         _put.Dispose();

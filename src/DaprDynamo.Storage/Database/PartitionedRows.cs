@@ -71,6 +71,16 @@ internal sealed class PartitionedRows : IDisposable
     /// <summary>Searches for a key's row, which has its whole value. A miss is not proof of absence; see <see cref="IsAbsent"/>.</summary>
     public SqliteRows Find(Key key) => _find.Read(_space.PartitionOf(key), key.Utf8);
 
+    /// <summary>Checks that the large value of a row that <see cref="Find"/> has returned was found too.</summary>
+    /// <exception cref="CorruptKeyException">The search for the value may have been misled.</exception>
+    public void RequireValue(SqliteRows row)
+    {
+        if (LacksLargeValue(row))
+        {
+            throw CreateException((int)row.Integer(0), row);
+        }
+    }
+
     /// <summary>Returns whether the table certainly has no row for a key.</summary>
     /// <exception cref="CorruptKeyException">The search may have been misled.</exception>
     public bool IsAbsent(Key key)
@@ -211,6 +221,9 @@ internal sealed class PartitionedRows : IDisposable
         }
     }
 
+    private static bool LacksLargeValue(SqliteRows row) =>
+        row.Integer(7) == 0 && row.Integer(4) != RowChecksum.Unreadable && row.BorrowBytes(5).IsEmpty;
+
     private bool HasIntactKey(SqliteRows row) => RowKey.Read(row, _space) is not null && IsKeyProven(row);
 
     // The row of a large value repeats the key, which saves reading the value for the checksum.
@@ -228,7 +241,8 @@ internal sealed class PartitionedRows : IDisposable
         var intactKey = Key.TryFromUtf8(suspect.KeyBytes, out var key) ? FindOriginalKey(suspect, [key]) : null;
         long[] partitions = [partition, suspect.Partition, intactKey is null ? partition : _space.PartitionOf(intactKey)];
         var hasRecords = _hasRecords;
-        return new(session => session.RepairRows(hasRecords, partitions.Min(), partitions.Max()));
+        var lacksLargeValue = LacksLargeValue(row);
+        return new(session => session.RepairRows(hasRecords, partitions.Min(), partitions.Max(), rebuildsLargeIndex: lacksLargeValue));
     }
 
     private HashSet<long> ListChecksumsOfMisplacedRows(long firstPartition, long lastPartition)

@@ -28,10 +28,23 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
 
     public PartitionedRows Rows { get; } = PartitionedRows.OfRecords(connection, space);
 
-    public StoredRecord? Find(Key key)
+    /// <summary>Reads a record; null if the search finds none.</summary>
+    /// <exception cref="CorruptKeyException">The record's large value was not found, and the caller can run a repair.</exception>
+    public StoredRecord? Find(Key key, bool canRepair = false)
     {
         using var row = Rows.Find(key);
-        return row.Read() ? RecordRow.Read(row, column: 1, owner: "", exceptions).Record : null;
+        var hasRow = row.Read();
+        if (!hasRow)
+        {
+            return null;
+        }
+
+        if (canRepair)
+        {
+            Rows.RequireValue(row);
+        }
+
+        return RecordRow.Read(row, column: 1, owner: "", exceptions).Record;
     }
 
     /// <summary>

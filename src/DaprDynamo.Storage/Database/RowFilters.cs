@@ -18,7 +18,7 @@ internal sealed class RowFilters
     /// <summary>Reads a key's record from the database, unless the filter proves that there is none.</summary>
     /// <exception cref="CorruptKeyException">The search may have missed the record.</exception>
     public StoredRecord? FindRecord(ReadSession session, Key key) =>
-        Find(Records, session.Records.Rows, session, key, static (session, key) => session.Records.Find(key));
+        Find(Records, session.Records.Rows, session, key, static (session, key) => session.Records.Find(key, canRepair: true));
 
     /// <summary>Reads a key's Paxos register from the database, unless the filter proves that there is none.</summary>
     /// <exception cref="CorruptKeyException">The search may have missed the register.</exception>

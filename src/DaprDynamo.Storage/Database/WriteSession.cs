@@ -226,9 +226,14 @@ internal sealed class WriteSession : IWriteSession
     }
 
     /// <summary>Runs a <see cref="RowRepair"/> for the records or the registers of some partitions.</summary>
-    public void RepairRows(bool areRecords, long firstPartition, long lastPartition)
+    public void RepairRows(bool areRecords, long firstPartition, long lastPartition, bool rebuildsLargeIndex)
     {
         TrackWrittenBytes(0);
+        if (rebuildsLargeIndex)
+        {
+            (areRecords ? _records.Rows : _registers.Rows).LargeValues.RebuildIndex();
+        }
+
         var repair = new RowRepair(_connection, _file, _space, _records, _registers, KeyIndex);
         if (areRecords)
         {

@@ -238,6 +238,29 @@ public sealed class CorruptKeyTests : IDisposable
         Assert.Empty(await store.CountHintsAsync(None));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Corrupt_key_in_the_index_of_large_values_loses_no_value(bool scansFirst)
+    {
+        var value = new string('v', 2000);
+        await FillAsync(value);
+
+        // The header of an index entry gives the types of the partition, the key and the row ID. Binary searches start in the middle.
+        foreach (var key in Keys[28..32])
+        {
+            Flip([4, 1, (byte)(12 + (2 * key.Utf8.Length)), 1, Partition, .. key.Utf8.Span], offset: 5, mask: 0x10);
+        }
+
+        await using var store = await OpenAsync();
+        if (scansFirst)
+        {
+            Assert.Equal(Keys, await ScanAsync(store));
+        }
+
+        await AssertAllHaveAsync(store, value);
+    }
+
     private static string Hex(Key key) => Convert.ToHexString(key.Utf8.Span);
 
     private static async Task AssertAllHaveAsync(SqliteRecordStore store, string value)
