@@ -9,9 +9,9 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// Establishes that this node has received every write that its peers held for its partitions, which advances
 /// <see cref="RememberedWatermarks.Received"/>:
 /// <list type="number">
-/// <item>Note the peers' watermarks at a time when none has a hint, so that their writes are on replicas.</item>
+/// <item>Note the peers' watermarks at a time when none has a hint or a corrupt record, which anti-entropy would not copy.</item>
 /// <item>Wait until anti-entropy has compared each shared partition with each peer.</item>
-/// <item>Check that no peer has restarted in between, because it could have returned with an older disk.</item>
+/// <item>Check that no peer has lost data in between. A restart counts, because the peer could have returned with an older disk.</item>
 /// </list>
 /// </summary>
 internal sealed class ExchangeRound
@@ -35,9 +35,9 @@ internal sealed class ExchangeRound
 
     internal ImmutableArray<string> UncomparedPeerIds { get; private set; }
 
-    /// <summary>The watermarks that the round establishes, by node ID.</summary>
-    internal ImmutableDictionary<string, ulong> Watermarks =>
-        _heartbeatsAtStart.ToImmutableDictionary(static pair => pair.Key, static pair => pair.Value.Status.DiskWatermark);
+    /// <summary>The versions of the peers' disks that the round receives, by node ID.</summary>
+    internal ImmutableDictionary<string, DiskVersion> Versions => _heartbeatsAtStart.ToImmutableDictionary(
+        static pair => pair.Key, static pair => new DiskVersion(pair.Value.DiskHistoryId, pair.Value.Status.DiskWatermark));
 
     /// <returns>The round; null if the peers have nothing new, or if writes may be in transit as hints or in a ring change.</returns>
     internal static ExchangeRound? TryStart(NodeContext node, PeerStatusTable statuses, ClusterView view)
@@ -46,7 +46,7 @@ internal sealed class ExchangeRound
         var hasNews = false;
         foreach (var nodeId in peerIds)
         {
-            if (statuses.LatestOf(nodeId) is not { MayHaveHints: false, Health: not { HasHintsForSender: true } } pong)
+            if (statuses.LatestOf(nodeId) is not { HasUnsettledWrites: false, Health: not { HasHintsForSender: true } } pong)
             {
                 return null;
             }
@@ -59,7 +59,7 @@ internal sealed class ExchangeRound
 
     internal ExchangeRoundState Advance(ClusterView view, ComparedPartitions comparisons)
     {
-        if (view.RingEpoch != _view.RingEpoch || !view.MemberIds.SequenceEqual(_view.MemberIds) || _heartbeatsAtStart.Any(HasRestarted))
+        if (view.RingEpoch != _view.RingEpoch || !view.MemberIds.SequenceEqual(_view.MemberIds) || _heartbeatsAtStart.Any(MayHaveLostData))
         {
             return ExchangeRoundState.Void;
         }
@@ -72,11 +72,16 @@ internal sealed class ExchangeRound
         }
 
         _comparedAt ??= _node.Time.GetTimestamp();
-        var isConfirmed = _heartbeatsAtStart.All(start => _statuses.HasRespondedSince(start.Key, _comparedAt.Value) && !HasRestarted(start));
+        var isConfirmed = _heartbeatsAtStart.All(start => _statuses.HasRespondedSince(start.Key, _comparedAt.Value)
+            && !_statuses.LatestOf(start.Key)!.HasUnsettledWrites && !MayHaveLostData(start));
         return isConfirmed ? ExchangeRoundState.Complete : ExchangeRoundState.InProgress;
     }
 
-    private bool HasRestarted(KeyValuePair<string, Pong> start) => _statuses.LatestOf(start.Key)!.Clock.Session != start.Value.Clock.Session;
+    private bool MayHaveLostData(KeyValuePair<string, Pong> start)
+    {
+        var latest = _statuses.LatestOf(start.Key)!;
+        return latest.Clock.Session != start.Value.Clock.Session || latest.DiskHistoryId != start.Value.DiskHistoryId;
+    }
 }
 
 internal enum ExchangeRoundState
@@ -84,6 +89,6 @@ internal enum ExchangeRoundState
     InProgress,
     Complete,
 
-    /// <summary>The members have changed or one has restarted, so the round proves nothing.</summary>
+    /// <summary>The members have changed or one may have lost data, so the round proves nothing.</summary>
     Void,
 }

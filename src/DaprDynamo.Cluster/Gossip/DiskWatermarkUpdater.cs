@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="DiskWatermarks"/>.
 /// </summary>
 internal sealed class DiskWatermarkUpdater(
-    NodeContext node, LocalRecords records, HintStore hints, LostRecordLedger losses, PeerStatusTable statuses, ReapingGate gate)
+    NodeContext node, LocalRecords records, HintStore hints, PeerStatusTable statuses, ReapingGate gate)
 {
     private const long Unknown = -1;
 
@@ -29,20 +29,17 @@ internal sealed class DiskWatermarkUpdater(
         Watermarks.Observe(ping);
         var remembered = Watermarks.GetRemembered(ping.SenderId);
 
-        // Read this before the watermark, which must be later than the removal of the last hint.
-        var mayHaveHints = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount;
+        // Read this before the version, which must be later than the removal of the last hint, and than the loss of a corrupt record.
+        var isUnsettled = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount || records.CorruptKeys.Keys.Count > 0;
+        var version = Watermarks.GetVersionToReport(ping.SenderId, node.Members.OwnRecord);
         return pong with
         {
-            Status = pong.Status with
-            {
-                DiskWatermark = Watermarks.GetWatermarkToReport(ping.SenderId, node.Members.OwnRecord),
-                RequesterDiskWatermark = remembered.Latest,
-            },
-
-            // A lost record looks like a deleted one, and an operator may restore the requester in order to get it back.
-            Remembered = losses.Current.Unacknowledged > 0 ? remembered with { Received = [] } : remembered,
+            Status = pong.Status with { DiskWatermark = version.Watermark, RequesterDiskWatermark = remembered.Latest },
+            DiskHistoryId = version.HistoryId,
+            Remembered = remembered,
             StorageGeneration = node.Members.IsBackupCheckPending ? 0 : records.StorageGeneration,
-            MayHaveHints = mayHaveHints,
+            HasUnsettledWrites = isUnsettled,
+            MayBeRolledBack = Watermarks.MayBeRolledBack(node.Members.Current),
             UrgentWatermark = gate.UrgentWatermark,
         };
     }

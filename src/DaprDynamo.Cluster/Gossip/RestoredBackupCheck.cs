@@ -176,7 +176,7 @@ internal sealed class RestoredBackupCheck(
             {
                 if (node.Options.RenewGeneration && Watermarks.Witnesses.IsEmpty)
                 {
-                    await Watermarks.BeginHistoryAsync();
+                    await Watermarks.RecordRestoreAsync(historyId: records.StorageGeneration);
                 }
 
                 await HandleRollbackAsync(stopping);
@@ -273,7 +273,9 @@ internal sealed class RestoredBackupCheck(
                 node.SelfId);
         }
 
-        await Watermarks.ResolveRollbackAsync(witnesses, purgedAt: needsPurge ? node.Time.GetTimestamp() : null);
+        var peerIds = node.Members.Current.MemberIds.Remove(node.SelfId);
+        await Watermarks.ResolveRollbackAsync(
+            witnesses, purgedAt: needsPurge ? node.Time.GetTimestamp() : null, peerIds, historyId: records.StorageGeneration);
     }
 
     /// <summary>

@@ -116,7 +116,7 @@ internal sealed class RestoredDataPurger(
         var merged = DottedVersionVectorSet.Empty;
         foreach (var nodeId in referenceIds)
         {
-            switch (await RequestAsync(nodeId, new ReadReplica(key), stopping))
+            switch (await RequestAsync(nodeId, new ReadReplica(key) { FailsIfLost = true }, stopping))
             {
                 case ReplicaRead read:
                     merged = merged.Merge(read.Versions);
@@ -169,6 +169,7 @@ internal sealed class RestoredDataPurger(
         var askedIds = view.MemberIds.RemoveAll(nodeId => nodeId == node.SelfId || replicas.IsSuspect(nodeId));
         var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
         var responderIds = askedIds.Where((_, i) => responses[i] is Pong).ToHashSet(StringComparer.Ordinal);
+        var watermarkAtStart = node.Members.DiskWatermarks.WatermarkAtStart;
         _witnesses = node.Members.DiskWatermarks.Witnesses;
         foreach (var member in view.Members.Values)
         {
@@ -177,7 +178,7 @@ internal sealed class RestoredDataPurger(
                 _ when member.IsRemoved => ReplicaEvidence.None,
                 _ when !responderIds.Contains(member.NodeId) => ReplicaEvidence.Unknown,
                 not { HasReceivedCopy: true } => ReplicaEvidence.None,
-                var witness when witness.Point.Watermark < node.Members.DiskWatermarks.WatermarkAtStart => ReplicaEvidence.HasReceivedPart,
+                { Point.Version.Watermark: var watermark } when watermark < watermarkAtStart => ReplicaEvidence.HasReceivedPart,
                 _ => ReplicaEvidence.HasReceivedAll,
             };
         }

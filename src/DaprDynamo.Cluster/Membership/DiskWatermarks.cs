@@ -25,9 +25,6 @@ internal sealed class DiskWatermarks
     /// </summary>
     private const int DiskGenerationShift = 40;
 
-    /// <summary>For how many histories of a peer's disk this node remembers what it has received. Older copies are not purged.</summary>
-    private const int MaxHistories = 8;
-
     private readonly IRecordStore _store;
     private readonly AsyncSerializer _serializer = new();
     private readonly Lock _lock = new();
@@ -46,7 +43,7 @@ internal sealed class DiskWatermarks
         _store = store;
         _state = state;
         _durable = state;
-        _thisStart = new(state.Own, []);
+        _thisStart = new(new(state.HistoryId, state.Own), []);
     }
 
     /// <summary>
@@ -59,7 +56,7 @@ internal sealed class DiskWatermarks
     internal ImmutableDictionary<string, RollbackWitness> Witnesses => _witnesses;
 
     /// <summary>The watermark with which this process started.</summary>
-    internal ulong WatermarkAtStart => _thisStart.Watermark;
+    internal ulong WatermarkAtStart => _thisStart.Version.Watermark;
 
     /// <summary>Whether this process has purged restored values.</summary>
     internal bool HasPurged => HasPurgedSince(long.MinValue);
@@ -76,26 +73,32 @@ internal sealed class DiskWatermarks
         var saved = bytes is null ? SavedWatermarks.Empty : SavedWatermarks.Decode(bytes);
         var own = WatermarkOf(saved, savedView?.Members.GetValueOrDefault(selfId));
         var unconfirmed = (savedView?.MemberIds ?? []).Remove(selfId).ToImmutableSortedDictionary(
-            nodeId => nodeId, nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId) ?? new(own, []), StringComparer.Ordinal);
+            nodeId => nodeId,
+            nodeId => saved.Unconfirmed.GetValueOrDefault(nodeId) ?? new(new(saved.HistoryId, own), []),
+            StringComparer.Ordinal);
         return new(store, saved with { IsShutDown = false, Own = own, Unconfirmed = unconfirmed })
         {
             WasShutDownCleanly = saved.IsShutDown || savedView is null,
         };
     }
 
-    /// <summary>Returns false if this node's records may be stale restores, as far as a peer knows.</summary>
-    internal bool MayExchangeRecordsWith(string nodeId) =>
-        (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId)) && _witnesses.IsEmpty;
+    /// <summary>Returns false if this node's records may be stale restores as far as a peer knows, or the other way around.</summary>
+    internal bool MayExchangeRecordsWith(string nodeId) => (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId))
+        && _witnesses.IsEmpty && !_state.PossiblyStaleIds.Contains(nodeId);
+
+    /// <summary>Returns whether a member has revealed a rollback that is not handled yet, or has yet to rule one out.</summary>
+    internal bool MayBeRolledBack(ClusterView view) =>
+        !_witnesses.IsEmpty || (!_state.Unconfirmed.IsEmpty && view.MemberIds.Any(_state.Unconfirmed.ContainsKey));
 
     /// <summary>Returns whether a record that was read at a timestamp may hold values that have been purged since.</summary>
     internal bool HasPurgedSince(long timestamp) => timestamp < Volatile.Read(ref _purgedAt);
 
     internal ulong GetDurableWatermark(MemberRecord? self) => WatermarkOf(_durable, self);
 
-    internal ulong GetWatermarkToReport(string nodeId, MemberRecord? self)
+    internal DiskVersion GetVersionToReport(string nodeId, MemberRecord? self)
     {
         var durable = _durable;
-        return durable.Unconfirmed.GetValueOrDefault(nodeId)?.Watermark ?? WatermarkOf(durable, self);
+        return durable.Unconfirmed.GetValueOrDefault(nodeId)?.Version ?? new(durable.HistoryId, WatermarkOf(durable, self));
     }
 
     internal RememberedWatermarks GetRemembered(string nodeId) => _state.Peers.GetValueOrDefault(nodeId) ?? RememberedWatermarks.None;
@@ -104,7 +107,7 @@ internal sealed class DiskWatermarks
     {
         lock (_lock)
         {
-            if (ping.Remembered?.Latest <= _state.Unconfirmed.GetValueOrDefault(ping.SenderId)?.Watermark)
+            if (ping.Remembered?.Latest <= _state.Unconfirmed.GetValueOrDefault(ping.SenderId)?.Version.Watermark)
             {
                 _admittedIds = _admittedIds.Add(ping.SenderId);
             }
@@ -124,8 +127,14 @@ internal sealed class DiskWatermarks
                 _state = _state with { Peers = _state.Peers.SetItem(nodeId, peer with { Latest = reported }) };
             }
 
+            if (!pong.MayBeRolledBack && _state.PossiblyStaleIds.Contains(nodeId))
+            {
+                _state = _state with { PossiblyStaleIds = _state.PossiblyStaleIds.Remove(nodeId) };
+            }
+
             var point = _state.Unconfirmed.GetValueOrDefault(nodeId);
-            if (self is { IsInCluster: true, IsRemoved: false } && remembered.Latest > (point?.Watermark ?? WatermarkOf(_state, self)))
+            var own = point?.Version.Watermark ?? WatermarkOf(_state, self);
+            if (self is { IsInCluster: true, IsRemoved: false } && remembered.Latest > own)
             {
                 _witnesses = _witnesses.SetItem(nodeId, new(remembered, point ?? _thisStart));
                 return;
@@ -154,27 +163,33 @@ internal sealed class DiskWatermarks
     /// Advances <see cref="RememberedWatermarks.Received"/>, unless the disk rejects the write. Peers reap tombstones on the strength of
     /// these watermarks, so they become visible only after they are durable.
     /// </summary>
-    internal Task TryRecordReceivedAsync(ImmutableDictionary<string, ulong> watermarks) => TrySaveAsync(state => state with
+    internal Task TryRecordReceivedAsync(ImmutableDictionary<string, DiskVersion> versions) => TrySaveAsync(state => state with
     {
         Peers = state.Peers.SetItems(state.Peers.Select(peer =>
-            KeyValuePair.Create(peer.Key, WithReceived(peer.Value, watermarks.GetValueOrDefault(peer.Key))))),
+            KeyValuePair.Create(peer.Key, peer.Value.WithReceived(versions.GetValueOrDefault(peer.Key))))),
     });
 
     /// <summary>Records that a rollback has been handled, and raises the watermark above what its witnesses remember.</summary>
     /// <param name="handled">The witnesses whose reports were taken into account.</param>
     /// <param name="purgedAt">When the purge ended; null if there was none, so that another peer may still show the need for one.</param>
+    /// <param name="peerIds">The other members.</param>
+    /// <param name="historyId">A random number that no earlier process has used.</param>
     /// <exception cref="StoreException">The write failed.</exception>
-    internal async Task ResolveRollbackAsync(ImmutableDictionary<string, RollbackWitness> handled, long? purgedAt)
+    internal async Task ResolveRollbackAsync(
+        ImmutableDictionary<string, RollbackWitness> handled, long? purgedAt, IEnumerable<string> peerIds, ulong historyId)
     {
         var highest = handled.Values.Max(static witness => witness.Remembered.Latest);
+        var unprovenIds = peerIds.Where(nodeId => purgedAt is not null && handled.GetValueOrDefault(nodeId)?.HasReceivedCopy != true);
         Volatile.Write(ref _purgedAt, purgedAt ?? _purgedAt);
 
         // A second process with this node's ID causes reports without end, which must not use up the histories.
         var beginsHistory = purgedAt is not null || !_hasResolvedRollback;
         await SaveAsync(state => state with
         {
-            Own = beginsHistory ? DiskHistory.BeginAfter(Math.Max(state.Own, highest)) : Math.Max(state.Own, highest) + 1,
+            Own = beginsHistory ? DiskVersion.FirstAfterRestore(Math.Max(state.Own, highest)) : Math.Max(state.Own, highest) + 1,
+            HistoryId = beginsHistory ? historyId : state.HistoryId,
             Unconfirmed = HasPurged ? state.Unconfirmed.Clear() : state.Unconfirmed.RemoveRange(handled.Keys),
+            PossiblyStaleIds = state.PossiblyStaleIds.Union(unprovenIds),
         });
         lock (_lock)
         {
@@ -183,9 +198,14 @@ internal sealed class DiskWatermarks
         }
     }
 
-    /// <summary>Begins a new <see cref="DiskHistory"/> after a restore that no peer has witnessed.</summary>
+    /// <summary>Begins a new history (see <see cref="DiskVersion"/>) after a restore that no peer has witnessed.</summary>
     /// <exception cref="StoreException">The write failed.</exception>
-    internal Task BeginHistoryAsync() => SaveAsync(static state => state with { Own = DiskHistory.BeginAfter(state.Own) });
+    internal Task RecordRestoreAsync(ulong historyId) =>
+        SaveAsync(state => state with { Own = DiskVersion.FirstAfterRestore(state.Own), HistoryId = historyId });
+
+    /// <summary>Begins a new history, so that an older copy of the disk can bring a lost record back.</summary>
+    /// <exception cref="StoreException">The write failed.</exception>
+    internal Task RecordLossAsync() => SaveAsync(static state => state with { HistoryId = state.HistoryId + 1 });
 
     /// <summary>Persists the flag behind the next start's <see cref="WasShutDownCleanly"/>.</summary>
     /// <exception cref="StoreException">The write failed.</exception>
@@ -200,12 +220,6 @@ internal sealed class DiskWatermarks
 
     private static ulong WatermarkOf(SavedWatermarks state, MemberRecord? self) =>
         Math.Max(state.Own, (self?.DiskGeneration ?? 0) << DiskGenerationShift);
-
-    private static RememberedWatermarks WithReceived(RememberedWatermarks peer, ulong watermark)
-    {
-        var otherHistories = peer.Received.Where(received => !DiskHistory.IsSame(received, watermark));
-        return watermark > peer.LatestReceived ? peer with { Received = [.. otherHistories.TakeLast(MaxHistories - 1), watermark] } : peer;
-    }
 
     private async Task TrySaveAsync(Func<SavedWatermarks, SavedWatermarks> change)
     {

@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>A start of this node, before which its data directory may have been replaced with an older copy.</summary>
-/// <param name="Watermark">The disk watermark at that start.</param>
+/// <param name="Version">The state of the disk at that start.</param>
 /// <param name="LaterGenerations">The storage generations under which this node and the peers that it reached have written since.</param>
-internal sealed record RestorePoint(ulong Watermark, ImmutableSortedSet<ulong> LaterGenerations)
+internal sealed record RestorePoint(DiskVersion Version, ImmutableSortedSet<ulong> LaterGenerations)
 {
     /// <summary>At this limit, every value counts as new, so none is erased.</summary>
     private const int MaxGenerations = 512;

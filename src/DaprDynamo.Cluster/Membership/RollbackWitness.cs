@@ -6,8 +6,8 @@ namespace DaprDynamo.Cluster.Membership;
 internal sealed record RollbackWitness(RememberedWatermarks Remembered, RestorePoint Point)
 {
     /// <summary>Whether this node had already lost the copy's data once before, so that it may never have passed the data on.</summary>
-    internal bool SawEarlierDataLoss => !DiskHistory.IsSame(Remembered.Latest, Point.Watermark);
+    internal bool SawEarlierDataLoss => !DiskVersion.AreContinuous(Remembered.Latest, Point.Version.Watermark);
 
     internal bool HasReceivedCopy =>
-        Remembered.Received.Any(received => received > Point.Watermark && DiskHistory.IsSame(received, Point.Watermark));
+        Remembered.Received.Any(received => received.HasSameHistoryAs(Point.Version) && received.Watermark > Point.Version.Watermark);
 }

@@ -21,6 +21,12 @@ internal sealed record SavedWatermarks(
         ImmutableSortedDictionary.Create<string, RememberedWatermarks>(StringComparer.Ordinal),
         ImmutableSortedDictionary.Create<string, RestorePoint>(StringComparer.Ordinal));
 
+    /// <summary>See <see cref="DiskVersion.HistoryId"/>.</summary>
+    internal ulong HistoryId { get; init; }
+
+    /// <summary>The peers that may still hold the values that this node has purged, because they may have been restored too.</summary>
+    internal ImmutableSortedSet<string> PossiblyStaleIds { get; init; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     internal static SavedWatermarks Decode(byte[] bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes), Encoding.UTF8);
@@ -40,16 +46,20 @@ internal sealed record SavedWatermarks(
 
         foreach (var (nodeId, peer) in peers)
         {
-            peers = peers.SetItem(nodeId, peer with { Received = [.. ReadNumbers(reader)] });
+            peers = peers.SetItem(nodeId, peer with { Received = [.. ReadList(reader, () => ReadVersion(reader))] });
         }
 
         var unconfirmed = Empty.Unconfirmed;
         for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
         {
-            unconfirmed = unconfirmed.Add(reader.ReadString(), new(reader.ReadUInt64(), [.. ReadNumbers(reader)]));
+            unconfirmed = unconfirmed.Add(reader.ReadString(), new(ReadVersion(reader), [.. ReadList(reader, reader.ReadUInt64)]));
         }
 
-        return new(isShutDown, own, peers, unconfirmed);
+        return new(isShutDown, own, peers, unconfirmed)
+        {
+            HistoryId = reader.ReadUInt64(),
+            PossiblyStaleIds = Empty.PossiblyStaleIds.Union(ReadList(reader, reader.ReadString)),
+        };
     }
 
     internal byte[] Encode()
@@ -67,30 +77,40 @@ internal sealed record SavedWatermarks(
 
         foreach (var peer in Peers.Values)
         {
-            WriteNumbers(writer, peer.Received);
+            WriteList(writer, peer.Received, version => WriteVersion(writer, version));
         }
 
         writer.Write7BitEncodedInt(Unconfirmed.Count);
         foreach (var (nodeId, point) in Unconfirmed)
         {
             writer.Write(nodeId);
-            writer.Write(point.Watermark);
-            WriteNumbers(writer, point.LaterGenerations);
+            WriteVersion(writer, point.Version);
+            WriteList(writer, point.LaterGenerations, writer.Write);
         }
 
+        writer.Write(HistoryId);
+        WriteList(writer, PossiblyStaleIds, writer.Write);
         writer.Flush();
         return bytes.ToArray();
     }
 
-    private static List<ulong> ReadNumbers(BinaryReader reader) =>
-        [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => reader.ReadUInt64())];
+    private static DiskVersion ReadVersion(BinaryReader reader) => new(reader.ReadUInt64(), reader.ReadUInt64());
 
-    private static void WriteNumbers(BinaryWriter writer, IReadOnlyCollection<ulong> numbers)
+    private static void WriteVersion(BinaryWriter writer, DiskVersion version)
     {
-        writer.Write7BitEncodedInt(numbers.Count);
-        foreach (var number in numbers)
+        writer.Write(version.HistoryId);
+        writer.Write(version.Watermark);
+    }
+
+    private static List<T> ReadList<T>(BinaryReader reader, Func<T> readItem) =>
+        [.. Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => readItem())];
+
+    private static void WriteList<T>(BinaryWriter writer, IReadOnlyCollection<T> items, Action<T> writeItem)
+    {
+        writer.Write7BitEncodedInt(items.Count);
+        foreach (var item in items)
         {
-            writer.Write(number);
+            writeItem(item);
         }
     }
 }

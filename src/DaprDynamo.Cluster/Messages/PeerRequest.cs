@@ -73,7 +73,8 @@ public abstract record PeerRequest
     private static PeerRequest Fields(ref FieldCodec f, PeerRequest? m, bool mayBeBundle)
     {
         var traceParent = f.Text(2, m?.TraceParent);
-        var request = VariantField(ref f, 3, m as ReadReplica, (ref f, m) => new(f.Key(1, m?.Key)))
+        var request = VariantField(ref f, 3, m as ReadReplica, (ref f, m) =>
+                new(f.Key(1, m?.Key)) { FailsIfLost = f.Flag(2, m?.FailsIfLost) })
             ?? VariantField(ref f, 4, m as MergeReplica, (ref f, m) =>
                 new(
                     f.Key(1, m?.Key),

@@ -23,7 +23,11 @@ public abstract record ExpiringRequest : PeerRequest
 
 /// <summary>Reads the receiver's record of a key. A fallback node includes its hints.</summary>
 /// <param name="Key">The key.</param>
-internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true);
+internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true)
+{
+    /// <summary>Whether a record that the receiver may have lost is reported as corrupt. Otherwise it looks like a deleted one.</summary>
+    public bool FailsIfLost { get; init; }
+}
 
 /// <summary>Merges a record into the receiver's replica. The receiver responds once the result is durable.</summary>
 /// <param name="Key">The key.</param>

@@ -40,8 +40,10 @@ public abstract record PeerResponse
             Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields),
             Remembered = f.LengthDelimitedField(20, m?.Remembered, RememberedWatermarks.Fields),
             StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
-            MayHaveHints = f.Flag(22, m?.MayHaveHints),
+            HasUnsettledWrites = f.Flag(22, m?.HasUnsettledWrites),
             UrgentWatermark = f.Number(23, m?.UrgentWatermark),
+            DiskHistoryId = f.Fixed64(24, m?.DiskHistoryId),
+            MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))

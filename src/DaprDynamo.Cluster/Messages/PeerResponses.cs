@@ -91,8 +91,14 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
     /// <summary>The generation in the dots that the responder issues; 0 while it is starting, and from releases before 0.4.0.</summary>
     public ulong StorageGeneration { get; init; }
 
-    /// <summary>Whether the responder may have held a hint at its reported watermark or since; false from releases before 0.4.0.</summary>
-    public bool MayHaveHints { get; init; }
+    /// <summary>Whether the responder may hold writes that anti-entropy cannot copy: hints or corrupt records.</summary>
+    public bool HasUnsettledWrites { get; init; }
+
+    /// <summary>The <see cref="DiskVersion.HistoryId"/> that belongs to the reported watermark.</summary>
+    public ulong DiskHistoryId { get; init; }
+
+    /// <summary>Whether the responder has yet to rule out, or to handle, a rollback of its own disk.</summary>
+    public bool MayBeRolledBack { get; init; }
 
     /// <summary>The responder's watermark that the requester must receive before the responder can reap; 0 if it is not waiting.</summary>
     public ulong UrgentWatermark { get; init; }

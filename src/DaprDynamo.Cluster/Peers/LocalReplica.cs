@@ -7,13 +7,19 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>Reads and merges this node's replica of each key, for local coordinators and for peers alike.</summary>
-internal sealed class LocalReplica(NodeContext node, TransferLedger ledger, LocalRecords records, HintStore hints, TombstoneFences fences)
+internal sealed class LocalReplica(
+    NodeContext node, TransferLedger ledger, LocalRecords records, HintStore hints, TombstoneFences fences, LostRecordLedger losses)
 {
     private int _backgroundMergesInFlight;
 
     /// <summary>Handles a peer's read request.</summary>
     internal Task<PeerResponse> HandleReadAsync(ReadReplica read, CancellationToken cancellationToken)
     {
+        if (read.FailsIfLost && losses.Current.MayInclude(read.Key))
+        {
+            return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Failed, "The record is lost.") { IsCorrupt = true });
+        }
+
         var view = node.Members.Current;
         return RejectIfStillCopyingPartitions(view, read.RingEpoch, view.Settings.Space.PartitionOf(read.Key)) is { } rejection
             ? Task.FromResult<PeerResponse>(rejection)

@@ -44,6 +44,10 @@ internal sealed class ReapingGate(TimeProvider time, TimeSpan maxWait)
     {
         lock (_lock)
         {
+            // The wall clock may have been set back.
+            _openBeforeMs = Math.Min(_openBeforeMs, changesBeforeMs);
+            _newestHeldMs = Math.Min(_newestHeldMs, changesBeforeMs);
+
             // Keep the older target until it is reached. Under constant writes, the members never catch up with the newest watermark.
             _awaited ??= (changesBeforeMs, watermark);
             if (_awaited.Value.Watermark <= receivedByAll)

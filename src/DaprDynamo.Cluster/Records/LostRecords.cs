@@ -23,6 +23,10 @@ public sealed record LostRecords(long Total, long Unacknowledged, ImmutableArray
     internal LostRecords With(Key key) =>
         Keys.Contains(key) ? this : new(Total + 1, Unacknowledged + 1, [.. Keys.TakeLast(MaxKeys - 1), key]);
 
+    /// <summary>Returns false if a key is certainly not among the unacknowledged losses.</summary>
+    internal bool MayInclude(Key key) => Unacknowledged > Keys.Length
+        || Keys.Any(lost => lost == key || lost.ToString().StartsWith(PlaceholderPrefix, StringComparison.Ordinal));
+
     internal static LostRecords Decode(byte[] bytes)
     {
         using var reader = new BinaryReader(new MemoryStream(bytes));

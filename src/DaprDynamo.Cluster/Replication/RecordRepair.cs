@@ -71,11 +71,12 @@ internal sealed class RecordRepair(
                     return false;
                 }
 
-                var isLost = versions.IsEmpty && !IsLeftToAntiEntropy(view, key);
+                var isLost = versions.IsEmpty;
                 if (isLost)
                 {
                     // Count the loss before removing its only evidence, so that a crash in between cannot hide it.
                     await losses.AddAsync(key);
+                    await node.Members.DiskWatermarks.RecordLossAsync();
                 }
 
                 // Store the fetched record only if it exists and this node is still a replica. Otherwise just remove the corrupt record,
@@ -105,14 +106,6 @@ internal sealed class RecordRepair(
             return false;
         }
     }
-
-    /// <summary>
-    /// Returns whether a key is a placeholder in a partition that has other replicas. They know the record by its real key, so their lack
-    /// of the placeholder is no evidence of a loss.
-    /// </summary>
-    private bool IsLeftToAntiEntropy(ClusterView view, Key key) =>
-        key.ToString().StartsWith(LostRecords.PlaceholderPrefix, StringComparison.Ordinal)
-        && view.PreferenceListOf(key).ReplicaIds.Any(nodeId => nodeId != node.SelfId);
 
     /// <summary>
     /// Merges the records of all other replicas; null if one of them does not respond, because it may hold a newer write.

@@ -130,9 +130,9 @@ public class CorruptRecordTests
     }
 
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(3, 0)]
-    public void Record_with_an_unknown_key_counts_as_lost_only_if_it_has_no_other_replica(int nodes, int lostCount)
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Record_with_an_unknown_key_counts_as_lost_because_it_may_be_the_only_copy(int nodes)
     {
         using var scenario = Scenario.Start(Engine, nodes);
         var (damaged, placeholder) = (scenario.PreferenceList[0], Key.FromText($"{LostRecords.PlaceholderPrefix}0-0"));
@@ -142,7 +142,7 @@ public class CorruptRecordTests
         scenario.Execute(damaged, new ReadKey(placeholder, null));
         scenario.RunUntil(() => !damaged.Disk.IsCorrupt(null, placeholder), "the placeholder is removed");
 
-        Assert.Equal(lostCount, damaged.Engine!.Admin.LostRecords.Unacknowledged);
+        Assert.Equal(1, damaged.Engine!.Admin.LostRecords.Unacknowledged);
     }
 
     [Fact]

@@ -1,7 +1,9 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.Storage;
+using DaprDynamo.TestKit.Storage;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
 
@@ -106,6 +108,99 @@ public sealed class RestoreEvidenceTests : RestoreScenarioTests
 
         AssertStaysDeleted();
         Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
+    }
+
+    [Fact]
+    public void Directory_from_an_abandoned_restore_of_the_same_snapshots_keeps_its_writes()
+    {
+        var first = Snapshot(count: 3);
+        var second = Nodes.ConvertAll(node => node.Disk.TakeSnapshot());
+        StopAllAndRestore(first, isDeclared: true);
+        StartSlowly("012");
+        Put(Nodes[0], Kept, quorum: 3);
+        var setAside = Snapshot(count: 1);
+        StopAllAndRestore(second, isDeclared: true);
+        StartSlowly("012");
+
+        // Advance the watermark beyond that of the directory.
+        for (var round = 0; round < 8; round++)
+        {
+            Put(Nodes[0], Deleted, quorum: 3);
+            DeleteAndReap();
+        }
+
+        StopAllAndRestore(setAside, isDeclared: true);
+        StartSlowly("120");
+
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[1], Kept));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Copy_brings_back_a_record_that_was_lost_to_corruption(bool wasReplicated)
+    {
+        var unblock = WriteOnlyToFirstNode();
+        var copies = Snapshot(count: 1);
+        if (wasReplicated)
+        {
+            unblock();
+            Put(Nodes[0], Deleted, quorum: 3);
+            DeleteAndReap();
+        }
+
+        LoseKept(wasReplicated ? Nodes : Nodes[..1]);
+        if (!wasReplicated)
+        {
+            unblock();
+        }
+
+        Put(Nodes[0], Deleted, quorum: 3);
+        DeleteAndReap();
+        StopAllAndRestore(copies, isDeclared: true);
+        StartSlowly("120");
+
+        Assert.Equal(["1"], ReadLinearizable(Sim, Nodes[0], Kept));
+    }
+
+    [Fact]
+    public void Unrelated_lost_record_neither_delays_reaping_nor_lets_a_deleted_value_return()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 1);
+        StoredPages.ResultOf(Nodes[1].Disk.DurableStore.ChangeAsync(Kept, _ => StoreSamples.Record("v"), CancellationToken.None));
+        LoseKept([Nodes[1]]);
+        var deletedAt = Sim.Now;
+        DeleteAndReap();
+        Assert.InRange(Sim.Now - deletedAt, TimeSpan.Zero, LongerThanAnyTimeout);
+        StopAllAndRestore(copies, isDeclared: true);
+
+        StartSlowly("012");
+
+        AssertStaysDeleted();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Purged_node_takes_no_deleted_value_from_a_node_that_has_yet_to_purge(bool isDeclared)
+    {
+        RestoreFromBeforeDelete(count: 2, isDeclared);
+        StartSlowly("20");
+        Nodes[2].Crash();
+        Nodes[0].Crash();
+
+        StartSlowly("012");
+
+        AssertStaysDeleted();
+        Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
+    }
+
+    private void LoseKept(List<SimulatedNode> holders)
+    {
+        holders.ForEach(node => node.Disk.Corrupt(null, Kept));
+        Sim.Execute(Nodes[0], new ReadKey(Kept, 3));
+        Sim.RunUntil(() => holders.TrueForAll(node => !node.Disk.IsCorrupt(null, Kept)), "the record is lost");
     }
 
     /// <returns>An action that lets the write reach the other replicas.</returns>

@@ -22,14 +22,20 @@ public class SavedWatermarksTests
     public void New_fields_follow_the_released_format_and_survive_a_round_trip()
     {
         var empty = SavedWatermarks.Empty;
-        var saved = new SavedWatermarks(true, 7, empty.Peers.Add("a", new(9, [3, 5])), empty.Unconfirmed.Add("b", new(6, [11, 12])));
+        var peers = empty.Peers.Add("a", new(9, [new(1, 3), new(2, 5)]));
+        var saved = new SavedWatermarks(true, 7, peers, empty.Unconfirmed.Add("b", new(new(4, 6), [11, 12])))
+        {
+            HistoryId = 8,
+            PossiblyStaleIds = empty.PossiblyStaleIds.Add("c"),
+        };
 
         var bytes = saved.Encode();
         var read = SavedWatermarks.Decode(bytes);
 
         Assert.Equal(Released, bytes[..Released.Length]);
-        Assert.Equal([3UL, 5UL], read.Peers["a"].Received.ToList());
-        Assert.Equal(6UL, read.Unconfirmed["b"].Watermark);
+        Assert.Equal(saved.Peers["a"].Received.ToList(), read.Peers["a"].Received.ToList());
+        Assert.Equal((8UL, "c"), (read.HistoryId, Assert.Single(read.PossiblyStaleIds)));
+        Assert.Equal(saved.Unconfirmed["b"].Version, read.Unconfirmed["b"].Version);
         Assert.Equal([11UL, 12UL], read.Unconfirmed["b"].LaterGenerations);
     }
 }

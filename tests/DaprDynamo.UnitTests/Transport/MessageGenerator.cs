@@ -97,12 +97,15 @@ internal sealed class MessageGenerator(ulong seed)
             Echo()),
         new CoordinateOperation(
             WriteKey.Linearizable(Key(), Quorum(), value: null, Condition.None with { IfNoneMatchTags = ListOf(Tag) }), Id(), Echo()),
-        new Ping { Remembered = new(Number(), ListOf(Number)) },
+        new ReadReplica(Key()) { FailsIfLost = true },
+        new Ping { Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))) },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
         {
-            Remembered = new(Number(), ListOf(Number)),
+            Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))),
             StorageGeneration = Number(),
-            MayHaveHints = Flag(),
+            HasUnsettledWrites = Flag(),
+            DiskHistoryId = Number(),
+            MayBeRolledBack = Flag(),
             UrgentWatermark = Number(),
         },
         new PrepareRequest(Key(), Ballot()),
