@@ -57,7 +57,10 @@ internal sealed class RestoredBackupCheck(
     internal PeerFailure? Check(PeerRequest request)
     {
         var isBlocked = (request.ReadsStoredData && !IsCompleted)
-            || (request.ExchangesRecords && !Watermarks.MayExchangeRecordsWith(request.SenderId));
+            || (request.ExchangesRecords && !Watermarks.MayExchangeRecordsWith(request.SenderId))
+
+            // Such a peer may read, because it may need this node's records for its own purge.
+            || (request.ExchangesRecords && request is not ReadReplica && Watermarks.IsPossiblyStale(request.SenderId));
         if (!isBlocked)
         {
             return null;

@@ -82,9 +82,12 @@ internal sealed class DiskWatermarks
         };
     }
 
-    /// <summary>Returns false if this node's records may be stale restores as far as a peer knows, or the other way around.</summary>
-    internal bool MayExchangeRecordsWith(string nodeId) => (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId))
-        && _witnesses.IsEmpty && !_state.PossiblyStaleIds.Contains(nodeId);
+    /// <summary>Returns false if this node's records may be stale restores, as far as a peer knows.</summary>
+    internal bool MayExchangeRecordsWith(string nodeId) =>
+        (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId)) && _witnesses.IsEmpty;
+
+    /// <summary>Returns whether a peer may still hold values that this node has purged, so that none of its records may be taken.</summary>
+    internal bool IsPossiblyStale(string nodeId) => _state.PossiblyStaleIds.Contains(nodeId);
 
     /// <summary>Returns whether a member has revealed a rollback that is not handled yet, or has yet to rule one out.</summary>
     internal bool MayBeRolledBack(ClusterView view) =>

@@ -180,7 +180,7 @@ internal sealed class ReplicaClient(
         return await pending;
     }
 
-    /// <summary>Sends a request, unless it would exchange records while this node's data directory may be a stale restore.</summary>
+    /// <summary>Sends a request, unless it would exchange records while either node's data directory may be a stale restore.</summary>
     internal Task<PeerResponse> RequestAsync(
         ClusterView view,
         string nodeId,
@@ -188,9 +188,23 @@ internal sealed class ReplicaClient(
         Deadline deadline,
         CancellationToken cancellationToken,
         RequestBundler? bundler = null,
-        RecordReservation? reservation = null) => request.ExchangesRecords && !node.Members.DiskWatermarks.MayExchangeRecordsWith(nodeId)
-        ? Task.FromResult<PeerResponse>(RestoreNotRuledOut(nodeId))
+        RecordReservation? reservation = null) => request.ExchangesRecords && RejectRecordExchange(nodeId, request) is { } rejection
+        ? Task.FromResult<PeerResponse>(rejection)
         : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler, reservation);
+
+    private PeerFailure? RejectRecordExchange(string nodeId, PeerRequest request)
+    {
+        if (!node.Members.DiskWatermarks.MayExchangeRecordsWith(nodeId))
+        {
+            return RestoreNotRuledOut(nodeId);
+        }
+
+        // A refill must not wait for that peer, whose own purge may be waiting for the refill.
+        var kind = request is PullRecords ? PeerFailureKind.NotCopied : PeerFailureKind.Unreachable;
+        return node.Members.DiskWatermarks.IsPossiblyStale(nodeId)
+            ? new(kind, $"{nodeId} may have been restored too, and has yet to check its data with all members.") { WasNeverSent = true }
+            : null;
+    }
 
     private PeerFailure RestoreNotRuledOut(string nodeId) =>
         new(PeerFailureKind.Unreachable, $"{nodeId} has not confirmed that the data of {node.SelfId} is current.") { WasNeverSent = true };

@@ -196,6 +196,23 @@ public sealed class RestoreEvidenceTests : RestoreScenarioTests
         Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
     }
 
+    [Fact]
+    public void Node_with_the_older_copy_can_purge_against_a_node_that_has_purged_first()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var older = Snapshot(count: 1)[0];
+        DeleteAndReap();
+        Put(Nodes[0], Deleted, quorum: 3);
+        var newer = Snapshot(count: 2)[1];
+        DeleteAndReap();
+        StopAllAndRestore([older, newer], isDeclared: true);
+
+        StartSlowly("210");
+
+        AssertStaysDeleted();
+        Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
+    }
+
     private void LoseKept(List<SimulatedNode> holders)
     {
         holders.ForEach(node => node.Disk.Corrupt(null, Kept));
