@@ -66,7 +66,8 @@ internal sealed class RestoredBackupCheck(
             return null;
         }
 
-        return ledger.IsRefillingAfterDataLoss
+        // A peer's refill must not wait for this node's purge, which may need the refilled records.
+        return ledger.IsRefillingAfterDataLoss || !Watermarks.Witnesses.IsEmpty
             ? new(PeerFailureKind.NotCopied, $"{node.SelfId} cannot respond until it has copied its data from other replicas.")
             : new(PeerFailureKind.StaleView, $"{node.SelfId} has just started and is checking whether its data is up to date.");
     }
@@ -276,9 +277,11 @@ internal sealed class RestoredBackupCheck(
                 node.SelfId);
         }
 
-        var peerIds = node.Members.Current.MemberIds.Remove(node.SelfId);
         await Watermarks.ResolveRollbackAsync(
-            witnesses, purgedAt: needsPurge ? node.Time.GetTimestamp() : null, peerIds, historyId: records.StorageGeneration);
+            witnesses,
+            purgedAt: needsPurge ? node.Time.GetTimestamp() : null,
+            possiblyStaleIds: needsPurge ? _purger.PossiblyStaleIds : [],
+            historyId: records.StorageGeneration);
     }
 
     /// <summary>

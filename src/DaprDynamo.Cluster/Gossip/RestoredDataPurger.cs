@@ -32,6 +32,9 @@ internal sealed class RestoredDataPurger(
     /// <summary>Whether values were kept because no replica could prove whether they had been deleted.</summary>
     internal bool HasUnprovenPartitions { get; private set; }
 
+    /// <summary>The peers that had not ruled out a restore of their own when the evidence was last collected.</summary>
+    internal ImmutableArray<string> PossiblyStaleIds { get; private set; } = [];
+
     /// <summary>Purges until it is done or needs an unresponsive replica. The next call resumes from there.</summary>
     /// <exception cref="StoreException">The store failed.</exception>
     internal async Task<StepResult> PurgeAsync(CancellationToken stopping)
@@ -169,6 +172,8 @@ internal sealed class RestoredDataPurger(
         var askedIds = view.MemberIds.RemoveAll(nodeId => nodeId == node.SelfId || replicas.IsSuspect(nodeId));
         var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
         var responderIds = askedIds.Where((_, i) => responses[i] is Pong).ToHashSet(StringComparer.Ordinal);
+        var currentIds = askedIds.Where((_, i) => responses[i] is Pong { MayBeRolledBack: false });
+        PossiblyStaleIds = view.MemberIds.Remove(node.SelfId).RemoveRange(currentIds);
         var watermarkAtStart = node.Members.DiskWatermarks.WatermarkAtStart;
         _witnesses = node.Members.DiskWatermarks.Witnesses;
         foreach (var member in view.Members.Values)
@@ -178,6 +183,9 @@ internal sealed class RestoredDataPurger(
                 _ when member.IsRemoved => ReplicaEvidence.None,
                 _ when !responderIds.Contains(member.NodeId) => ReplicaEvidence.Unknown,
                 not { HasReceivedCopy: true } => ReplicaEvidence.None,
+
+                // Its records would protect the deleted values that it has yet to purge itself.
+                _ when PossiblyStaleIds.Contains(member.NodeId) => ReplicaEvidence.Unknown,
                 { Point.Version.Watermark: var watermark } when watermark < watermarkAtStart => ReplicaEvidence.HasReceivedPart,
                 _ => ReplicaEvidence.HasReceivedAll,
             };

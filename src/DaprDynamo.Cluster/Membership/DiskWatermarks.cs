@@ -90,8 +90,8 @@ internal sealed class DiskWatermarks
     internal bool IsPossiblyStale(string nodeId) => _state.PossiblyStaleIds.Contains(nodeId);
 
     /// <summary>Returns whether a member has revealed a rollback that is not handled yet, or has yet to rule one out.</summary>
-    internal bool MayBeRolledBack(ClusterView view) =>
-        !_witnesses.IsEmpty || (!_state.Unconfirmed.IsEmpty && view.MemberIds.Any(_state.Unconfirmed.ContainsKey));
+    internal bool MayBeRolledBack(ClusterView view) => !_witnesses.IsEmpty || (!_state.Unconfirmed.IsEmpty
+        && _state.Unconfirmed.Keys.Any(nodeId => view.Members.GetValueOrDefault(nodeId) is { IsInCluster: true, IsRemoved: false }));
 
     /// <summary>Returns whether a record that was read at a timestamp may hold values that have been purged since.</summary>
     internal bool HasPurgedSince(long timestamp) => timestamp < Volatile.Read(ref _purgedAt);
@@ -175,14 +175,13 @@ internal sealed class DiskWatermarks
     /// <summary>Records that a rollback has been handled, and raises the watermark above what its witnesses remember.</summary>
     /// <param name="handled">The witnesses whose reports were taken into account.</param>
     /// <param name="purgedAt">When the purge ended; null if there was none, so that another peer may still show the need for one.</param>
-    /// <param name="peerIds">The other members.</param>
+    /// <param name="possiblyStaleIds">The peers that may still hold the purged values.</param>
     /// <param name="historyId">A random number that no earlier process has used.</param>
     /// <exception cref="StoreException">The write failed.</exception>
     internal async Task ResolveRollbackAsync(
-        ImmutableDictionary<string, RollbackWitness> handled, long? purgedAt, IEnumerable<string> peerIds, ulong historyId)
+        ImmutableDictionary<string, RollbackWitness> handled, long? purgedAt, IEnumerable<string> possiblyStaleIds, ulong historyId)
     {
         var highest = handled.Values.Max(static witness => witness.Remembered.Latest);
-        var unprovenIds = peerIds.Where(nodeId => purgedAt is not null && handled.GetValueOrDefault(nodeId)?.HasReceivedCopy != true);
         Volatile.Write(ref _purgedAt, purgedAt ?? _purgedAt);
 
         // A second process with this node's ID causes reports without end, which must not use up the histories.
@@ -192,7 +191,7 @@ internal sealed class DiskWatermarks
             Own = beginsHistory ? DiskVersion.FirstAfterRestore(Math.Max(state.Own, highest)) : Math.Max(state.Own, highest) + 1,
             HistoryId = beginsHistory ? historyId : state.HistoryId,
             Unconfirmed = HasPurged ? state.Unconfirmed.Clear() : state.Unconfirmed.RemoveRange(handled.Keys),
-            PossiblyStaleIds = state.PossiblyStaleIds.Union(unprovenIds),
+            PossiblyStaleIds = state.PossiblyStaleIds.Union(possiblyStaleIds),
         });
         lock (_lock)
         {

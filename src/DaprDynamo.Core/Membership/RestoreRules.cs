@@ -6,7 +6,7 @@ namespace DaprDynamo.Core.Membership;
 /// <summary>How a replica's data relates to the copy from which another node's data directory was restored.</summary>
 public enum ReplicaEvidence
 {
-    /// <summary>The replica has not responded.</summary>
+    /// <summary>The replica has not responded, or has yet to rule out a restore of its own.</summary>
     Unknown,
 
     /// <summary>The replica may have missed writes that the copy holds, so its data proves nothing.</summary>

@@ -196,20 +196,44 @@ public sealed class RestoreEvidenceTests : RestoreScenarioTests
         Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
     }
 
-    [Fact]
-    public void Node_with_the_older_copy_can_purge_against_a_node_that_has_purged_first()
+    [Theory]
+    [InlineData("210", true)]
+    [InlineData("201", true)]
+    [InlineData("012", true)]
+    [InlineData("102", false)]
+    [InlineData("012", false)]
+    public void Nodes_with_copies_of_different_ages_become_ready_without_deleted_values(string order, bool isDeclared)
     {
         Put(Nodes[0], Deleted, quorum: 3);
         var older = Snapshot(count: 1)[0];
-        DeleteAndReap();
-        Put(Nodes[0], Deleted, quorum: 3);
+        Put(Nodes[0], Kept, quorum: 3);
+        Sim.Execute(Nodes[0], WriteKey.Delete(Kept, 3, null));
+        Sim.RunUntil(() => StoredPages.RecordOf(Nodes[1].Disk.DurableStore, Kept) is null, "the peers have received the older copy");
         var newer = Snapshot(count: 2)[1];
         DeleteAndReap();
-        StopAllAndRestore([older, newer], isDeclared: true);
+        StopAllAndRestore([older, newer], isDeclared);
 
-        StartSlowly("210");
+        StartSlowly(order);
 
         AssertStaysDeleted();
+        Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
+    }
+
+    [Fact]
+    public void Late_purge_does_not_block_the_refill_of_the_replica_that_it_needs()
+    {
+        Put(Nodes[0], Kept, quorum: 3);
+        var older = Snapshot(count: 1)[0];
+
+        // Only the second node gets the proof, and it starts last.
+        var unblock = Sim.Cluster.Network.Conditions.Block((from, _, request) => from == Nodes[2].NodeId && request is CompareRoots);
+        Put(Nodes[0], Deleted, quorum: 3);
+        DeleteAndReap();
+        StopAllAndRestore([older, Snapshot(count: 2)[1]], isDeclared: true);
+        unblock();
+
+        StartSlowly("201");
+
         Assert.All(Nodes, node => Assert.Null(node.Engine!.NotReadyReason));
     }
 
