@@ -10,7 +10,7 @@ namespace DaprDynamo.Storage;
 /// Stores the outcomes of idempotent writes (receipts) for a <see cref="SqliteRecordStore"/>. Like records, they go through the write-ahead
 /// log and a memtable before they reach SQLite.
 /// </summary>
-internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
+internal sealed class SqliteReceiptStore(StoreComponents parts, RepairingReader reader) : IReceiptStore
 {
     private RowFilter Filter => parts.File.Filters.Receipts;
 
@@ -21,12 +21,12 @@ internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
         var logged = FindInMemTables(keyHash, requestIds);
         return !MayDatabaseContainAny(keyHash, requestIds) && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(logged with { KeyHasAnyReceipt = logged.KeyHasAnyReceipt || Filter.MayContain(keyHash) })
-            : parts.Readers.ReadAsync(session => Find(session, keyHash, requestIds), cancellationToken);
+            : reader.ReadAsync(session => Find(session, keyHash, requestIds), cancellationToken);
     }
 
     public ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
         ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>
-        parts.Readers.ReadAsync<IReadOnlyList<StoredReceipt>>(session => ReadPage(session, after, lastPosition, limit), cancellationToken);
+        reader.ReadAsync<IReadOnlyList<StoredReceipt>>(session => ReadPage(session, after, lastPosition, limit), cancellationToken);
 
     public ValueTask AddAsync(IReadOnlyList<StoredReceipt> receipts, CancellationToken cancellationToken) =>
         new(parts.RecordWriter.WriteAsync(session => session.AddReceipts(receipts), cancellationToken));
@@ -58,7 +58,7 @@ internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
     {
         var logged = FindInMemTables(keyHash, requestIds);
         var hasAny = logged.KeyHasAnyReceipt || session.Receipts.HasReceiptsForKey(keyHash);
-        ImmutableArray<Receipt> stored = hasAny ? [.. session.Receipts.Find(keyHash, requestIds)] : [];
+        var stored = hasAny ? session.Receipts.Find(keyHash, requestIds) : [];
         if (stored.IsEmpty && MayDatabaseContainAny(keyHash, requestIds))
         {
             Filter.CountFutileLookup();
@@ -70,7 +70,7 @@ internal sealed class SqliteReceiptStore(StoreComponents parts) : IReceiptStore
     private List<StoredReceipt> ReadPage(ReadSession session, ReceiptKey after, ulong lastPosition, int limit)
     {
         List<StoredReceipt> newestFirst = [.. parts.Log.MemTables.SelectMany(table => table.ReadReceiptPage(after, lastPosition, limit))];
-        newestFirst.AddRange(session.Receipts.ReadPage(after, lastPosition, limit));
+        newestFirst.AddRange(session.Receipts.Scan(after, lastPosition).Take(limit));
         return [.. newestFirst.DistinctBy(static receipt => receipt.Key).OrderBy(static receipt => receipt.Key).Take(limit)];
     }
 }

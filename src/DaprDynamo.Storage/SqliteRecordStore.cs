@@ -33,7 +33,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.File.KeyIndexHealth, parts.Readers, parts.DatabaseWriter);
         _reader = new(parts.Readers, parts.RecordWriter);
         _closeTask = new(CloseAsync);
-        Receipts = new SqliteReceiptStore(parts);
+        Receipts = new SqliteReceiptStore(parts, _reader);
     }
 
     /// <inheritdoc/>

@@ -6,17 +6,21 @@ using SQLitePCL;
 
 namespace DaprDynamo.Storage.Database;
 
-/// <summary>Accesses the table of receipts (stored outcomes of idempotent writes) through one connection. Not thread-safe.</summary>
+/// <summary>
+/// Accesses the table of receipts (stored outcomes of idempotent writes) through one connection. Not thread-safe. Reads detect corrupt
+/// primary keys as <see cref="PartitionedRows"/> does, and then throw <see cref="CorruptKeyException"/>.
+/// </summary>
 internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
 {
     private const string SelectSql = "SELECT position, request, stored_at_ms, seal, receipt FROM receipts";
     private const string AfterCursorSql = "(position, request) > (?1, ?2)";
 
-    private readonly SqliteStatement _selectAnyForKey = new(connection, "SELECT 1 FROM receipts WHERE position = ?1 LIMIT 1");
-    private readonly SqliteStatement _find = new(connection, $"{SelectSql} WHERE position = ?1 AND request IN (?2, ?3, ?4, ?5)");
-    private readonly SqliteStatement _selectPage =
-        new(connection, $"{SelectSql} WHERE {AfterCursorSql} AND position <= ?3 ORDER BY position, request LIMIT ?4");
+    // Seeks by position only. SQLite would test a condition on both columns for each row, and so silently skip a corrupt one.
     private readonly SqliteStatement _selectFrom = new(connection, $"{SelectSql} WHERE position >= ?1 ORDER BY position, request");
+    private readonly SqliteStatement _selectNext =
+        new(connection, $"{SelectSql} WHERE {AfterCursorSql} ORDER BY position, request LIMIT 1");
+    private readonly SqliteStatement _selectPrevious =
+        new(connection, $"{SelectSql} WHERE (position, request) <= (?1, ?2) ORDER BY position DESC, request DESC LIMIT 1");
     private readonly SqliteStatement _put = new(connection, "INSERT OR REPLACE INTO receipts VALUES (?1, ?2, ?3, ?4, ?5)");
 
     private readonly SqliteStatement _selectLastKeyOfPage = new(
@@ -26,51 +30,31 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         connection,
         $"DELETE FROM receipts WHERE {AfterCursorSql} AND (position, request) <= (?3, ?4) AND stored_at_ms NOT BETWEEN ?5 AND ?6");
 
-    /// <summary>
-    /// Returns whether any receipt (stored outcome of an idempotent write) exists for the key whose hash is <paramref name="keyHash"/>.
-    /// </summary>
-    public bool HasReceiptsForKey(ulong keyHash)
+    /// <summary>Returns whether any receipt exists for the key whose hash is <paramref name="keyHash"/>.</summary>
+    public bool HasReceiptsForKey(ulong keyHash) => ReadRowsAround(new(keyHash, RequestId: 0)).Next?.Position == keyHash;
+
+    /// <summary>Finds a key's receipts by request ID.</summary>
+    public ImmutableArray<Receipt> Find(ulong keyHash, ImmutableArray<ulong> requestIds) =>
+        [.. requestIds.Distinct().Select(id => Find(new(keyHash, id))).OfType<Receipt>()];
+
+    /// <summary>Enumerates the receipts after a primary key, in order, up to and including a ring position.</summary>
+    public IEnumerable<StoredReceipt> Scan(ReceiptKey after, ulong lastPosition)
     {
-        using var row = _selectAnyForKey.Read(ToSortableInt64(keyHash));
-        return row.Read();
-    }
-
-    /// <summary>
-    /// Finds a key's receipts (stored outcomes of idempotent writes) by request ID. To reduce the number of transactions, each query looks
-    /// up four IDs, which is the most request IDs that one write can have.
-    /// </summary>
-    public List<Receipt> Find(ulong keyHash, ImmutableArray<ulong> requestIds)
-    {
-        var matches = new List<Receipt>();
-        for (var i = 0; i < requestIds.Length; i += 4)
-        {
-            using var row = _find.Read(ToSortableInt64(keyHash), IdAt(i), IdAt(i + 1), IdAt(i + 2), IdAt(i + 3));
-            while (row.Read())
-            {
-                matches.Add(Read(row).Receipt);
-            }
-        }
-
-        return matches;
-
-        long IdAt(int index) => ToSortableInt64(requestIds[Math.Min(index, requestIds.Length - 1)]);
-    }
-
-    /// <summary>
-    /// Reads one page of receipts (stored outcomes of idempotent writes), ordered by key hash and request ID. Implements
-    /// <see cref="IReceiptStore.ReadPageAsync"/>.
-    /// </summary>
-    public List<StoredReceipt> ReadPage(ReceiptKey after, ulong lastPosition, int limit)
-    {
-        var page = new List<StoredReceipt>();
-        using var row =
-            _selectPage.Read(ToSortableInt64(after.RingPosition), ToSortableInt64(after.RequestId), ToSortableInt64(lastPosition), limit);
+        ReadRowsAround(after with { RequestId = 0 });
+        using var row = _selectFrom.Read(ToSortableInt64(after.RingPosition));
         while (row.Read())
         {
-            page.Add(Read(row));
-        }
+            var stored = Read(row);
+            if (stored.Position > lastPosition)
+            {
+                yield break;
+            }
 
-        return page;
+            if (stored.Key > after)
+            {
+                yield return stored;
+            }
+        }
     }
 
     /// <summary>
@@ -89,18 +73,11 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     public long AddRangeTo(BloomFilter filter, (ulong First, ulong Last) positions)
     {
         var count = 0L;
-        using var row = _selectFrom.Read(ToSortableInt64(positions.First));
-        for (; row.Read(); count++)
+        foreach (var stored in Scan(new(positions.First, RequestId: 0), positions.Last))
         {
-            // End only at an intact row. Ending at a corrupt position would hide the receipts after it, and retries would be applied twice.
-            var key = new ReceiptKey(FromSortableInt64(row.Integer(0)), FromSortableInt64(row.Integer(1)));
-            if (key.RingPosition > positions.Last && row.Integer(3) == RowChecksum.OfReceipt(key.RingPosition, row.Bytes(4)))
-            {
-                break;
-            }
-
-            filter.Add(key.RingPosition);
-            filter.Add(RowFilters.HashOf(key));
+            filter.Add(stored.Position);
+            filter.Add(RowFilters.HashOf(stored.Key));
+            count++;
         }
 
         return count;
@@ -131,28 +108,74 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         return raw.sqlite3_changes(connection.Handle);
     }
 
+    /// <summary>Empties the table, and passes each receipt to a callback that stores it again, under its original key.</summary>
+    public void Rebuild(Action<IEnumerable<StoredReceipt>> put)
+    {
+        SqliteFile.Run(connection, "CREATE TABLE old_receipts AS SELECT * FROM receipts; DELETE FROM receipts");
+        using (var select = new SqliteStatement(connection, "SELECT * FROM old_receipts"))
+        using (var row = select.Read())
+        {
+            while (row.Read())
+            {
+                put(Recover(row));
+            }
+        }
+
+        SqliteFile.Run(connection, "DROP TABLE old_receipts");
+    }
+
     public void Dispose()
     {
-        _selectAnyForKey.Dispose();
-        _find.Dispose();
-        _selectPage.Dispose();
         _selectFrom.Dispose();
+        _selectNext.Dispose();
+        _selectPrevious.Dispose();
         _put.Dispose();
         _selectLastKeyOfPage.Dispose();
         _deleteExpired.Dispose();
     }
 
+    private static StoredReceipt Read(SqliteRows row) =>
+        TryRead(row, FromSortableInt64(row.Integer(0))) is { } stored && stored.Receipt.RequestId == FromSortableInt64(row.Integer(1))
+            ? stored
+            : throw new CorruptKeyException(static session => session.RebuildReceipts());
+
+    /// <returns>The row's receipt; null if its checksum does not match the given position.</returns>
+    private static StoredReceipt? TryRead(SqliteRows row, ulong position) =>
+        row.Integer(3) == RowChecksum.OfReceipt(position, row.BorrowBytes(4))
+            ? new(position, ReceiptCodec.Decode(row.BorrowBytes(4)), row.Integer(2))
+            : null;
+
     /// <summary>
-    /// Reads a receipt from the current row. A corrupt row yields a receipt with an unknown outcome, because the row's existence still
-    /// proves that the request was executed.
+    /// Reads a row that may be corrupt. The checksum reveals a flipped bit of the position, but not which half of it holds the bit, so the
+    /// result has both. Any other corrupt row yields an unknown outcome, because it still proves that the request was executed.
     /// </summary>
-    private static StoredReceipt Read(SqliteRows row)
+    private static List<StoredReceipt> Recover(SqliteRows row)
     {
         var position = FromSortableInt64(row.Integer(0));
-        var requestId = FromSortableInt64(row.Integer(1));
-        var bytes = row.Bytes(4);
-        Receipt? intact = row.Integer(3) == RowChecksum.OfReceipt(position, bytes) ? ReceiptCodec.Decode(bytes) : null;
-        return new(position, intact?.RequestId == requestId ? intact.Value : Receipt.WithUnknownOutcome(requestId), row.Integer(2));
+        if (TryRead(row, position) is { } intact)
+        {
+            return [intact];
+        }
+
+        var candidates = Enumerable.Range(0, 64).Select(bit => TryRead(row, position ^ (1UL << bit))).OfType<StoredReceipt>().ToList();
+        return candidates.Count > 0
+            ? candidates
+            : [new(position, Receipt.WithUnknownOutcome(Math.Max(FromSortableInt64(row.Integer(1)), 1)), row.Integer(2))];
+    }
+
+    private Receipt? Find(ReceiptKey key) => ReadRowsAround(key).AtOrBefore is { } stored && stored.Key == key ? stored.Receipt : null;
+
+    /// <summary>Reads, and thereby verifies, both rows next to where the search for a primary key ends.</summary>
+    private (StoredReceipt? AtOrBefore, StoredReceipt? Next) ReadRowsAround(ReceiptKey key)
+    {
+        return (ReadFirst(_selectPrevious), ReadFirst(_selectNext));
+
+        StoredReceipt? ReadFirst(SqliteStatement select)
+        {
+            using var row = select.Read(ToSortableInt64(key.RingPosition), ToSortableInt64(key.RequestId));
+            var hasRow = row.Read();
+            return hasRow ? Read(row) : null;
+        }
     }
 
     /// <summary>

@@ -248,6 +248,9 @@ internal sealed class WriteSession : IWriteSession
     /// <inheritdoc cref="HintWriter.Rebuild"/>
     public void RebuildHints() => _hints.Rebuild();
 
+    /// <inheritdoc cref="ReceiptTable.Rebuild"/>
+    public void RebuildReceipts() => _receipts.Rebuild(PutReceipts);
+
     public void PutReceipts(IEnumerable<StoredReceipt> receipts)
     {
         foreach (var receipt in receipts)

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -79,6 +80,37 @@ public sealed class SqliteReceiptTests : IDisposable
         await using var store = await OpenAsync(_folder);
 
         Assert.Equal(Receipt.WithUnknownOutcome(7), Assert.Single((await store.Receipts.FindAsync(Key("k"), [7], None)).Matches));
+    }
+
+    [Theory]
+    [InlineData(0, 0x80)]
+    [InlineData(0, 0x20)]
+    [InlineData(7, 0x01)]
+    [InlineData(8, 0x40)]
+    public async Task Corrupt_key_of_a_receipt_hides_no_receipt_from_lookups_or_transfers(int offset, byte mask)
+    {
+        List<Key> keys = [.. StoreKeys.Numbered("key/", 20).OrderBy(static key => key.RingPosition)];
+        StoredReceipt[] all = [.. keys.Select(static key => ReceiptAt(key.RingPosition, 7))];
+        await StoreAndCloseAsync(all);
+        var intact = await File.ReadAllBytesAsync(_folder.DatabasePath);
+        foreach (var corrupted in (int[])[0, 9, 10, 19])
+        {
+            var position = new byte[sizeof(ulong)];
+            BinaryPrimitives.WriteUInt64BigEndian(position, all[corrupted].Position ^ (1UL << 63));
+            var bytes = intact.ToArray();
+            bytes[intact.AsSpan().IndexOf(position) + offset] ^= mask;
+            await File.WriteAllBytesAsync(_folder.DatabasePath, bytes);
+            await using (var store = await OpenAsync(_folder))
+            {
+                await Assert.AllAsync(keys, async key =>
+                    Assert.Equal(all[0].Receipt, Assert.Single((await store.Receipts.FindAsync(key, [7], None)).Matches)));
+            }
+
+            await File.WriteAllBytesAsync(_folder.DatabasePath, bytes);
+            await using var source = await OpenAsync(_folder);
+            var page = await source.Receipts.ReadPageAsync(new(all[9].Position, 0), all[10].Position, 10, None);
+            Assert.Equal(all[9..11], page.Intersect(all));
+        }
     }
 
     [Fact]
