@@ -23,5 +23,9 @@ internal sealed class ComparedPartitions
     internal PartitionComparison? FindLatestComparison(string peerId, int partition) =>
         _latestComparisons.TryGetValue((peerId, partition), out var pass) ? pass : null;
 
+    /// <summary>Returns whether exchanges that began at or after a timestamp have compared all the partitions with a peer.</summary>
+    internal bool AreComparedSince(string peerId, IEnumerable<int> partitions, long timestamp) =>
+        partitions.All(partition => FindLatestComparison(peerId, partition)?.StartedAt >= timestamp);
+
     internal void Add(string peerId, int partition, PartitionComparison pass) => _latestComparisons[(peerId, partition)] = pass;
 }

@@ -64,8 +64,8 @@ internal sealed class ExchangeRound
             return ExchangeRoundState.Void;
         }
 
-        UncomparedPeerIds = UncomparedPeerIds.RemoveAll(nodeId => _view.PartitionsSharedBy(_node.SelfId, nodeId)
-            .All(partition => comparisons.FindLatestComparison(nodeId, partition)?.StartedAt >= _startedAt));
+        UncomparedPeerIds = UncomparedPeerIds.RemoveAll(nodeId =>
+            comparisons.AreComparedSince(nodeId, _view.PartitionsSharedBy(_node.SelfId, nodeId), _startedAt));
         if (!UncomparedPeerIds.IsEmpty)
         {
             return ExchangeRoundState.InProgress;

@@ -30,7 +30,7 @@ internal sealed class DiskWatermarkUpdater(
         var remembered = Watermarks.GetRemembered(ping.SenderId);
 
         // Read this before the version, which must be later than the removal of the last hint, and than the loss of a corrupt record.
-        var isUnsettled = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount || records.CorruptKeys.Keys.Count > 0;
+        var isUnsettled = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount || records.CorruptKeys.Count > 0;
         var version = Watermarks.GetVersionToReport(ping.SenderId, node.Members.OwnRecord);
         return pong with
         {

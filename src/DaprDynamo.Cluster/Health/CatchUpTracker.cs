@@ -125,10 +125,8 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     /// Partitions that either node must still copy again after losing its disk are ignored, because they cannot be compared yet.
     /// </summary>
     private bool HasUncomparedPartitions(ClusterView view, string nodeId, long since) => peers.HealthOf(nodeId) is not { IsRefilling: true }
-        && view.PartitionsSharedBy(node.SelfId, nodeId)
-            .Any(partition =>
-                !ledger.NeedsRefillAfterDataLoss(partition)
-                    && !(exchanges.CompletedComparisons.FindLatestComparison(nodeId, partition)?.StartedAt >= since));
+        && !exchanges.CompletedComparisons.AreComparedSince(
+            nodeId, view.PartitionsSharedBy(node.SelfId, nodeId).Where(partition => !ledger.NeedsRefillAfterDataLoss(partition)), since);
 
     /// <summary>The progress of catching up on the writes that the node missed during one outage.</summary>
     private sealed class Attempt(long startedAt, long? comparedSince)

@@ -15,6 +15,17 @@ internal sealed class CorruptKeySet(TimeProvider time, int maxKeys)
     /// <summary>Pulsed when a key is added.</summary>
     internal AsyncPulse KeyAdded { get; } = new(time);
 
+    internal int Count
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _keys.Count;
+            }
+        }
+    }
+
     /// <summary>A snapshot of the keys, in order.</summary>
     internal IReadOnlyList<Key> Keys
     {

@@ -241,7 +241,7 @@ internal sealed class LocalRecords(
     private async Task RemoveAllRecordsAsync(int partition, CancellationToken cancellationToken)
     {
         var page = await ReadPageAsync(partition, after: null, limits.MaxRecordsPerPage, cancellationToken);
-        while (page.Count > 0 || CorruptKeys.Keys.Count > 0)
+        while (page.Count > 0 || CorruptKeys.Count > 0)
         {
             await Task.WhenAll(page.Select(pair => RemoveAsync(pair.Key, _ => true).AsTask()));
             foreach (var key in CorruptKeys.Keys)

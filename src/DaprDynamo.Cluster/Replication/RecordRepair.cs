@@ -194,7 +194,7 @@ internal sealed class RecordRepair(
     /// <summary>Logs a summary of the repairs, at most once per interval.</summary>
     private void LogSummary()
     {
-        var left = records.CorruptKeys.Keys.Count;
+        var left = records.CorruptKeys.Count;
         var hasCorruption = left > 0 || Volatile.Read(ref _repairedSinceLastLog) > 0;
         if (hasCorruption && (_summaryLoggedAt is not { } loggedAt || node.Time.GetElapsedTime(loggedAt) >= SummaryLogInterval))
         {
