@@ -147,8 +147,9 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
     private void StartReads()
     {
-        // Limit the concurrent key reads. Retries of failed reads may be slow, so they may use only half of that limit.
-        var limit = node.Options.Watches.MaxConcurrentReadsPerStream;
+        // Stay well within the node's budget of background tasks, because each read beyond it fails and stalls the stream for a second.
+        // Retries of failed reads may be slow, so they may use only half of the limit.
+        var limit = Math.Min(node.Options.Watches.MaxConcurrentReadsPerStream, Math.Max(node.Options.MaxBackgroundTasks / 2, 1));
         var hadCapacity = HasCapacity;
         var retries = _reads.Count(static read => read.Item.FirstReadFailureAt is not null);
         while (_reads.Count < limit)
