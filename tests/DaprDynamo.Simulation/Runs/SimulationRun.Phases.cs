@@ -155,7 +155,10 @@ internal sealed partial class SimulationRun
         void Look()
         {
             isRingStable = _cluster.IsRingStable && _operator.IsDone;
-            converged = isRingStable && _auditor.ReadsInFlight == 0 && Differences(moment).Count == 0;
+
+            // A restored node can hold the right records before it has finished copying them.
+            var isRefilling = _cluster.Nodes.Any(node => node.Engine?.Admin.GetHealth(node.NodeId) is { IsRefilling: true });
+            converged = isRingStable && !isRefilling && _auditor.ReadsInFlight == 0 && Differences(moment).Count == 0;
             if (!converged)
             {
                 _simulator.Schedule(PollInterval, null, Look);
