@@ -56,7 +56,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var bootstrapper = new ClusterBootstrapper(node, local.Ledger, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, local.Ledger, replicas, backupCheck);
         var reapingGate = new ReapingGate(node.Time, TimeSpan.FromMilliseconds(node.Options.Capacity.MaxReapingWaitMs));
-        var watermarks = new DiskWatermarkUpdater(node, local.Records, local.Hints, peers.Statuses, reapingGate);
+        var watermarks = new DiskWatermarkUpdater(node, local.Records, local.Hints, peers.Statuses, peers.Detector, reapingGate);
         _gossip = new MemberGossip(node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, backupCheck, watermarks, forGossip);
         var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, backupCheck, forChanges);
         var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, backupCheck, reapingGate, forExchanges);

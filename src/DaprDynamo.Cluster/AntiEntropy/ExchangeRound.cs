@@ -35,6 +35,8 @@ internal sealed class ExchangeRound
 
     internal ImmutableArray<string> UncomparedPeerIds { get; private set; }
 
+    internal ulong RingEpoch => _view.RingEpoch;
+
     /// <summary>The versions of the peers' disks that the round receives, by node ID.</summary>
     internal ImmutableDictionary<string, DiskVersion> Versions => _heartbeatsAtStart.ToImmutableDictionary(
         static pair => pair.Key, static pair => new DiskVersion(pair.Value.DiskHistoryId, pair.Value.Status.DiskWatermark));
@@ -51,7 +53,8 @@ internal sealed class ExchangeRound
                 return null;
             }
 
-            hasNews |= pong.Status.DiskWatermark > node.Members.DiskWatermarks.GetRemembered(nodeId).LatestReceived;
+            var remembered = node.Members.DiskWatermarks.GetRemembered(nodeId);
+            hasNews |= pong.Status.DiskWatermark > remembered.LatestReceived || view.RingEpoch != remembered.LatestRingEpoch;
         }
 
         return hasNews && !view.Ring.IsChanging ? new(node, statuses, view, peerIds) : null;

@@ -71,7 +71,7 @@ internal sealed class ExchangeScheduler(
         var state = _round?.Advance(view, CompletedComparisons) ?? ExchangeRoundState.Void;
         if (state == ExchangeRoundState.Complete)
         {
-            await node.Members.DiskWatermarks.TryRecordReceivedAsync(_round!.Versions);
+            await node.Members.DiskWatermarks.TryRecordReceivedAsync(_round!.Versions, _round.RingEpoch);
         }
 
         if (state != ExchangeRoundState.InProgress)

@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="DiskWatermarks"/>.
 /// </summary>
 internal sealed class DiskWatermarkUpdater(
-    NodeContext node, LocalRecords records, HintStore hints, PeerStatusTable statuses, ReapingGate gate)
+    NodeContext node, LocalRecords records, HintStore hints, PeerStatusTable statuses, FailureDetector detector, ReapingGate gate)
 {
     private const long Unknown = -1;
 
@@ -39,7 +39,9 @@ internal sealed class DiskWatermarkUpdater(
             Remembered = remembered,
             StorageGeneration = node.Members.IsBackupCheckPending ? 0 : records.StorageGeneration,
             HasUnsettledWrites = isUnsettled,
-            MayBeRolledBack = Watermarks.MayBeRolledBack(node.Members.Current),
+            MayBeRolledBack =
+                Watermarks.MayBeRolledBack(nodeId => RingChangeBarrier.MayStillRespond(node.Members.Current, nodeId, detector.IsSuspect)),
+            BlocksRequesterRecords = Watermarks.BlocksRecordsOf(ping.SenderId),
             UrgentWatermark = gate.UrgentWatermark,
         };
     }

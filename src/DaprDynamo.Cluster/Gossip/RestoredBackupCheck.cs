@@ -46,7 +46,7 @@ internal sealed class RestoredBackupCheck(
     internal bool IsCompleted => !node.Members.IsBackupCheckPending;
 
     /// <summary>Why the node must not serve clients from its restored data yet; null if no rollback is being handled.</summary>
-    internal string? NotServingReason => Watermarks.Witnesses.IsEmpty
+    internal string? NotServingReason => !Watermarks.IsRollbackPending
         ? null
         : _purge.WaitReason ?? $"The data directory of {node.SelfId} is an old copy. The node is comparing it with the other replicas.";
 
@@ -67,7 +67,7 @@ internal sealed class RestoredBackupCheck(
         }
 
         // A peer's refill must not wait for this node's purge, which may need the refilled records.
-        return ledger.IsRefillingAfterDataLoss || !Watermarks.Witnesses.IsEmpty
+        return ledger.IsRefillingAfterDataLoss || Watermarks.IsRollbackPending
             ? new(PeerFailureKind.NotCopied, $"{node.SelfId} cannot respond until it has copied its data from other replicas.")
             : new(PeerFailureKind.StaleView, $"{node.SelfId} has just started and is checking whether its data is up to date.");
     }
@@ -81,6 +81,7 @@ internal sealed class RestoredBackupCheck(
     {
         if (node.Options.RenewGeneration && node.Members.IsRestart)
         {
+            Watermarks.DeclareRestore();
             await StartRefillOnceAsync("Dynamo:RenewGeneration is set");
         }
 
@@ -178,11 +179,6 @@ internal sealed class RestoredBackupCheck(
             var hasEnoughResponses = await _probe.PullFromPeersAsync(pullAsync, stopping);
             try
             {
-                if (node.Options.RenewGeneration && Watermarks.Witnesses.IsEmpty)
-                {
-                    await Watermarks.RecordRestoreAsync(historyId: records.StorageGeneration);
-                }
-
                 await HandleRollbackAsync(stopping);
                 if (!hasEnoughResponses && !_hasStartedRefill)
                 {
@@ -242,8 +238,8 @@ internal sealed class RestoredBackupCheck(
     internal async Task HandleRollbackAsync(CancellationToken stopping)
     {
         var newer = _newerOwnRecordFromPeers;
-        var witnesses = Watermarks.Witnesses;
-        if (!witnesses.IsEmpty || newer?.Supersedes(node.Members.OwnRecord) == true)
+        var isPending = Watermarks.IsRollbackPending;
+        if (isPending || newer?.Supersedes(node.Members.OwnRecord) == true)
         {
             await StartRefillOnceAsync("other members know of later activity on this node");
             await RecordGenerationInUseAsync();
@@ -255,13 +251,15 @@ internal sealed class RestoredBackupCheck(
             _newerOwnRecordFromPeers = null;
         }
 
-        if (witnesses.IsEmpty)
+        if (!isPending)
         {
             return;
         }
 
-        var needsPurge = !Watermarks.HasPurged && witnesses.Values.Any(static witness => witness.HasReceivedCopy);
-        _purge = needsPurge ? await _purger.PurgeAsync(stopping) : StepResult.Done;
+        // Purge even if no witness can prove a delete. A member that has not responded yet may, and until then no value must spread.
+        var needsPurge = !Watermarks.HasPurged && node.Members.OwnRecord is { IsInCluster: true, IsRemoved: false };
+        var purge = needsPurge ? await _purger.PurgeAsync(stopping) : new(StepResult.Done, Watermarks.Witnesses);
+        _purge = purge.Progress;
         if (_purge.WaitReason is { } reason)
         {
             node.Alerts.ReportWaiting(AlertName, reason);
@@ -269,7 +267,7 @@ internal sealed class RestoredBackupCheck(
         }
 
         node.Alerts.Resolve(AlertName);
-        if (needsPurge ? _purger.HasUnprovenPartitions : !Watermarks.HasPurged)
+        if (purge.HasUnprovenPartitions)
         {
             node.Logger.LogWarning(
                 "Values that were deleted after the backup was taken may reappear. The replicas that have responded may lack writes "
@@ -277,10 +275,11 @@ internal sealed class RestoredBackupCheck(
                 node.SelfId);
         }
 
+        var hasPurged = needsPurge && purge.Witnesses.Values.Any(static witness => witness.HasReceivedCopy);
         await Watermarks.ResolveRollbackAsync(
-            witnesses,
-            purgedAt: needsPurge ? node.Time.GetTimestamp() : null,
-            possiblyStaleIds: needsPurge ? _purger.PossiblyStaleIds : [],
+            purge.Witnesses,
+            purgedAt: hasPurged ? node.Time.GetTimestamp() : null,
+            possiblyStaleIds: hasPurged ? purge.PossiblyStaleIds : [],
             historyId: records.StorageGeneration);
     }
 

@@ -10,6 +10,18 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Gossip;
 
+/// <summary>The state of a purge after one attempt.</summary>
+/// <param name="Progress">Whether the purge is done, or what it is waiting for.</param>
+/// <param name="Witnesses">The reports that the attempt took into account.</param>
+internal sealed record PurgeResult(StepResult Progress, ImmutableDictionary<string, RollbackWitness> Witnesses)
+{
+    /// <summary>Whether values were kept because no replica could prove whether they had been deleted.</summary>
+    internal bool HasUnprovenPartitions { get; init; }
+
+    /// <summary>The peers that had not ruled out a restore of their own.</summary>
+    internal ImmutableArray<string> PossiblyStaleIds { get; init; } = [];
+}
+
 /// <summary>
 /// Removes from a restored data directory the values whose tombstones have been reaped since, because nothing else would stop them from
 /// spreading again. It compares each hint, accepted proposal and record with the other replicas, and erases only what
@@ -24,22 +36,16 @@ internal sealed class RestoredDataPurger(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ClusterView _viewInCopy = node.Members.Current;
-    private readonly Dictionary<string, ReplicaEvidence> _evidenceByMember = new(StringComparer.Ordinal);
+    private PurgeEvidence _evidence = null!;
     private int _nextPartition;
     private Key? _lastPurgedKey;
-    private ImmutableDictionary<string, RollbackWitness> _witnesses = [];
-
-    /// <summary>Whether values were kept because no replica could prove whether they had been deleted.</summary>
-    internal bool HasUnprovenPartitions { get; private set; }
-
-    /// <summary>The peers that had not ruled out a restore of their own when the evidence was last collected.</summary>
-    internal ImmutableArray<string> PossiblyStaleIds { get; private set; } = [];
+    private bool _hasUnprovenPartitions;
 
     /// <summary>Purges until it is done or needs an unresponsive replica. The next call resumes from there.</summary>
     /// <exception cref="StoreException">The store failed.</exception>
-    internal async Task<StepResult> PurgeAsync(CancellationToken stopping)
+    internal async Task<PurgeResult> PurgeAsync(CancellationToken stopping)
     {
-        await CollectEvidenceAsync(stopping);
+        _evidence = await CollectEvidenceAsync(stopping);
 
         // Hints come first, because hinted handoff can turn a hint into a local record.
         var result = await PurgeHintsAsync(stopping);
@@ -48,7 +54,13 @@ internal sealed class RestoredDataPurger(
             result = await PurgeNextPageAsync(stopping);
         }
 
-        return result;
+        // A member that returns after its forced removal can cause a second purge.
+        _nextPartition %= node.Space.Count;
+        return new(result, _evidence.Witnesses)
+        {
+            HasUnprovenPartitions = _hasUnprovenPartitions,
+            PossiblyStaleIds = _evidence.PossiblyStaleIds,
+        };
     }
 
     private async Task<StepResult> PurgeHintsAsync(CancellationToken stopping)
@@ -79,8 +91,9 @@ internal sealed class RestoredDataPurger(
         var registerPage = await registers.ReadPageAsync(_nextPartition, _lastPurgedKey, PageSize, stopping);
         var recordPage = await records.ReadPageAsync(_nextPartition, _lastPurgedKey, PageSize, stopping);
         List<Key> keys = [.. registerPage.Select(pair => pair.Key).Union(recordPage.Select(pair => pair.Key)).Order().Take(PageSize)];
-        if (keys.Count == 0)
+        if (keys.Count == 0 || SelectReferences(_nextPartition) is { IsEmpty: true })
         {
+            _hasUnprovenPartitions |= keys.Count > 0;
             _nextPartition++;
             _lastPurgedKey = null;
             return StepResult.Done;
@@ -104,15 +117,15 @@ internal sealed class RestoredDataPurger(
 
     private async Task<StepResult> PurgeKeyAsync(Key key, Func<Key, Reference, Task> purgeAsync, CancellationToken stopping)
     {
-        var evidence = SelectCandidates(key).ToDictionary(nodeId => nodeId, _evidenceByMember.GetValueOrDefault, StringComparer.Ordinal);
-        if (RestoreRules.SelectReferenceReplicas(evidence) is not { } referenceIds)
+        var partition = node.Space.PartitionOf(key);
+        if (SelectReferences(partition) is not { } referenceIds)
         {
-            return WaitFor(evidence.Keys.Where(nodeId => evidence[nodeId] == ReplicaEvidence.Unknown));
+            return WaitFor(_evidence.ListAwaitedMembers(partition));
         }
 
         if (referenceIds.IsEmpty)
         {
-            HasUnprovenPartitions = true;
+            _hasUnprovenPartitions = true;
             return StepResult.Done;
         }
 
@@ -132,7 +145,7 @@ internal sealed class RestoredDataPurger(
             }
         }
 
-        await purgeAsync(key, new Reference(merged, [.. referenceIds.Select(nodeId => _witnesses[nodeId].Point)]));
+        await purgeAsync(key, new Reference(merged, [.. referenceIds.Select(nodeId => _evidence.Witnesses[nodeId].Point)]));
         return StepResult.Done;
     }
 
@@ -154,42 +167,21 @@ internal sealed class RestoredDataPurger(
         }
     }
 
-    /// <summary>
-    /// Selects the replicas whose evidence applies to a key. A replica that has acquired the key since the copy may have received the copy
-    /// only for its other partitions. It counts only if no earlier replica is left, and this node has kept its data through those changes.
-    /// </summary>
-    private ImmutableArray<string> SelectCandidates(Key key)
-    {
-        var others = node.Members.Current.PreferenceListOf(key).ReplicaIds.Remove(node.SelfId);
-        var earlier = others.RemoveAll(nodeId => !_viewInCopy.IsReplica(nodeId, key));
-        return earlier.IsEmpty && !_witnesses.Values.Any(static witness => witness.SawEarlierDataLoss) ? others : earlier;
-    }
+    private ImmutableArray<string>? SelectReferences(int partition) => RestoreRules.SelectReferenceReplicas(_evidence.Of(partition));
 
     /// <summary>Asks all members for a new report, because an earlier one is outdated if its sender has since been restored too.</summary>
-    private async Task CollectEvidenceAsync(CancellationToken stopping)
+    private async Task<PurgeEvidence> CollectEvidenceAsync(CancellationToken stopping)
     {
         var view = node.Members.Current;
         var askedIds = view.MemberIds.RemoveAll(nodeId => nodeId == node.SelfId || replicas.IsSuspect(nodeId));
         var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
-        var responderIds = askedIds.Where((_, i) => responses[i] is Pong).ToHashSet(StringComparer.Ordinal);
-        var currentIds = askedIds.Where((_, i) => responses[i] is Pong { MayBeRolledBack: false });
-        PossiblyStaleIds = view.MemberIds.Remove(node.SelfId).RemoveRange(currentIds);
-        var watermarkAtStart = node.Members.DiskWatermarks.WatermarkAtStart;
-        _witnesses = node.Members.DiskWatermarks.Witnesses;
-        foreach (var member in view.Members.Values)
+        var pongs = askedIds.Zip(responses).Where(static pair => pair.Second is Pong)
+            .ToImmutableDictionary(static pair => pair.First, static pair => (Pong)pair.Second);
+        var watermarks = node.Members.DiskWatermarks;
+        return new(node.SelfId, view, _viewInCopy, pongs, watermarks.Witnesses, watermarks.WatermarkAtStart)
         {
-            _evidenceByMember[member.NodeId] = _witnesses.GetValueOrDefault(member.NodeId) switch
-            {
-                _ when member.IsRemoved => ReplicaEvidence.None,
-                _ when !responderIds.Contains(member.NodeId) => ReplicaEvidence.Unknown,
-                not { HasReceivedCopy: true } => ReplicaEvidence.None,
-
-                // Its records would protect the deleted values that it has yet to purge itself.
-                _ when PossiblyStaleIds.Contains(member.NodeId) => ReplicaEvidence.Unknown,
-                { Point.Version.Watermark: var watermark } when watermark < watermarkAtStart => ReplicaEvidence.HasReceivedPart,
-                _ => ReplicaEvidence.HasReceivedAll,
-            };
-        }
+            AwaitableIds = [.. view.MemberIds.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, replicas.IsSuspect))],
+        };
     }
 
     private Task<PeerResponse> RequestAsync(string nodeId, PeerRequest request, CancellationToken stopping) =>
@@ -197,7 +189,7 @@ internal sealed class RestoredDataPurger(
 
     private StepResult WaitFor(IEnumerable<string> nodeIds) => StepResult.Blocked(
         $"The data directory of {node.SelfId} is an old copy. The node needs {string.Join(", ", nodeIds)} to determine which of its values "
-        + "have been deleted since. Start the missing members, or remove those that are permanently lost.");
+        + "have been deleted since. Start the missing members, or remove those that are permanently lost, with --force.");
 
     /// <summary>The merged record of a key's reference replicas, and this node's starts up to which they have its data.</summary>
     private sealed record Reference(DottedVersionVectorSet Versions, ImmutableArray<RestorePoint> Points)

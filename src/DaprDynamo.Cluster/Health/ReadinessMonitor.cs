@@ -19,6 +19,7 @@ internal sealed class ReadinessMonitor(
     TransferLedger ledger,
     HintStore hints,
     FailureDetector detector,
+    PeerStatusTable statuses,
     OwnershipTransfer transfer,
     RingChangeCoordinator ringChanges,
     CatchUpTracker catchUp)
@@ -48,21 +49,33 @@ internal sealed class ReadinessMonitor(
     /// Returns a message for the operator if this node reaches too few members for any read or write quorum; otherwise null.
     /// Only members of the ring count, because a node that has yet to join can be neither a replica nor a fallback.
     /// </summary>
-    internal static string? DescribeIsolation(ClusterView view, Func<string, bool> isSuspect)
+    internal static string? DescribeIsolation(ClusterView view, Func<string, bool> isSuspect, Func<string, bool> exchangesNoRecords)
     {
         var ownerIds = view.ReadPlacement.Members.Select(member => member.NodeId).ToList();
         var suspects = ownerIds.Where(isSuspect).ToList();
+        var blocked = ownerIds.Except(suspects).Where(exchangesNoRecords).ToList();
         var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), ownerIds.Count);
-        return ownerIds.Count - suspects.Count >= needed ? null
-            : $"The node cannot reach {string.Join(", ", suspects)}. A request needs {needed} members, and fewer are reachable. "
+        if (ownerIds.Count - suspects.Count - blocked.Count >= needed)
+        {
+            return null;
+        }
+
+        var restore = blocked.Count == 0 ? ""
+            : $"The node exchanges no data with {string.Join(", ", blocked)} until a restored data directory is ruled out or merged. ";
+        return suspects.Count == 0 ? restore.TrimEnd()
+            : $"The node cannot reach {string.Join(", ", suspects)}. {restore}A request needs {needed} members, and fewer are reachable. "
                 + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution. "
                 + "If the members are permanently lost, run 'daprdynamo recover'.";
     }
 
+    private bool ExchangesNoRecords(string nodeId) => nodeId != node.SelfId
+        && (node.Members.DiskWatermarks.IsPossiblyStale(nodeId) || statuses.LatestOf(nodeId) is { BlocksRequesterRecords: true });
+
     private string? DescribeMembershipProblem()
     {
         var view = node.Members.Current;
-        return NotServingReason ?? DescribeIsolation(view, detector.IsSuspect) ?? view.Members.GetValueOrDefault(node.SelfId) switch
+        var problem = NotServingReason ?? DescribeIsolation(view, detector.IsSuspect, ExchangesNoRecords);
+        return problem ?? view.Members.GetValueOrDefault(node.SelfId) switch
         {
             { State: MemberState.Leaving } => "The node is leaving the cluster. Send requests to other nodes.",
             null or { State: MemberState.New } => $"The node is waiting to join the ring. {ringChanges.WaitReason}".TrimEnd(),

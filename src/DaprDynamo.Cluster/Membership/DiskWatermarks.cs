@@ -34,6 +34,7 @@ internal sealed class DiskWatermarks
 
     // Unconfirmed peers whose own heartbeat showed no rollback. They are served without waiting for this node's link to them.
     private volatile ImmutableHashSet<string> _admittedIds = [];
+    private volatile bool _isRestoreDeclared;
     private RestorePoint _thisStart;
     private bool _hasResolvedRollback;
     private long _purgedAt = long.MinValue;
@@ -54,6 +55,9 @@ internal sealed class DiskWatermarks
 
     /// <summary>The witnesses of a rollback that has not been handled yet, by node ID.</summary>
     internal ImmutableDictionary<string, RollbackWitness> Witnesses => _witnesses;
+
+    /// <summary>Whether the operator or a witness has reported a rollback that has not been handled yet.</summary>
+    internal bool IsRollbackPending => _isRestoreDeclared || !_witnesses.IsEmpty;
 
     /// <summary>The watermark with which this process started.</summary>
     internal ulong WatermarkAtStart => _thisStart.Version.Watermark;
@@ -84,14 +88,20 @@ internal sealed class DiskWatermarks
 
     /// <summary>Returns false if this node's records may be stale restores, as far as a peer knows.</summary>
     internal bool MayExchangeRecordsWith(string nodeId) =>
-        (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId)) && _witnesses.IsEmpty;
+        (!_state.Unconfirmed.ContainsKey(nodeId) || _admittedIds.Contains(nodeId)) && !IsRollbackPending;
 
     /// <summary>Returns whether a peer may still hold values that this node has purged, so that none of its records may be taken.</summary>
     internal bool IsPossiblyStale(string nodeId) => _state.PossiblyStaleIds.Contains(nodeId);
 
-    /// <summary>Returns whether a member has revealed a rollback that is not handled yet, or has yet to rule one out.</summary>
-    internal bool MayBeRolledBack(ClusterView view) => !_witnesses.IsEmpty || (!_state.Unconfirmed.IsEmpty
-        && _state.Unconfirmed.Keys.Any(nodeId => view.Members.GetValueOrDefault(nodeId) is { IsInCluster: true, IsRemoved: false }));
+    /// <summary>Returns whether a possible restore of either node stops records from moving between this node and a peer.</summary>
+    internal bool BlocksRecordsOf(string nodeId) => !MayExchangeRecordsWith(nodeId) || IsPossiblyStale(nodeId);
+
+    /// <summary>Returns whether a rollback is pending, or a member that may still respond has yet to rule one out.</summary>
+    internal bool MayBeRolledBack(Func<string, bool> mayRespond) =>
+        IsRollbackPending || (!_state.Unconfirmed.IsEmpty && _state.Unconfirmed.Keys.Any(mayRespond));
+
+    /// <summary>Makes a rollback pending without a witness, because the operator has declared it.</summary>
+    internal void DeclareRestore() => _isRestoreDeclared = true;
 
     /// <summary>Returns whether a record that was read at a timestamp may hold values that have been purged since.</summary>
     internal bool HasPurgedSince(long timestamp) => timestamp < Volatile.Read(ref _purgedAt);
@@ -166,11 +176,12 @@ internal sealed class DiskWatermarks
     /// Advances <see cref="RememberedWatermarks.Received"/>, unless the disk rejects the write. Peers reap tombstones on the strength of
     /// these watermarks, so they become visible only after they are durable.
     /// </summary>
-    internal Task TryRecordReceivedAsync(ImmutableDictionary<string, DiskVersion> versions) => TrySaveAsync(state => state with
-    {
-        Peers = state.Peers.SetItems(state.Peers.Select(peer =>
-            KeyValuePair.Create(peer.Key, peer.Value.WithReceived(versions.GetValueOrDefault(peer.Key))))),
-    });
+    internal Task TryRecordReceivedAsync(ImmutableDictionary<string, DiskVersion> versions, ulong ringEpoch) =>
+        TrySaveAsync(state => state with
+        {
+            Peers = state.Peers.SetItems(state.Peers.Select(peer =>
+                KeyValuePair.Create(peer.Key, peer.Value.WithReceived(versions.GetValueOrDefault(peer.Key), ringEpoch)))),
+        });
 
     /// <summary>Records that a rollback has been handled, and raises the watermark above what its witnesses remember.</summary>
     /// <param name="handled">The witnesses whose reports were taken into account.</param>
@@ -181,7 +192,7 @@ internal sealed class DiskWatermarks
     internal async Task ResolveRollbackAsync(
         ImmutableDictionary<string, RollbackWitness> handled, long? purgedAt, IEnumerable<string> possiblyStaleIds, ulong historyId)
     {
-        var highest = handled.Values.Max(static witness => witness.Remembered.Latest);
+        var highest = handled.Values.Select(static witness => witness.Remembered.Latest).DefaultIfEmpty().Max();
         Volatile.Write(ref _purgedAt, purgedAt ?? _purgedAt);
 
         // A second process with this node's ID causes reports without end, which must not use up the histories.
@@ -196,14 +207,10 @@ internal sealed class DiskWatermarks
         lock (_lock)
         {
             _hasResolvedRollback = true;
+            _isRestoreDeclared = false;
             _witnesses = _witnesses.RemoveRange(handled.Keys);
         }
     }
-
-    /// <summary>Begins a new history (see <see cref="DiskVersion"/>) after a restore that no peer has witnessed.</summary>
-    /// <exception cref="StoreException">The write failed.</exception>
-    internal Task RecordRestoreAsync(ulong historyId) =>
-        SaveAsync(state => state with { Own = DiskVersion.FirstAfterRestore(state.Own), HistoryId = historyId });
 
     /// <summary>Begins a new history, so that an older copy of the disk can bring a lost record back.</summary>
     /// <exception cref="StoreException">The write failed.</exception>

@@ -5,9 +5,12 @@ namespace DaprDynamo.Cluster.Membership;
 /// <summary>The report of a peer that remembers a later state of this node's disk than the one with which the node started.</summary>
 internal sealed record RollbackWitness(RememberedWatermarks Remembered, RestorePoint Point)
 {
-    /// <summary>Whether this node had already lost the copy's data once before, so that it may never have passed the data on.</summary>
-    internal bool SawEarlierDataLoss => !DiskVersion.AreContinuous(Remembered.Latest, Point.Version.Watermark);
+    /// <summary>Whether the peer has received the copy's writes for the partitions that it replicated at the time of the copy.</summary>
+    internal bool HasReceivedCopy => Remembered.Received.Any(Follows);
 
-    internal bool HasReceivedCopy =>
-        Remembered.Received.Any(received => received.HasSameHistoryAs(Point.Version) && received.Watermark > Point.Version.Watermark);
+    /// <summary>Returns whether the peer has also received them for its partitions in a later ring.</summary>
+    internal bool HasReceivedCopyIn(ulong ringEpoch) =>
+        Remembered.LatestRingEpoch == ringEpoch && Remembered.Received is [.., var latest] && Follows(latest);
+
+    private bool Follows(DiskVersion received) => received.HasSameHistoryAs(Point.Version) && received.Watermark > Point.Version.Watermark;
 }

@@ -46,7 +46,8 @@ internal sealed record SavedWatermarks(
 
         foreach (var (nodeId, peer) in peers)
         {
-            peers = peers.SetItem(nodeId, peer with { Received = [.. ReadList(reader, () => ReadVersion(reader))] });
+            var received = ReadList(reader, () => ReadVersion(reader));
+            peers = peers.SetItem(nodeId, peer with { Received = [.. received], LatestRingEpoch = reader.ReadUInt64() });
         }
 
         var unconfirmed = Empty.Unconfirmed;
@@ -78,6 +79,7 @@ internal sealed record SavedWatermarks(
         foreach (var peer in Peers.Values)
         {
             WriteList(writer, peer.Received, version => WriteVersion(writer, version));
+            writer.Write(peer.LatestRingEpoch);
         }
 
         writer.Write7BitEncodedInt(Unconfirmed.Count);

@@ -44,6 +44,7 @@ public abstract record PeerResponse
             UrgentWatermark = f.Number(23, m?.UrgentWatermark),
             DiskHistoryId = f.Fixed64(24, m?.DiskHistoryId),
             MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
+            BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))

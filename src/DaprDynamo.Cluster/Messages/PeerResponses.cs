@@ -100,6 +100,9 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
     /// <summary>Whether the responder has yet to rule out, or to handle, a rollback of its own disk.</summary>
     public bool MayBeRolledBack { get; init; }
 
+    /// <summary>Whether the responder exchanges no records with the requester, because either may have been restored.</summary>
+    public bool BlocksRequesterRecords { get; init; }
+
     /// <summary>The responder's watermark that the requester must receive before the responder can reap; 0 if it is not waiting.</summary>
     public ulong UrgentWatermark { get; init; }
 }

@@ -16,14 +16,18 @@ internal sealed record RememberedWatermarks(ulong Latest, ImmutableArray<DiskVer
 
     internal static readonly RememberedWatermarks None = new(0, []);
 
+    /// <summary>The ring epoch in which the node received the last version, which determines the partitions that it covers.</summary>
+    internal ulong LatestRingEpoch { get; init; }
+
     internal ulong LatestReceived => Received.LastOrDefault().Watermark;
 
     internal static RememberedWatermarks Fields(ref FieldCodec f, RememberedWatermarks? m) =>
-        new(f.Number(1, m?.Latest), f.List(2, m?.Received, DiskVersion.Fields));
+        new(f.Number(1, m?.Latest), f.List(2, m?.Received, DiskVersion.Fields)) { LatestRingEpoch = f.Number(3, m?.LatestRingEpoch) };
 
-    internal RememberedWatermarks WithReceived(DiskVersion version)
+    internal RememberedWatermarks WithReceived(DiskVersion version, ulong ringEpoch)
     {
         var otherHistories = Received.Where(received => !received.HasSameHistoryAs(version)).TakeLast(MaxHistories - 1);
-        return version.Watermark > LatestReceived ? this with { Received = [.. otherHistories, version] } : this;
+        var isLatest = version.Watermark > LatestReceived || (Received is [.., var latest] && latest == version);
+        return isLatest ? this with { Received = [.. otherHistories, version], LatestRingEpoch = ringEpoch } : this;
     }
 }

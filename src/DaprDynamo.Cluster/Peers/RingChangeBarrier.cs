@@ -140,6 +140,16 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     internal static IEnumerable<string> MembersThatMustConfirm(ClusterView view) =>
         view.MemberIds.Where(nodeId => !view.Members[nodeId].IsRemoved && !IsMemberReplaced(view, nodeId));
 
+    /// <summary>
+    /// Returns false for a member that the operator has given up: it is being removed or replaced, or it is unresponsive while a removal is
+    /// forced or its replacement is waiting. The ring changes for one member at a time, so waiting for a second would block the first.
+    /// </summary>
+    internal static bool MayStillRespond(ClusterView view, string nodeId, Func<string, bool> isSuspect)
+    {
+        var hasWaitingReplacement = view.Members.Values.Any(record => record.State == MemberState.New && record.Replaces == nodeId);
+        return MembersThatMustConfirm(view).Contains(nodeId) && !(isSuspect(nodeId) && (hasWaitingReplacement || IsRingChangeForced(view)));
+    }
+
     private static bool IsMemberReplaced(ClusterView view, string nodeId) =>
         view.Members.Values.Any(
             record => record.Replaces == nodeId && record.ReplacedMemberIncarnation >= view.Members[nodeId].Incarnation);

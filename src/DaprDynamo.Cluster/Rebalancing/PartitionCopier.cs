@@ -113,10 +113,10 @@ internal sealed class PartitionCopier(
 
         // Treat the partition as copied if any owner supplied data. If this node is recovering from a lost disk, also treat it as copied if
         // every other owner reports that it has lost the data too. An owner that is down must be waited for, because it may still have the
-        // data. A forced removal ends that wait, because the other lost owners cannot be removed until this node has copied.
-        var mayReturn = RingChangeBarrier.MembersThatMustConfirm(view).Intersect(otherOwners, StringComparer.Ordinal);
+        // data, unless the operator has given it up.
+        var mayReturn = otherOwners.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, barrier.IsDown));
         return pulls.Values.Any(pull => pull is PullResult.Complete or PullResult.Incomplete)
-            || (ledger.IsRefillingAfterDataLoss && (mayReturn.All(pulls.ContainsKey) || RingChangeBarrier.IsRingChangeForced(view)));
+            || (ledger.IsRefillingAfterDataLoss && mayReturn.All(pulls.ContainsKey));
     }
 }
 

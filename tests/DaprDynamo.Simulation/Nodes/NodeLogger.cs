@@ -21,7 +21,8 @@ internal sealed class NodeLogger(Simulator simulator, string nodeId) : ILogger<S
         simulator.Digest.Add((int)logLevel);
         simulator.Digest.Add(nodeId);
         simulator.Trace.Write(simulator.NowTicks, nodeId, $"log {logLevel}: {formatter(state, exception)} {exception?.Message ?? ""}");
-        if (logLevel >= LogLevel.Error && exception is not StoreException)
+        var isExpected = simulator.ExpectedErrorText is { } text && formatter(state, exception).Contains(text, StringComparison.Ordinal);
+        if (logLevel >= LogLevel.Error && exception is not StoreException && !isExpected)
         {
             simulator.Fail($"{nodeId} logged an error: {formatter(state, exception)} {exception}");
         }

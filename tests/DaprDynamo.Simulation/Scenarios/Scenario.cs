@@ -82,6 +82,9 @@ internal sealed class Scenario : IDisposable
 
     internal SimulatedNode NodeOf(string nodeId) => Cluster.Nodes.Single(node => node.NodeId == nodeId);
 
+    /// <inheritdoc cref="Simulator.ExpectedErrorText"/>
+    internal void ExpectError(string text) => _simulator.ExpectedErrorText = text;
+
     /// <summary>Advances simulated time.</summary>
     internal void Run(TimeSpan time)
     {

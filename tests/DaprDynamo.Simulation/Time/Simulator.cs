@@ -99,6 +99,9 @@ internal sealed class Simulator(RunTrace trace)
 
     internal void RunFor(TimeSpan time, long maxEvents) => RunUntil(static () => false, time, maxEvents);
 
+    /// <summary>Part of an error that a scenario provokes on purpose, and that therefore does not fail it. Seeds set none.</summary>
+    internal string? ExpectedErrorText { get; set; }
+
     internal void Fail(string what)
     {
         // Lock, because code that escaped to another thread also reports its failure here.

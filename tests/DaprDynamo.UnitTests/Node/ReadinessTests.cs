@@ -21,7 +21,7 @@ public class ReadinessTests
         var records = MemberRecords.Of(members);
         var view = new ClusterView(new ClusterSettings("shop", records.Space, new QuorumSettings(3, 2, 2)), records.All);
 
-        var actual = ReadinessMonitor.DescribeIsolation(view, nodeId => unreachable.Split(' ').Contains(nodeId));
+        var actual = ReadinessMonitor.DescribeIsolation(view, nodeId => unreachable.Split(' ').Contains(nodeId), static _ => false);
 
         Assert.StartsWith(reason ?? "", actual ?? "", StringComparison.Ordinal);
         Assert.Equal(reason is null, actual is null);

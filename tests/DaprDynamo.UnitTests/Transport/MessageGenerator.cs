@@ -101,11 +101,12 @@ internal sealed class MessageGenerator(ulong seed)
         new Ping { Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))) },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
         {
-            Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))),
+            Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))) { LatestRingEpoch = Number() },
             StorageGeneration = Number(),
             HasUnsettledWrites = Flag(),
             DiskHistoryId = Number(),
             MayBeRolledBack = Flag(),
+            BlocksRequesterRecords = Flag(),
             UrgentWatermark = Number(),
         },
         new PrepareRequest(Key(), Ballot()),

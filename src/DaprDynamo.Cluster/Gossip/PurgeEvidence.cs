@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Gossip;
+
+/// <summary>What the members have reported to a restored node, and what that proves for each partition.</summary>
+/// <param name="SelfId">The restored node.</param>
+/// <param name="View">The current membership.</param>
+/// <param name="ViewInCopy">The membership in the restored directory.</param>
+/// <param name="Pongs">The heartbeats of the members that have just responded.</param>
+/// <param name="Witnesses">The members that remember a later state of the node's disk.</param>
+/// <param name="WatermarkAtStart">The watermark with which the node started.</param>
+internal sealed record PurgeEvidence(
+    string SelfId,
+    ClusterView View,
+    ClusterView ViewInCopy,
+    ImmutableDictionary<string, Pong> Pongs,
+    ImmutableDictionary<string, RollbackWitness> Witnesses,
+    ulong WatermarkAtStart)
+{
+    /// <summary>The members that the operator has not given up, and that are therefore worth waiting for.</summary>
+    internal required ImmutableArray<string> AwaitableIds { get; init; }
+
+    /// <summary>The peers that have not ruled out a restore of their own.</summary>
+    internal ImmutableArray<string> PossiblyStaleIds => View.MemberIds.RemoveAll(nodeId => nodeId == SelfId || IsCurrent(nodeId));
+
+    /// <summary>
+    /// Returns the evidence of a partition's other replicas. One that has acquired the partition since the copy may have acquired it empty.
+    /// It counts only if no earlier replica is left, and it has exchanged data with the restored node in the current ring.
+    /// </summary>
+    internal Dictionary<string, ReplicaEvidence> Of(int partition)
+    {
+        var others = View.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Remove(SelfId);
+        var earlier = others.RemoveAll(nodeId => !ViewInCopy.IsReplica(nodeId, partition));
+        return earlier.IsEmpty
+            ? others.ToDictionary(nodeId => nodeId, nodeId => Of(nodeId, witness => witness.HasReceivedCopyIn(View.RingEpoch)))
+            : earlier.ToDictionary(nodeId => nodeId, nodeId => Of(nodeId, static witness => witness.HasReceivedCopy));
+    }
+
+    /// <summary>Returns the members that block a partition. A replica that has responded is waiting for those that have not.</summary>
+    internal List<string> ListAwaitedMembers(int partition)
+    {
+        List<string> unknownIds = [.. Of(partition).Where(static pair => pair.Value == ReplicaEvidence.Unknown).Select(pair => pair.Key)];
+        var missingIds = AwaitableIds.Where(nodeId => nodeId != SelfId && !Pongs.ContainsKey(nodeId)).ToList();
+        return unknownIds.Exists(Pongs.ContainsKey) && missingIds.Count > 0 ? missingIds : unknownIds;
+    }
+
+    private bool IsCurrent(string nodeId) => Pongs.GetValueOrDefault(nodeId) is { MayBeRolledBack: false };
+
+    private ReplicaEvidence Of(string nodeId, Func<RollbackWitness, bool> hasReceivedCopy) => Witnesses.GetValueOrDefault(nodeId) switch
+    {
+        _ when !AwaitableIds.Contains(nodeId) => ReplicaEvidence.None,
+        _ when !Pongs.ContainsKey(nodeId) => ReplicaEvidence.Unknown,
+        null => ReplicaEvidence.None,
+        var witness when !hasReceivedCopy(witness) => ReplicaEvidence.None,
+
+        // Its records would protect the deleted values that it has yet to purge itself.
+        _ when !IsCurrent(nodeId) => ReplicaEvidence.Unknown,
+        var witness when witness.Point.Version.Watermark < WatermarkAtStart => ReplicaEvidence.HasReceivedPart,
+        _ => ReplicaEvidence.HasReceivedAll,
+    };
+}
