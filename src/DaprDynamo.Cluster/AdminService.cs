@@ -16,7 +16,7 @@ public sealed class AdminService
 {
     private readonly NodeContext _node;
     private readonly TransferLedger _transferLedger;
-    private readonly HashTrees _trees;
+    private readonly IRecordIndex _index;
     private readonly HintStore _hints;
     private readonly LostRecordLedger _losses;
     private readonly FailureDetector _detector;
@@ -31,7 +31,7 @@ public sealed class AdminService
     internal AdminService(
         NodeContext node,
         TransferLedger ledger,
-        HashTrees trees,
+        IRecordIndex index,
         HintStore hints,
         LostRecordLedger losses,
         PeerServices peers,
@@ -42,7 +42,7 @@ public sealed class AdminService
     {
         _node = node;
         _transferLedger = ledger;
-        _trees = trees;
+        _index = index;
         _hints = hints;
         _losses = losses;
         _detector = peers.Detector;
@@ -64,12 +64,15 @@ public sealed class AdminService
     /// <summary>Counts of the tombstones that this node has yet to reap (delete from all replicas), grouped by what delays them.</summary>
     public PendingTombstones PendingTombstones => _maintenance.Reaper.CountPending();
 
-    /// <summary>The root of each partition's hash tree; null if the tree is not built yet, or the node is not a replica.</summary>
+    /// <summary>The root of each partition's hash tree; null while the store is building its index.</summary>
     public IReadOnlyList<ulong?> HashTreeRoots =>
-        [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _trees.TreeOf(partition)?.Root)];
+        [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _index.SummaryOf(partition)?.Tree.Root)];
 
     /// <summary>The number of keys that have expired but are still stored. The store's own key count includes them.</summary>
-    public long ExpiredKeyCount => _trees.CountExpired(_node.ClusterTime.NowMs);
+    public long ExpiredKeyCount => Enumerable.Range(0, _node.Space.Count).Sum(partition => _index.SummaryOf(partition)?.ExpiredCount ?? 0);
+
+    /// <summary>How far the background check for corrupt data has come.</summary>
+    public ScrubProgress ScrubProgress => _maintenance.Scrubber.Progress;
 
     /// <summary>The corrupt records of this node that no replica could restore.</summary>
     public LostRecords LostRecords => _losses.Current;

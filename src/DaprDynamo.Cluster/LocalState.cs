@@ -8,6 +8,7 @@ namespace DaprDynamo.Cluster;
 /// Groups the components that hold the node's local state, for the classes that wire up the node. Other classes receive only the components
 /// that they use.
 /// </summary>
+/// <param name="Store">The store, for components that keep their own metadata.</param>
 /// <param name="Ledger">Tracks the partitions that the node has not fully copied from other replicas.</param>
 /// <param name="Records">The node's replica of each key.</param>
 /// <param name="Registers">The Paxos state of each key.</param>
@@ -16,4 +17,5 @@ namespace DaprDynamo.Cluster;
 /// values.</param>
 /// <param name="Losses">The records that no replica could restore.</param>
 internal sealed record LocalState(
-    TransferLedger Ledger, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences, LostRecordLedger Losses);
+    IRecordStore Store, TransferLedger Ledger, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences,
+    LostRecordLedger Losses);

@@ -17,20 +17,20 @@ internal sealed class ReplicaMaintenance
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier,
         RestoredBackupCheck backupCheck, ReapingGate reapingGate, Random random)
     {
-        ExchangeResponder = new ExchangeResponder(node, local.Records, local.Records.Trees);
+        ExchangeResponder = new ExchangeResponder(node, local.Records.Index);
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences, reapingGate);
         var merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);
         ExchangeScheduler = new ExchangeScheduler(
-            node, local.Ledger, local.Records, local.Records.Trees, peers.Client, peers.Detector, peers.Statuses, random);
+            node, local.Ledger, local.Records.Index, peers.Client, peers.Detector, peers.Statuses, random);
         Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
-        var builder = new HashTreeBuilder(node, local.Records, local.Records.Trees, local.Records.ChangeLogRecorder.Expiries);
+        Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);
         Loops =
         [
             backupCheck.RunAfterCheck(handoff.RunAsync),
-            builder.RunAsync,
+            Scrubber.RunAsync,
             CorruptRecordRepair.RunAsync,
             backupCheck.RunAfterCheck(ExchangeScheduler.RunAsync),
             backupCheck.RunAfterCheck(Reaper.RunAsync),
@@ -45,6 +45,9 @@ internal sealed class ReplicaMaintenance
 
     /// <summary>Restores corrupt local records from the other replicas.</summary>
     internal RecordRepair CorruptRecordRepair { get; }
+
+    /// <summary>Checks the stored data for corruption.</summary>
+    internal Scrubber Scrubber { get; }
 
     /// <summary>Starts this node's anti-entropy exchanges.</summary>
     internal ExchangeScheduler ExchangeScheduler { get; }

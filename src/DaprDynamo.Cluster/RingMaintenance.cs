@@ -40,7 +40,7 @@ internal sealed class RingMaintenance
             node, peers.Client, peers.Detector, Leases, proposals, leader, leaveHandoff, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(
-            node, local.Ledger, local.Records, local.Records.Trees, peers.Detector, barrier, handoff, registerCleaner);
+            node, local.Ledger, local.Records, peers.Detector, barrier, handoff, registerCleaner);
         Loops = [Coordinator.RunAsync, backupCheck.RunAfterCheck(OwnershipTransfer.RunAsync), backupCheck.RunAfterCheck(orphans.RunAsync)];
     }
 

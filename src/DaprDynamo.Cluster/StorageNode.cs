@@ -84,7 +84,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
         Keys = new KeyService(router, batches, scan, hintCounter);
         Admin = new AdminService(
-            node, local.Ledger, local.Records.Trees, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
+            node, local.Ledger, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
 
@@ -166,8 +166,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         var ledger = await TransferLedger.OpenAsync(store, cancellationToken);
         var clusterTime = new ClusterTime(time);
-        var records = new LocalRecords(
-            store, membership.Settings.Space, time, clusterTime, options.TombstoneGraceMs, options.Capacity, options.Watches);
+        var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.Capacity, options.Watches);
         if (members.OwnRecord is { State: MemberState.Left, IsRemoved: false })
         {
             try
@@ -192,7 +191,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
-        var local = new LocalState(ledger, records, registers, hints, fences, losses);
+        var local = new LocalState(store, ledger, records, registers, hints, fences, losses);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

@@ -38,11 +38,10 @@ public sealed class WatchService
         _changeLogClient = new ChangeLogClient(node, peers.Client, peers.Detector, ChangeLogServer);
         _keyStateReads = new(new KeyStateReader(node, epochs, peers.Client, peers.Detector).ReadAsync, _background, node.Time, node.Logger);
         _readKeyCoalescer = new(ReadAsync, _background, node.Time, node.Logger);
-        var expiries = new ExpiryNotifier(
-            node, records, records.Trees, recorder.Expiries, recorder.Log, ChangeLogServer, savedLog.ExpiriesLoggedUpToMs);
+        var expiries = new ExpiryNotifier(node, records, savedLog.ExpiriesLoggedUpToMs);
         Loops =
-            [new ChangeFeedFollower(node, _changeLogClient, _hub, isServing).RunAsync, expiries.RunExpiryLoggingLoopAsync,
-                expiries.RunQueueLoadingLoopAsync, savedLog.RunAsync];
+            [new ChangeFeedFollower(node, _changeLogClient, _hub, isServing).RunAsync, expiries.RunLoggingLoopAsync,
+                expiries.RunCountingLoopAsync, savedLog.RunAsync];
 
         async Task<OperationResult?> ReadAsync(ReadKey read) =>
             await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None);

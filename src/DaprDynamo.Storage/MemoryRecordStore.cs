@@ -23,6 +23,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private readonly long _maxSizeBytes;
     private readonly OrderedTable<Key, StoredRecord>?[] _partitions;
     private readonly OrderedTable<Key, StoredRegister>?[] _registers;
+    private readonly MemoryPartitionIndex[] _indexes;
     private readonly SortedKeys _liveKeys = new();
     private readonly Dictionary<string, MemoryHints> _hints = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _metadata = new(StringComparer.Ordinal);
@@ -52,6 +53,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
         _maxSizeBytes = maxSizeBytes;
         _partitions = new OrderedTable<Key, StoredRecord>?[space.Count];
         _registers = new OrderedTable<Key, StoredRegister>?[space.Count];
+        _indexes = [.. _partitions.Select(static _ => new MemoryPartitionIndex())];
         StorageGeneration = generation ?? GenerationSource.Generate();
     }
 
@@ -234,6 +236,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
         _receipts.Add(receipts);
         Put(ref _partitions[partition], key, before.Record, after.Record);
         Put(ref _registers[partition], key, before.Register, after.Register);
+        _indexes[partition].Apply(key, before, after);
         var isLive = after.Record is { Versions.IsLive: true };
         var wasLive = before.Record is { Versions.IsLive: true };
         if (isLive != wasLive)

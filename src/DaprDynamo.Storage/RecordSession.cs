@@ -13,8 +13,8 @@ namespace DaprDynamo.Storage;
 /// write-ahead log. An operation sees the earlier writes of the same transaction. Only the two counts are thread-safe.
 /// </summary>
 internal sealed class RecordSession(
-    ReadSession database, WriteAheadLog log, RecordCache cache, RowFilters filters, StoreExceptionFactory exceptions, RecordCounts counts)
-    : IWriteSession
+    ReadSession database, WriteAheadLog log, RecordCache cache, CurrentTotals totals, RowFilters filters, StoreExceptionFactory exceptions,
+    RecordCounts counts) : IWriteSession
 {
     // The estimated size of a receipt (stored outcome of an idempotent write), used only to limit the size of a transaction.
     private const int ReceiptSizeBytes = 64;
@@ -29,6 +29,7 @@ internal sealed class RecordSession(
     // cache and the write-ahead log hold only committed data.
     private readonly Dictionary<Key, CachedKeyState> _uncommittedKeys = [];
     private readonly List<StoredReceipt> _uncommittedReceipts = [];
+    private readonly List<(Key Key, StoredRecord? Before, StoredRecord? After)> _uncommittedRecordChanges = [];
     private RecordCounts _uncommittedCounts = counts;
     private RecordCounts _committedCounts = counts;
     private long _uncommittedGrowthSizeBytes;
@@ -36,6 +37,8 @@ internal sealed class RecordSession(
 
     /// <summary>The number of repairs of corrupt keys since the store was opened.</summary>
     public int RepairCount => _repairCount;
+
+    public CurrentTotals Totals => totals;
 
     /// <summary>The record counts as of the last commit.</summary>
     public RecordCounts CommittedCounts => Volatile.Read(ref _committedCounts);
@@ -50,6 +53,7 @@ internal sealed class RecordSession(
     {
         _uncommittedKeys.Clear();
         _uncommittedReceipts.Clear();
+        _uncommittedRecordChanges.Clear();
         _uncommittedCounts = _committedCounts;
         _uncommittedGrowthSizeBytes = 0;
         WrittenSizeBytes = 0;
@@ -58,25 +62,12 @@ internal sealed class RecordSession(
     /// <inheritdoc/>
     public void Commit()
     {
-        if (!HasWritten)
+        if (HasWritten)
         {
-            return;
+            WriteChanges();
         }
 
-        foreach (var (key, changed) in _uncommittedKeys)
-        {
-            cache.BeginCommit(key, changed);
-        }
-
-        log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts)
-        {
-            GrowthSizeBytes = _uncommittedGrowthSizeBytes,
-        });
-        Volatile.Write(ref _committedCounts, _uncommittedCounts);
-        foreach (var (key, changed) in _uncommittedKeys)
-        {
-            cache.OnCommitted(key, changed);
-        }
+        totals.LoadInvalid();
     }
 
     /// <summary>Ends a failed commit in the cache. Its changes exist only in this object, and <see cref="Begin"/> clears them.</summary>
@@ -106,11 +97,14 @@ internal sealed class RecordSession(
     /// <inheritdoc/>
     public Exception TranslateError(Exception error) => exceptions.Translate(error);
 
-    /// <summary>
-    /// Does nothing. No maintenance is needed between transactions, because the write-ahead log schedules its own flushes.
-    /// </summary>
+    /// <summary>Loads the totals again after a commit that failed, but may have reached the database.</summary>
     public void RunMaintenance(Exception? failure)
     {
+        if (failure is not (null or StoreFullException))
+        {
+            _uncommittedRecordChanges.ForEach(change => totals.Invalidate(change.Key));
+            totals.LoadInvalid();
+        }
     }
 
     public StoredRecord? UpdateRegisterAndRecord(Key key, RecordChange change)
@@ -165,6 +159,7 @@ internal sealed class RecordSession(
                 key,
                 CachedKeyState.Of(record),
                 _uncommittedCounts.WithCorruptRecordRemoved(database.Records.SiblingCountOf(key)).WithRecordChange(null, record));
+            totals.Invalidate(key);
             return true;
         }
     }
@@ -190,6 +185,7 @@ internal sealed class RecordSession(
 
         // The repair may have changed rows that are cached.
         cache.Clear();
+        totals.InvalidateAll();
     }
 
     /// <inheritdoc cref="WriteAheadLog.StartFlushOfDeletes"/>
@@ -204,9 +200,33 @@ internal sealed class RecordSession(
     private static long StoredSizeBytesOf(Key key, StoredRecord? record) =>
         record is null ? 0 : RowOverheadSizeBytes + key.Utf8.Length + record.Versions.ValuesSizeBytes;
 
+    private void WriteChanges()
+    {
+        foreach (var (key, changed) in _uncommittedKeys)
+        {
+            cache.BeginCommit(key, changed);
+        }
+
+        log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts)
+        {
+            GrowthSizeBytes = _uncommittedGrowthSizeBytes,
+        });
+        Volatile.Write(ref _committedCounts, _uncommittedCounts);
+        foreach (var (key, changed) in _uncommittedKeys)
+        {
+            cache.OnCommitted(key, changed);
+        }
+
+        foreach (var (key, before, after) in _uncommittedRecordChanges)
+        {
+            totals.Apply(key, before, after);
+        }
+    }
+
     private void PutRecord(Key key, StoredRecord? before, StoredRecord? after)
     {
         Put(key, CachedKeyState.Of(after), _uncommittedCounts.WithRecordChange(before, after));
+        _uncommittedRecordChanges.Add((key, before, after));
         _uncommittedGrowthSizeBytes += StoredSizeBytesOf(key, after) - StoredSizeBytesOf(key, before);
     }
 

@@ -7,14 +7,19 @@ namespace DaprDynamo.Storage;
 /// <summary>Runs reads on a <see cref="ReadPool"/>. If a corrupt key aborts one, it repairs the table and repeats the read.</summary>
 internal sealed class RepairingReader(ReadPool readers, GroupCommitWriter<RecordSession> writer)
 {
-    public async ValueTask<T> ReadAsync<T>(Func<ReadSession, T> read, CancellationToken cancellationToken)
+    public ValueTask<T> ReadAsync<T>(Func<ReadSession, T> read, CancellationToken cancellationToken) =>
+        RunAsync(readers.ReadAsync, read, cancellationToken);
+
+    /// <summary>Like <see cref="ReadAsync"/>, but for an operation that reads on any connection.</summary>
+    public async ValueTask<T> RunAsync<TSession, T>(
+        Func<Func<TSession, T>, CancellationToken, ValueTask<T>> run, Func<TSession, T> read, CancellationToken cancellationToken)
     {
         for (var attempt = 0; ; attempt++)
         {
             var repairCount = writer.Session.RepairCount;
             try
             {
-                return await readers.ReadAsync(read, cancellationToken).ConfigureAwait(false);
+                return await run(read, cancellationToken).ConfigureAwait(false);
             }
             catch (CorruptKeyException corruption)
             {

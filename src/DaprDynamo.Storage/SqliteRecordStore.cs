@@ -34,7 +34,11 @@ public sealed class SqliteRecordStore : IRecordStore
         _reader = new(parts.Readers, parts.RecordWriter);
         _closeTask = new(CloseAsync);
         Receipts = new SqliteReceiptStore(parts, _reader);
+        Index = new SqliteRecordIndex(space, parts, _reader);
     }
+
+    /// <inheritdoc/>
+    public IRecordIndex Index { get; }
 
     /// <inheritdoc/>
     public IReceiptStore Receipts { get; }
@@ -56,7 +60,7 @@ public sealed class SqliteRecordStore : IRecordStore
 
     /// <summary>
     /// Describes the progress of the background migration of a data directory from an earlier release, or of the repair of a corrupt key
-    /// index; null if there is neither. The store is fully usable during both, but lists keys more slowly.
+    /// index; null if there is neither. The store serves all requests during both, but <see cref="Index"/> is unavailable.
     /// </summary>
     public string? MigrationStatus => _components.Maintenance.Migration.Status;
 

@@ -58,19 +58,28 @@ internal static class SqliteStoreFactory
             var cache = new RecordCache(options.MaxCacheSizeBytes);
             var log =
                 new WriteAheadLog(logs, recovered, database, new FreeSpaceCheck(file, options.MaxLogSizeBytes, time), space, time, logger);
+            var totals = new CurrentTotals(space, readers[0], log, file.KeyIndexHealth);
+            if (migrationPosition is null)
+            {
+                totals.Enable();
+            }
+
             var changes = new GroupCommitWriter<RecordSession>(
-                folder, new RecordSession(readers[0], log, cache, file.Filters, file.ExceptionFactory, records),
+                folder, new RecordSession(readers[0], log, cache, totals, file.Filters, file.ExceptionFactory, records),
                 options, time, logger);
             var readPool = new ReadPool(readers[1..], file.ExceptionFactory);
+            var repairing = new RepairingReader(readPool, changes);
             var migration = new LayoutMigration(
-                migrationPosition, () => changes.Session.CommittedCounts.LiveKeys, space, file, database, readPool, time, logger);
+                migrationPosition, () => changes.Session.CommittedCounts.LiveKeys, space, file,
+                step => repairing.RunAsync((run, token) => new(database.WriteAsync(run, token)), step, CancellationToken.None),
+                () => changes.WriteAsync(static writer => writer.Totals.Enable(), CancellationToken.None),
+                readPool, time, logger);
             var maintenance = new BackgroundMaintenance(
                 migration,
                 new SpaceReclaimer(
                     () => changes.WriteAsync(static writer => writer.StartFlushOfDeletes(), CancellationToken.None),
                     database, time, logger),
-                new RowFilterBuilder(file.Filters, migration, space, database, new RepairingReader(readPool, changes).ReadAsync, time),
-                new KeyIndexVerifier(file.KeyIndexHealth, migration, space, log, database, readPool, time));
+                new RowFilterBuilder(file.Filters, migration, space, database, repairing.ReadAsync, time));
             var store = new SqliteRecordStore(
                 space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));
             database.Start("database writer");
@@ -167,13 +176,13 @@ internal static class SqliteStoreFactory
                 SqliteSchema.Upgrade(connection, file.ExceptionFactory);
             }
 
-            EnableIncrementalVacuum(connection, options, file, logger);
+            EnableIncrementalVacuum(connection, file, logger);
         }
 
         folderLock.WriteMarkerAndReserveSpace();
     }
 
-    private static void EnableIncrementalVacuum(SqliteConnection connection, SqliteStoreOptions options, SqliteFile file, ILogger logger)
+    private static void EnableIncrementalVacuum(SqliteConnection connection, SqliteFile file, ILogger logger)
     {
         if (IntegrityCheck.HasCorruptKeyIndex(connection, file))
         {
@@ -182,7 +191,7 @@ internal static class SqliteStoreFactory
 
         try
         {
-            IncrementalVacuum.EnableIfNeeded(connection, options.MaxSizeBytesForIntegrityCheck);
+            IncrementalVacuum.EnableIfNeeded(connection);
         }
         catch (SqliteException error) when (!StoreExceptionFactory.IsCorruption(error))
         {

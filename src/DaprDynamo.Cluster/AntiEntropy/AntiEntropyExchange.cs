@@ -19,14 +19,12 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// </summary>
 internal sealed class AntiEntropyExchange(
     NodeContext node,
-    LocalRecords records,
-    HashTrees trees,
+    IRecordIndex index,
     TransferLedger ledger,
     ReplicaClient replicas,
     ClusterView view,
     string peerId,
     BackgroundThrottle throttle,
-    PhantomDifferenceTracker phantoms,
     ComparedPartitions passes)
 {
     private static readonly TimeSpan CompareTimeout = TimeSpan.FromSeconds(10);
@@ -105,7 +103,7 @@ internal sealed class AntiEntropyExchange(
         var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
         foreach (var partition in shared.TakeWhile(_ => roots.Count < node.Options.Capacity.MaxPartitionsPerComparison))
         {
-            if (!ledger.NeedsRefillAfterDataLoss(partition) && trees.TreeOf(partition) is { } tree)
+            if (!ledger.NeedsRefillAfterDataLoss(partition) && index.SummaryOf(partition)?.Tree is { } tree)
             {
                 roots.Add(new PartitionRoot(partition, tree.Root));
             }
@@ -124,25 +122,23 @@ internal sealed class AntiEntropyExchange(
     /// <returns>Whether the whole partition was processed; false if the exchange was aborted, or the local tree is missing.</returns>
     private async Task<bool> RepairPartitionAsync(PartitionLeaves theirs, CancellationToken stopping)
     {
-        if (trees.TreeOf(theirs.Partition) is not { } tree)
+        if (index.SummaryOf(theirs.Partition)?.Tree is not { } tree)
         {
             return false;
         }
 
         var leaves = HashTree.DifferingLeavesMask(tree, HashTree.FromLeaves(theirs.Leaves));
-        var pageRecords = node.Options.Capacity.MaxRecordsPerPage;
+        var limit = node.Options.Capacity.MaxDigestsPerComparison;
         Key? after = null;
-        var found = 0;
         while (leaves != 0 && !_isAborted)
         {
             var started = node.Time.GetTimestamp();
-            var page = await records.ReadPageAsync(theirs.Partition, after, pageRecords, stopping);
-            var upTo = page.Count < pageRecords ? null : page[^1].Key;
-            var request = new CompareKeys(theirs.Partition, leaves, after, upTo, GetDigestsInLeaves(page, leaves));
+            var page = await index.ReadDigestsAsync(theirs.Partition, leaves, after, limit, stopping);
+            var upTo = page.Count < limit ? null : page[^1].Key;
+            var request = new CompareKeys(theirs.Partition, leaves, after, upTo, [.. page]);
             var response = await SendAsync<KeysCompared>(request, stopping);
             if (response is not null)
             {
-                found += response.Different.Length;
                 foreach (var batch in response.Different.Chunk(node.Options.Capacity.MaxConcurrentAntiEntropyRepairs))
                 {
                     await Task.WhenAll(batch.Select(key => RepairKeyAsync(key, stopping)));
@@ -161,33 +157,8 @@ internal sealed class AntiEntropyExchange(
             after = upTo;
         }
 
-        if (found == 0 && !_isAborted)
-        {
-            HandleTreeMismatchWithEqualKeys(theirs, tree);
-        }
-
         return !_isAborted;
     }
-
-    /// <summary>
-    /// Handles the case that this node's Merkle tree differs from the peer's although all their keys match. If the same difference recurs,
-    /// one of the trees is wrong, so this node rebuilds its own. If the peer's tree is the wrong one, the peer detects that in its own
-    /// exchange.
-    /// </summary>
-    private void HandleTreeMismatchWithEqualKeys(PartitionLeaves theirs, HashTree tree)
-    {
-        var isRepeated = phantoms.RecordDifferenceAndCheckRepeated(peerId, theirs, tree);
-        if (isRepeated)
-        {
-            trees.Invalidate(theirs.Partition);
-        }
-    }
-
-    private static ImmutableArray<KeyDigest> GetDigestsInLeaves(IReadOnlyList<KeyValuePair<Key, StoredRecord>> page, ulong leaves) =>
-    [
-        .. page.Where(pair => (leaves >> HashTree.LeafIndexOf(pair.Key) & 1) == 1)
-            .Select(pair => new KeyDigest(pair.Key, RecordDigest.Of(pair.Key, pair.Value.Versions))),
-    ];
 
     /// <summary>Reads a key from both replicas, and writes the merged versions to each replica that lacks some of them.</summary>
     private async Task RepairKeyAsync(Key key, CancellationToken stopping)

@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.AntiEntropy;
@@ -12,7 +11,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <summary>
 /// Responds to a peer's <see cref="AntiEntropyExchange"/> by reporting the Merkle trees and keys that differ from the peer's.
 /// </summary>
-internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, HashTrees trees)
+internal sealed class ExchangeResponder(NodeContext node, IRecordIndex index)
 {
     // The limits on how many differing partitions and keys one anti-entropy response lists. They keep the response far below the maximum
     // message size.
@@ -24,7 +23,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
         var notReady = ImmutableArray.CreateBuilder<int>();
         foreach (var (partition, root) in request.Roots.Where(root => IsValidPartition(root.Partition)))
         {
-            var tree = trees.TreeOf(partition);
+            var tree = index.SummaryOf(partition)?.Tree;
             if (tree is null)
             {
                 notReady.Add(partition);
@@ -65,7 +64,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
         CompareKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var theirs = new Queue<KeyDigest>(request.Digests);
-        await foreach (var (key, record) in ReadLocalRecordsAsync(request, cancellationToken))
+        await foreach (var (key, digest) in ReadLocalDigestsAsync(request, cancellationToken))
         {
             while (theirs.TryPeek(out var next) && next.Key < key)
             {
@@ -78,7 +77,7 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
                 theirs.Dequeue();
             }
 
-            if (!isHeldByPeer || peerRecord.Digest != RecordDigest.Of(key, record.Versions))
+            if (!isHeldByPeer || peerRecord.Digest != digest)
             {
                 yield return key;
             }
@@ -90,33 +89,32 @@ internal sealed class ExchangeResponder(NodeContext node, LocalRecords records, 
         }
     }
 
-    /// <summary>Reads the local records in the request's key range that belong to the requested Merkle leaves.</summary>
-    private async IAsyncEnumerable<KeyValuePair<Key, StoredRecord>> ReadLocalRecordsAsync(
+    private async IAsyncEnumerable<KeyDigest> ReadLocalDigestsAsync(
         CompareKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        // If the replicas are equal, one read covers the request's range and proves that it has ended.
+        var limit = request.UpTo is null ? _limits.MaxDigestsPerComparison : request.Digests.Length + 1;
         var after = request.After;
         while (true)
         {
-            var page = await records.ReadPageAsync(request.Partition, after, _limits.MaxRecordsPerPage, cancellationToken);
-            foreach (var pair in page)
+            var page = await index.ReadDigestsAsync(request.Partition, request.Leaves, after, limit, cancellationToken);
+            foreach (var entry in page)
             {
-                if (request.UpTo is { } last && pair.Key > last)
+                if (request.UpTo is { } last && entry.Key > last)
                 {
                     yield break;
                 }
 
-                if ((request.Leaves >> HashTree.LeafIndexOf(pair.Key) & 1) == 1)
-                {
-                    yield return pair;
-                }
+                yield return entry;
             }
 
-            if (page.Count < _limits.MaxRecordsPerPage)
+            if (page.Count < limit)
             {
                 yield break;
             }
 
             after = page[^1].Key;
+            limit = _limits.MaxDigestsPerComparison;
         }
     }
 

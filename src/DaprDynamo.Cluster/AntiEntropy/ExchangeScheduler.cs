@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// the next one with that peer runs sooner.
 /// </summary>
 internal sealed class ExchangeScheduler(
-    NodeContext node, TransferLedger ledger, LocalRecords records, HashTrees trees, ReplicaClient replicas, FailureDetector detector,
+    NodeContext node, TransferLedger ledger, IRecordIndex index, ReplicaClient replicas, FailureDetector detector,
     PeerStatusTable statuses, Random random)
 {
     private static readonly TimeSpan MinPauseBetweenExchanges = TimeSpan.FromMilliseconds(250);
@@ -22,7 +22,6 @@ internal sealed class ExchangeScheduler(
     private readonly Dictionary<string, Schedule> _scheduleByPeer = new(StringComparer.Ordinal);
     private readonly AsyncPulse _expediteSignal = new(node.Time);
     private readonly BackgroundThrottle _throttle = new(node.Time);
-    private readonly PhantomDifferenceTracker _unexplainedTreeDifferences = new();
     private ExchangeRound? _round;
 
     /// <summary>The report of the latest anti-entropy exchange with each peer.</summary>
@@ -106,8 +105,7 @@ internal sealed class ExchangeScheduler(
     {
         try
         {
-            var exchange = new AntiEntropyExchange(
-                node, records, trees, ledger, replicas, view, peerId, _throttle, _unexplainedTreeDifferences, CompletedComparisons)
+            var exchange = new AntiEntropyExchange(node, index, ledger, replicas, view, peerId, _throttle, CompletedComparisons)
             {
                 ContinuesAfterRejectedRepairs = IsExpedited(peerId),
             };

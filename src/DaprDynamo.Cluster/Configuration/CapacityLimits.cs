@@ -15,11 +15,17 @@ public sealed record CapacityLimits
     /// <summary>How many differing partitions one anti-entropy response lists. The next request resumes after the last one.</summary>
     public int MaxDifferingPartitionsPerResponse { get; init; } = 64;
 
+    /// <summary>How many keys and digests one anti-entropy request lists. The rest follow in further requests.</summary>
+    public int MaxDigestsPerComparison { get; init; } = 512;
+
     /// <summary>How many differing keys one anti-entropy response lists. The next request resumes after the last one.</summary>
     public int MaxDifferingKeysPerResponse { get; init; } = 512;
 
     /// <summary>How many keys one anti-entropy exchange repairs concurrently. The others wait.</summary>
     public int MaxConcurrentAntiEntropyRepairs { get; init; } = 8;
+
+    /// <summary>How many bytes of data a node checks for corruption when it starts. A smaller store is checked completely.</summary>
+    public long StartupScrubSizeBytes { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>How many corrupt keys are queued for repair. Further ones are found again when they are next read.</summary>
     public int MaxCorruptKeysAwaitingRepair { get; init; } = 10_000;
@@ -35,14 +41,6 @@ public sealed record CapacityLimits
 
     /// <summary>How many tombstones one message of the reaping protocol lists. The rest follow in further messages.</summary>
     public int MaxTombstonesPerMessage { get; init; } = 128;
-
-    /// <summary>How many tombstones are queued for reaping. Further ones are found by scanning their partitions.</summary>
-    public int MaxQueuedTombstones { get; init; } = 1_000_000;
-
-    /// <summary>
-    /// How many bytes the keys of the queued tombstones may take. Further tombstones are found by scanning their partitions.
-    /// </summary>
-    public long MaxTombstoneQueueSizeBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
     /// The maximum number of tombstones that a node holds in memory while they are being reaped, in order to block delayed older records of

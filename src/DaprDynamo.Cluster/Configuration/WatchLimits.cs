@@ -25,12 +25,6 @@ public sealed record WatchLimits
     public int PageSizeBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// The memory limit of the queue of upcoming expiries, in bytes. If it is full, the latest expiries are dropped from it, and loaded
-    /// from the store again when they are due.
-    /// </summary>
-    public long ExpiryQueueSizeBytes { get; init; } = 32 * 1024 * 1024;
-
-    /// <summary>
     /// How many changed keys may be queued for one watch stream. A stream that falls further behind catches up from the change logs.
     /// </summary>
     public int MaxPendingKeysPerStream { get; init; } = 1000;

@@ -229,7 +229,7 @@ internal readonly record struct PartitionLeaves(int Partition, ImmutableArray<ul
 /// <summary>The digest of a node's record of one key.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Digest">See <see cref="RecordDigest"/>.</param>
-internal readonly record struct KeyDigest(Key Key, ulong Digest);
+public readonly record struct KeyDigest(Key Key, ulong Digest);
 
 /// <summary>A key whose values are all deleted or expired.</summary>
 /// <param name="Key">The key.</param>

@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
-using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -26,12 +25,13 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     private static readonly TimeSpan MaxProposerSilence = AcceptorRound.VoteTimeout * 2;
 
     private Dictionary<Key, PendingProposal> _pending = [];
+    private int _loadedPartitionCount;
 
     internal async Task RunAsync(CancellationToken stopping)
     {
-        await ScanRegistersAsync(stopping);
         while (true)
         {
+            await LoadEarlierProposalsAsync(stopping);
             await Task.Delay(PollInterval, node.Time, stopping);
             foreach (var keys in FindKeysDueForRecovery().Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
             {
@@ -100,34 +100,20 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     }
 
     /// <summary>
-    /// Reads all Paxos registers once at startup, so that proposals that were accepted before the restart are added to
-    /// <see cref="RegisterStore.ProposalsInProgress"/>.
+    /// Adds the proposals that were accepted before the restart to <see cref="RegisterStore.ProposalsInProgress"/>, unless that is done.
     /// </summary>
-    private async Task ScanRegistersAsync(CancellationToken stopping)
+    private async Task LoadEarlierProposalsAsync(CancellationToken stopping)
     {
-        var throttle = new BackgroundThrottle(node.Time);
-        for (var partition = 0; partition < node.Space.Count; partition++)
+        try
         {
-            Key? after = null;
-            try
+            for (; _loadedPartitionCount < node.Space.Count; _loadedPartitionCount++)
             {
-                while (true)
-                {
-                    var started = node.Time.GetTimestamp();
-                    var page = await registers.ReadPageAsync(partition, after, node.Options.Capacity.MaxRecordsPerPage, stopping);
-                    if (page.Count < node.Options.Capacity.MaxRecordsPerPage)
-                    {
-                        break;
-                    }
-
-                    after = page[^1].Key;
-                    await throttle.PauseAfterStepAsync(started, stopping);
-                }
+                await registers.ReadUnsettledAsync(_loadedPartitionCount, stopping).CountAsync(stopping);
             }
-            catch (StoreException failure)
-            {
-                node.Logger.LogWarning(failure, "Failed to scan partition {Partition} for interrupted conditional writes", partition);
-            }
+        }
+        catch (StoreException)
+        {
+            // The next poll continues. The disk monitor reports a fault, and the store reports the build of its index.
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -11,9 +12,12 @@ namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>
 /// Reaps the tombstones whose grace period has passed, in throttled batches (see <see cref="ReapingRound"/>). A record whose values have
-/// all expired is treated as a tombstone. A key's first replica reaps it on behalf of all replicas. Reaping pauses while the ring changes,
-/// or while any member is unreachable, because that member may hold an old value. The local wall clock decides only when reaping is
-/// attempted, so a wrong clock cannot make reaping unsafe.
+/// all expired is treated as a tombstone. A key's first replica reaps it on behalf of all replicas. About ten times per grace period, a
+/// sweep reads the due records from the store's index, including those that earlier sweeps could not reap.
+/// <para>
+/// Reaping pauses while the ring changes, or while any member is unreachable, because that member may hold an old value. The local wall
+/// clock decides only when reaping is attempted, so a wrong clock cannot make reaping unsafe.
+/// </para>
 /// </summary>
 internal sealed class TombstoneReaper(
     NodeContext node,
@@ -24,61 +28,63 @@ internal sealed class TombstoneReaper(
     FailureDetector detector,
     TombstoneResponder localResponder)
 {
-    private readonly TombstoneQueue _queue = records.Tombstones;
+    private readonly TimeSpan _sweepInterval =
+        TimeSpan.FromMilliseconds(Math.Clamp(node.Options.TombstoneGraceMs / 10, 1_000, 10 * 60_000));
+
     private readonly ReapingRound _round = new(node, replicas, detector, localResponder);
     private readonly UnusedRegisterScanner _registerScanner = new(node, records, registers);
     private readonly BackgroundThrottle _throttle = new(node.Time);
-    private int _inFlightTombstoneCount;
+    private volatile ImmutableDictionary<ReapDelayReason, int> _delayedInLastSweep = [];
+    private volatile int _inFlightTombstoneCount;
 
-    /// <summary>Counts the tombstones that this node has yet to reap, grouped by what delays them.</summary>
+    private GracePeriod Grace => new(
+        node.Options.TombstoneGraceMs,
+        node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+        node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null);
+
+    /// <summary>Counts the tombstones that this node has yet to reap, grouped by what delayed them in the last sweep.</summary>
     internal PendingTombstones CountPending()
     {
-        var isAnySuspect = IsAnyMemberSuspect(node.Members.Current);
-        var grace = _queue.CountDelayedBy(ReapDelayReason.GracePeriod);
+        var total = OwnedPartitionsOf(node.Members.Current).Sum(partition => records.Index.SummaryOf(partition)?.ReapableCount ?? 0);
+        var delayed = _delayedInLastSweep;
+        var inFlight = _inFlightTombstoneCount;
         return new(
-            InGrace: isAnySuspect ? grace.Later : grace.Due + grace.Later,
-            MemberUnreachable: (isAnySuspect ? grace.Due : 0) + SumOf(ReapDelayReason.MemberUnreachable),
-            ReplicaDiffers: SumOf(ReapDelayReason.ReplicaDiffers),
-            HintPending: SumOf(ReapDelayReason.HintPending),
-            MemberBusy: SumOf(ReapDelayReason.MemberBusy),
-            InFlight: Volatile.Read(ref _inFlightTombstoneCount));
-
-        int SumOf(ReapDelayReason wait)
-        {
-            var (due, later) = _queue.CountDelayedBy(wait);
-            return due + later;
-        }
+            InGrace: (int)Math.Clamp(total - delayed.Values.Sum() - inFlight, 0, int.MaxValue),
+            MemberUnreachable: delayed.GetValueOrDefault(ReapDelayReason.MemberUnreachable),
+            ReplicaDiffers: delayed.GetValueOrDefault(ReapDelayReason.ReplicaDiffers),
+            HintPending: delayed.GetValueOrDefault(ReapDelayReason.HintPending),
+            MemberBusy: delayed.GetValueOrDefault(ReapDelayReason.MemberBusy),
+            InFlight: inFlight);
     }
 
     internal async Task RunAsync(CancellationToken stopping)
     {
-        ulong? servedEpoch = null;
+        var nextSweep = Deadline.After(TimeSpan.Zero, node.Time);
+        var wasPaused = false;
         while (true)
         {
             var view = node.Members.Current;
             fences.DropExpired();
-            if (view.RingEpoch != servedEpoch)
-            {
-                _queue.SetOwnedPartitions(partition => IsResponsibleFor(view, partition));
-                servedEpoch = view.RingEpoch;
-            }
 
+            // Sweep when a pause ends, to catch up, and when it begins, to count what it delays.
+            var isPaused = !CanReap(view);
             try
             {
-                // Reap only while the ring is stable and all members respond. During a ring change, old versions may be in transit to new
-                // owners that a reaping round would not ask.
-                if (!view.Ring.IsChanging && !IsAnyMemberSuspect(view))
+                if (!view.Ring.IsChanging && (isPaused != wasPaused || nextSweep.HasPassed(node.Time)))
                 {
-                    var hadWork = await ReapDueAsync(view, stopping);
-                    if (hadWork)
-                    {
-                        continue;
-                    }
+                    wasPaused = isPaused;
+                    nextSweep = Deadline.After(_sweepInterval, node.Time);
+                    await SweepAsync(view, stopping);
+                }
 
-                    // No tombstone is due for reaping, so use the time to delete the unused Paxos state (registers) of keys without a
-                    // record. Failures are ignored, because the next scan finds the same keys again.
+                if (CanReap(view))
+                {
                     await _registerScanner.ScanDuePartitionsAsync(view, keys => _round.RunAsync(view, [.. keys]), stopping);
                 }
+            }
+            catch (StoreBusyException)
+            {
+                // The store is overloaded or is building its index. The next sweep finds the same keys.
             }
             catch (StoreException failure)
             {
@@ -89,121 +95,83 @@ internal sealed class TombstoneReaper(
         }
     }
 
-    private bool IsResponsibleFor(ClusterView view, int partition) =>
-        view.ReadPlacement.PreferenceListOf(partition).ReplicaIds is [var first, ..] && first == node.SelfId;
+    private IEnumerable<int> OwnedPartitionsOf(ClusterView view) => Enumerable.Range(0, node.Space.Count)
+        .Where(partition => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds is [var first, ..] && first == node.SelfId);
 
-    private bool IsAnyMemberSuspect(ClusterView view) => view.MemberIds.Any(detector.IsSuspect);
+    // During a ring change, old versions may be in transit to new owners that a reaping round would not ask.
+    private bool CanReap(ClusterView view) => node.Members.Current is { Ring.IsChanging: false } current
+        && current.RingEpoch == view.RingEpoch && !view.MemberIds.Any(detector.IsSuspect);
 
-    /// <summary>
-    /// Reaps one batch of queued tombstones that are due. If none is due, scans one partition for tombstones that are missing from the
-    /// queue.
-    /// </summary>
-    /// <returns>False if there was nothing to reap or scan.</returns>
-    private async Task<bool> ReapDueAsync(ClusterView view, CancellationToken stopping)
+    private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {
-        var keys = _queue.TakeDue(node.Options.Capacity.MaxTombstonesPerMessage);
-        if (keys.Count > 0)
+        var delayed = ImmutableDictionary<ReapDelayReason, int>.Empty;
+        await foreach (var keys in FindDueKeysAsync(view, stopping).Chunk(node.Options.Capacity.MaxTombstonesPerMessage))
         {
-            await ReapAsync(view, await SelectStillReapableAsync(view, keys.Distinct(), stopping), stopping);
-            return true;
+            var reasons = CanReap(view)
+                ? await ReapAsync(view, keys, stopping)
+                : Enumerable.Repeat(ReapDelayReason.MemberUnreachable, keys.Length);
+            foreach (var (reason, count) in reasons.CountBy(static reason => reason))
+            {
+                delayed = delayed.SetItem(reason, delayed.GetValueOrDefault(reason) + count);
+            }
         }
 
-        var unlisted = _queue.TakePartitionToScan();
-        if (unlisted is not { } partition)
-        {
-            return false;
-        }
-
-        await ScanPartitionAsync(view, partition, stopping);
-        return true;
+        _delayedInLastSweep = delayed;
     }
 
-    /// <summary>
-    /// Reads the queued keys again, and returns those that are still deleted or expired and whose grace period has passed.
-    /// </summary>
-    private async Task<ImmutableArray<Tombstone>> SelectStillReapableAsync(
-        ClusterView view, IEnumerable<Key> keys, CancellationToken stopping)
+    private async IAsyncEnumerable<Key> FindDueKeysAsync(ClusterView view, [EnumeratorCancellation] CancellationToken stopping)
     {
-        var due = ImmutableArray.CreateBuilder<Tombstone>();
-        foreach (var key in keys.Where(key => IsResponsibleFor(view, view.Settings.Space.PartitionOf(key))))
+        var queries = OwnedPartitionsOf(view)
+            .Where(partition => records.Index.SummaryOf(partition) is { ReapableCount: > 0 })
+            .SelectMany(partition => Grace.SelectDueRanges(partition));
+        foreach (var query in queries)
+        {
+            await foreach (var page in records.ReadDueKeysAsync(query, stopping))
+            {
+                foreach (var due in page.Keys.Where(static due => due.EndsRecord))
+                {
+                    yield return due.Key;
+                }
+            }
+        }
+    }
+
+    /// <summary>Reaps those of the keys that are still due; they may have been written since the index was read.</summary>
+    /// <returns>One reason for each key that must wait for the next sweep.</returns>
+    private async Task<List<ReapDelayReason>> ReapAsync(ClusterView view, Key[] keys, CancellationToken stopping)
+    {
+        var started = node.Time.GetTimestamp();
+        var reasons = new List<ReapDelayReason>();
+        var tombstones = new List<Tombstone>();
+        foreach (var key in keys.Distinct())
         {
             try
             {
-                if (await records.ReadAsync(key, stopping) is { NeedsReaping: true } record)
+                if (await records.ReadAsync(key, stopping) is { } record && Grace.HasPassedFor(record))
                 {
-                    AddIfDueOrRequeue(due, key, record);
+                    tombstones.Add(new(key, record.Versions.WithoutValues()));
                 }
             }
             catch (StoreException)
             {
-                // The record is unreadable. Retry later, when it may have been repaired.
-                _queue.ScheduleRetry(key, ReapDelayReason.ReplicaDiffers);
+                reasons.Add(ReapDelayReason.ReplicaDiffers);
             }
         }
 
-        return due.ToImmutable();
-    }
-
-    private void AddIfDueOrRequeue(ImmutableArray<Tombstone>.Builder due, Key key, StoredRecord record)
-    {
-        if (_queue.IsDueForReaping(record))
-        {
-            due.Add(new Tombstone(key, record.Versions.WithoutValues()));
-        }
-        else
-        {
-            _queue.Add(key, record);
-        }
-    }
-
-    /// <summary>
-    /// Scans a partition and reaps its due tombstones. This is needed when they did not fit in the queue, or when another member was
-    /// responsible for the partition until recently.
-    /// </summary>
-    private async Task ScanPartitionAsync(ClusterView view, int partition, CancellationToken stopping)
-    {
-        var due = ImmutableArray.CreateBuilder<Tombstone>();
-        await foreach (var page in records.ScanAsync(partition, _throttle, stopping))
-        {
-            foreach (var (key, record) in page.Where(static pair => pair.Value.NeedsReaping))
-            {
-                AddIfDueOrRequeue(due, key, record);
-            }
-
-            if (due.Count >= node.Options.Capacity.MaxTombstonesPerMessage)
-            {
-                await ReapAsync(view, due.DrainToImmutable(), stopping);
-            }
-        }
-
-        await ReapAsync(view, due.DrainToImmutable(), stopping);
-    }
-
-    private async Task ReapAsync(ClusterView view, ImmutableArray<Tombstone> tombstones, CancellationToken stopping)
-    {
-        if (tombstones.IsEmpty)
-        {
-            return;
-        }
-
-        var started = node.Time.GetTimestamp();
-        IReadOnlyList<DelayedTombstone> delayed =
-            [.. tombstones.Select(static tombstone => new DelayedTombstone(tombstone.Key, ReapDelayReason.MemberBusy))];
-        Volatile.Write(ref _inFlightTombstoneCount, tombstones.Length);
+        _inFlightTombstoneCount = tombstones.Count;
         try
         {
-            delayed = await _round.RunAsync(view, tombstones);
+            var delayed = tombstones.Count == 0 ? [] : await _round.RunAsync(view, [.. tombstones]);
+            reasons.AddRange(delayed.Select(static tombstone => tombstone.Reason));
         }
         finally
         {
-            // Queue the delayed tombstones for a retry. If the reaping round threw an exception, that includes the whole batch.
-            Volatile.Write(ref _inFlightTombstoneCount, 0);
-            foreach (var (key, reason) in delayed)
-            {
-                _queue.ScheduleRetry(key, reason);
-            }
+            _inFlightTombstoneCount = 0;
         }
 
+        // A sweep can take longer than the fences last.
+        fences.DropExpired();
         await _throttle.PauseAfterStepAsync(started, stopping);
+        return reasons;
     }
 }

@@ -10,8 +10,8 @@ namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>
 /// Finds keys that have Paxos state (a register) but no stored value or tombstone. That happens when an acceptor promises a ballot and no
-/// write follows. All registers are scanned once per tombstone grace period, one partition at a time. A register that is unchanged in two
-/// consecutive scans is unused, and is reaped. Keys that never had a linearizable operation have no register, and so cost nothing.
+/// write follows. The store's index lists such registers. They are scanned once per tombstone grace period, one partition at a time. A
+/// register that is unchanged in two consecutive scans is unused, and is reaped.
 /// </summary>
 internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords records, RegisterStore registers)
 {
@@ -60,12 +60,9 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
 
     private async Task ScanPartitionAsync(int partition, Func<IReadOnlyList<Tombstone>, Task> reapAsync, CancellationToken stopping)
     {
-        var limit = node.Options.Capacity.MaxRecordsPerPage;
-        Key? after = null;
-        while (true)
+        await foreach (var page in registers.ReadUnsettledAsync(partition, stopping))
         {
             var started = node.Time.GetTimestamp();
-            var page = await registers.ReadPageAsync(partition, after, limit, stopping);
             var unused = new List<Tombstone>();
             foreach (var (key, register) in page)
             {
@@ -84,12 +81,6 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
                 await reapAsync(batch);
             }
 
-            if (page.Count < limit)
-            {
-                return;
-            }
-
-            after = page[^1].Key;
             await _throttle.PauseAfterStepAsync(started, stopping);
         }
     }

@@ -18,7 +18,6 @@ internal sealed class OrphanedRecordCleaner(
     NodeContext node,
     TransferLedger ledger,
     LocalRecords records,
-    HashTrees trees,
     FailureDetector detector,
     RingChangeBarrier barrier,
     RecordHandoff handoff,
@@ -79,7 +78,6 @@ internal sealed class OrphanedRecordCleaner(
                 return false;
             }
 
-            trees.Invalidate(partition);
             await registers.DeleteOrphansAsync(view, partition, _throttle, stopping);
         }
 

@@ -22,30 +22,32 @@ internal sealed class ChangeRecorder
 
     private readonly ClusterTime _clusterTime;
 
-    internal ChangeRecorder(PartitionSpace space, TimeProvider time, ClusterTime clusterTime, WatchLimits limits)
+    internal ChangeRecorder(
+        PartitionSpace space, TimeProvider time, ClusterTime clusterTime, WatchLimits limits,
+        Func<DueQuery, CancellationToken, IAsyncEnumerable<DuePage>> readDueKeys)
     {
         _clusterTime = clusterTime;
         Log = new(time, limits);
-        Expiries = new(space, Log, limits.ExpiryQueueSizeBytes);
+        Expiries = new(space, Log, readDueKeys);
     }
 
     internal ChangeLog Log { get; }
 
-    internal ExpiryQueue Expiries { get; }
+    internal ExpiryLogger Expiries { get; }
 
-    /// <summary>Updates the expiry queue and the change log after a key's stored record has been changed durably.</summary>
+    /// <summary>Logs a durable change of a key's stored record.</summary>
     /// <param name="key">The key.</param>
     /// <param name="before">The record before the change; null for none.</param>
     /// <param name="after">The record after the change; null if it was removed.</param>
-    /// <param name="digest">The digest of <paramref name="after"/>.</param>
     /// <param name="cause">Why the record changed.</param>
-    internal void OnRecordChanged(Key key, StoredRecord? before, StoredRecord? after, ulong digest, MergeCause cause)
+    /// <param name="loggedUpToMs">The time up to which the key's expiries had been logged before the change began.</param>
+    internal void OnRecordChanged(Key key, StoredRecord? before, StoredRecord? after, MergeCause cause, long loggedUpToMs)
     {
-        var loggedUpToMs = Expiries.OnRecordChanged(key, VersionsOf(before), VersionsOf(after));
+        Expiries.OnRecordStored(key, after);
         var isCopy = cause == MergeCause.Transfer && before is null;
         if (!isCopy)
         {
-            Append(key, VersionsOf(before), VersionsOf(after), digest, loggedUpToMs);
+            Append(key, VersionsOf(before), VersionsOf(after), RecordDigest.Of(key, VersionsOf(after)), loggedUpToMs);
         }
     }
 
@@ -54,10 +56,10 @@ internal sealed class ChangeRecorder
     /// </summary>
     internal void OnWriteOutcomeUnknown(Key key, StoredRecord? before, StoredRecord? after)
     {
-        Expiries.ScheduleScanForExpiries(key, VersionsOf(after));
+        Expiries.OnRecordStored(key, after);
 
         // Log the possible change, but no expiries of the old record's values: passing long.MaxValue makes Append treat those expiries as
-        // already logged. They stay in the expiry queue, which logs them when they are due.
+        // already logged. If the values are still stored, the expiry logger finds them when they are due.
         Append(key, VersionsOf(before), VersionsOf(after), digest: 0, loggedUpToMs: long.MaxValue);
     }
 
@@ -102,8 +104,8 @@ internal sealed class ChangeRecorder
         }
         else if (!previous.IsLive && before.WithoutExpired(loggedUpToMs).IsLive)
         {
-            // Add the value's expiry to the change log here, because the expired value is being removed before the background expiry queue
-            // has logged that it expired.
+            // Add the value's expiry to the change log here, because the expired value is being removed before the expiry logger has
+            // found it.
             Log.Add(key, (ulong)before.ExpiresAtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry);
         }
     }

@@ -35,6 +35,9 @@ public interface IRecordStore : IAsyncDisposable
     /// <summary>The stored outcomes (receipts) of idempotent writes, from which retries are answered.</summary>
     IReceiptStore Receipts { get; }
 
+    /// <summary>The hash trees and indexes that the store derives from its records.</summary>
+    IRecordIndex Index { get; }
+
     /// <summary>Why the store accepts no more changes until it is reopened; null if it has not failed permanently.</summary>
     string? PermanentFailureReason => null;
 

@@ -8,12 +8,10 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// The gateway to this node's stored records. It keeps all derived state in step with each update: the hash trees for anti-entropy, the
-/// change log for watches, and the queue of tombstones to reap. It also queues corrupt records for repair.
+/// The gateway to this node's stored records. It logs each update for watches, and queues corrupt records for repair.
 /// </summary>
 internal sealed class LocalRecords(
-    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, long tombstoneGraceMs, CapacityLimits limits,
-    WatchLimits watchLimits)
+    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, CapacityLimits limits, WatchLimits watchLimits)
 {
     private long _changeCount;
 
@@ -39,14 +37,11 @@ internal sealed class LocalRecords(
     /// </summary>
     internal void IncrementChangeCount() => Interlocked.Increment(ref _changeCount);
 
-    /// <summary>The hash tree of each partition.</summary>
-    internal HashTrees Trees { get; } = new(space);
-
-    /// <summary>The tombstones and expiring records that this node must reap, ordered by due time.</summary>
-    internal TombstoneQueue Tombstones { get; } = new(space, time, clusterTime, tombstoneGraceMs, limits);
+    internal IRecordIndex Index => store.Index;
 
     /// <summary>Writes record changes to the change log, from which watches learn of them.</summary>
-    internal ChangeRecorder ChangeLogRecorder { get; } = new(space, time, clusterTime, watchLimits);
+    internal ChangeRecorder ChangeLogRecorder { get; } =
+        new(space, time, clusterTime, watchLimits, (query, stopping) => ReadDueKeysAsync(store, query, limits, stopping));
 
     /// <summary>The keys that were found corrupt and await repair.</summary>
     internal CorruptKeySet CorruptKeys { get; } = new(time, limits.MaxCorruptKeysAwaitingRepair);
@@ -93,25 +88,9 @@ internal sealed class LocalRecords(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>
         store.ReadPageAsync(partition, after, limit, cancellationToken, CorruptKeys.Add);
 
-    /// <summary>Reads a whole partition for background work, and pauses after each page. Corrupt records are left out.</summary>
-    internal async IAsyncEnumerable<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ScanAsync(
-        int partition, BackgroundThrottle throttle, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        Key? after = null;
-        while (true)
-        {
-            var started = time.GetTimestamp();
-            var page = await ReadPageAsync(partition, after, limits.MaxRecordsPerPage, cancellationToken);
-            yield return page;
-            if (page.Count < limits.MaxRecordsPerPage)
-            {
-                yield break;
-            }
-
-            after = page[^1].Key;
-            await throttle.PauseAfterStepAsync(started, cancellationToken);
-        }
-    }
+    /// <summary>Reads all pages of a query. There is at least one.</summary>
+    internal IAsyncEnumerable<DuePage> ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken) =>
+        ReadDueKeysAsync(store, query, limits, cancellationToken);
 
     /// <summary>Reads one page of a partition for a caller that must not miss any record, such as a partition transfer.</summary>
     /// <exception cref="StoreCorruptException">A record of the page is corrupt, and has not been repaired yet.</exception>
@@ -204,38 +183,32 @@ internal sealed class LocalRecords(
     /// <summary>Replaces a corrupt record; see <see cref="IRecordStore.ReplaceCorruptAsync"/>.</summary>
     internal async ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record)
     {
-        var partition = space.PartitionOf(key);
-        await Trees.BeginUpdateAsync(partition);
-        var outcome = UpdateOutcome.Unknown;
         try
         {
-            var isReplaced = await store.ReplaceCorruptAsync(key, record, CancellationToken.None);
-            outcome = isReplaced ? UpdateOutcome.Changed : UpdateOutcome.Unchanged;
+            // The other replicas have already logged the restored record, so it needs no entry in the change log.
+            return await store.ReplaceCorruptAsync(key, record, CancellationToken.None);
         }
         finally
         {
-            if (outcome == UpdateOutcome.Unchanged)
-            {
-                Trees.EndUpdateWithoutChange(partition);
-            }
-            else
-            {
-                // Discard the Merkle tree, so that it is rebuilt. It cannot be updated incrementally, because it is unknown whether it was
-                // built before or after the record became corrupt.
-                Trees.EndUpdateAndDiscardTree(partition, key);
-            }
+            ChangeLogRecorder.Expiries.OnRecordStored(key, record);
         }
+    }
 
-        if (outcome == UpdateOutcome.Changed && record is not null)
+    private static async IAsyncEnumerable<DuePage> ReadDueKeysAsync(
+        IRecordStore store, DueQuery query, CapacityLimits limits, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        query = query with { Limit = limits.MaxRecordsPerPage };
+        while (true)
         {
-            Tombstones.AddIfNewlyReapable(key, before: null, record);
+            var page = await store.Index.ReadDueKeysAsync(query, cancellationToken);
+            yield return page;
+            if (page.Keys.Count < query.Limit)
+            {
+                yield break;
+            }
 
-            // Report the restored record as a transfer, which adds no change log entry: it comes from the other replicas, which have
-            // already logged it.
-            ChangeLogRecorder.OnRecordChanged(key, before: null, record, digest: 0, MergeCause.Transfer);
+            query = query with { FromMs = page.Keys[^1].AtMs, After = page.Keys[^1].Key };
         }
-
-        return outcome == UpdateOutcome.Changed;
     }
 
     private async Task RemoveAllRecordsAsync(int partition, CancellationToken cancellationToken)
@@ -264,12 +237,12 @@ internal sealed class LocalRecords(
         }
     }
 
-    /// <summary>Runs a transaction in the store, and then updates the derived state, even if the store fails.</summary>
+    /// <summary>Runs a transaction in the store, and then logs its effect, even if the store fails.</summary>
     /// <returns>The new record; null if there is none.</returns>
     private async ValueTask<StoredRecord?> RunTransactionAsync(Key key, RecordTransaction transaction, MergeCause cause = MergeCause.Write)
     {
-        var partition = space.PartitionOf(key);
-        await Trees.BeginUpdateAsync(partition);
+        // Read this first. Afterwards, the expiry of a value that the transaction removed could count as logged although it never was.
+        var expiriesLoggedUpToMs = ChangeLogRecorder.Expiries.GetLoggedUpToMs(space.PartitionOf(key));
         var outcome = UpdateOutcome.Unknown;
         try
         {
@@ -298,33 +271,17 @@ internal sealed class LocalRecords(
         }
         finally
         {
-            UpdateDerivedState(partition, key, transaction, outcome, cause);
-        }
-    }
-
-    private void UpdateDerivedState(int partition, Key key, RecordTransaction transaction, UpdateOutcome outcome, MergeCause cause)
-    {
-        switch (outcome)
-        {
-            case UpdateOutcome.Unchanged:
-                Trees.EndUpdateWithoutChange(partition);
-                break;
-            case UpdateOutcome.Unknown:
+            if (outcome == UpdateOutcome.Changed)
+            {
                 IncrementChangeCount();
-                Trees.EndUpdateAndDiscardTree(partition, key);
+                ChangeLogRecorder.OnRecordChanged(
+                    key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate, cause, expiriesLoggedUpToMs);
+            }
+            else if (outcome == UpdateOutcome.Unknown)
+            {
+                IncrementChangeCount();
                 ChangeLogRecorder.OnWriteOutcomeUnknown(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate);
-                break;
-            case UpdateOutcome.Changed:
-                IncrementChangeCount();
-                var after = RecordSummary.Of(key, transaction.RecordAfterUpdate);
-                Trees.EndUpdate(partition, key, RecordSummary.Of(key, transaction.RecordBeforeUpdate), after);
-                ChangeLogRecorder.OnRecordChanged(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate, after.Digest, cause);
-                if (transaction.RecordAfterUpdate is not null)
-                {
-                    Tombstones.AddIfNewlyReapable(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate);
-                }
-
-                break;
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ namespace DaprDynamo.Cluster.Records;
 /// Reports the progress and the errors of every store call to <see cref="DiskHealth"/>. While the disk is stalled it rejects changes of
 /// keys immediately: otherwise each would occupy a request slot here, and a background task on its coordinator, until its deadline.
 /// </summary>
-internal sealed class MonitoredStore(IRecordStore store, DiskHealth disk) : IRecordStore
+internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk) : IRecordStore
 {
     public ulong StorageGeneration => store.StorageGeneration;
 

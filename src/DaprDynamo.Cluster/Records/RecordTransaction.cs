@@ -2,7 +2,7 @@ namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
 /// One atomic update of a key, which remembers the record before and after it. A store returns only the new state, and nothing if it
-/// fails, but hash trees and watches need both. If the store applies the update more than once, the last application counts.
+/// fails, but watches need both. If the store applies the update more than once, the last application counts.
 /// </summary>
 internal abstract class RecordTransaction
 {

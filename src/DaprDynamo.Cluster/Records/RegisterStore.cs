@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -103,20 +104,26 @@ internal sealed class RegisterStore
         int partition, Key? after, int limit, CancellationToken cancellationToken)
     {
         var stored = await _store.ReadRegistersAsync(partition, after, limit, cancellationToken);
-        List<KeyValuePair<Key, Register?>> page = [.. stored.Select(pair => KeyValuePair.Create(pair.Key, TryDecode(pair.Value)))];
-        foreach (var (key, register) in page)
-        {
-            if (register is null)
-            {
-                _records.CorruptKeys.Add(key);
-            }
-            else if (register.Accepted is not null)
-            {
-                _inProgress.Update(key, register);
-            }
-        }
+        return [.. stored.Select(pair => DecodeAndTrack(pair.Key, pair.Value))];
+    }
 
-        return page;
+    /// <summary>Like <see cref="ReadPageAsync"/>, but reads all registers that the index lists as <see cref="DueKind.Register"/>.</summary>
+    internal async IAsyncEnumerable<List<KeyValuePair<Key, Register?>>> ReadUnsettledAsync(
+        int partition, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        await foreach (var listed in _records.ReadDueKeysAsync(new(partition, DueKind.Register, FromMs: 0, ToMs: 0), cancellationToken))
+        {
+            var page = new List<KeyValuePair<Key, Register?>>();
+            foreach (var due in listed.Keys)
+            {
+                if (await _store.ReadRegisterAsync(due.Key, cancellationToken) is { } stored)
+                {
+                    page.Add(DecodeAndTrack(due.Key, stored));
+                }
+            }
+
+            yield return page;
+        }
     }
 
     /// <summary>Updates a key's Paxos state (register) but not its stored record, and completes when the update is durable.</summary>
@@ -253,6 +260,21 @@ internal sealed class RegisterStore
         await _store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
         Volatile.Write(ref _persistedHighestDroppedBallotNumber, number);
         return true;
+    }
+
+    private KeyValuePair<Key, Register?> DecodeAndTrack(Key key, StoredRegister stored)
+    {
+        var register = TryDecode(stored);
+        if (register is null)
+        {
+            _records.CorruptKeys.Add(key);
+        }
+        else if (register.Accepted is not null)
+        {
+            _inProgress.Update(key, register);
+        }
+
+        return new(key, register);
     }
 
     private StoredKey WithRegister(Key key, StoredKey current, Register before, Register after) => ReferenceEquals(before, after)

@@ -18,7 +18,7 @@ public sealed record StoredRecord(DottedVersionVectorSet Versions, ulong ActorEp
     /// <summary>
     /// Whether the record will be reaped unless the key is written again: it is a tombstone, or all its values have a TTL.
     /// </summary>
-    internal bool NeedsReaping => Versions.IsTombstone || Versions.ExpiresAtMs != 0;
+    public bool NeedsReaping => Versions.IsTombstone || Versions.ExpiresAtMs != 0;
 }
 
 /// <summary>
@@ -45,6 +45,9 @@ public sealed record StoredRegister(ReadOnlyMemory<byte> Bytes)
         get;
         set => field = value?.Receipts.Length + (value?.Accepted?.Receipts.Length ?? 0) <= MaxCachedReceipts ? value : null;
     }
+
+    /// <summary>Whether the register holds an accepted but uncommitted proposal, or may do so because it is corrupt.</summary>
+    public bool MayHaveProposal => RegisterStore.TryDecode(this) is not { Accepted: null };
 
     /// <summary>Whether both refer to the same memory. The contents are not compared.</summary>
     public bool Equals(StoredRegister? other) => other is not null && Bytes.Equals(other.Bytes);

@@ -21,14 +21,6 @@ internal sealed class ChangeLogServer(NodeContext node, ChangeLog log, Immutable
     internal static readonly FeedPosition StartOfCurrentProcessRun = new(FeedId: 0, Number: 1);
 
     private readonly CancellationTokenSource _stopping = new();
-    private long _lastReadAt = node.Time.GetTimestamp();
-
-    /// <summary>
-    /// Whether this node's change log has not been read for a whole retention period, so that no watching client can still expect to resume
-    /// from it.
-    /// </summary>
-    internal bool IsIdle =>
-        node.Time.GetElapsedTime(Volatile.Read(ref _lastReadAt)).TotalMilliseconds > node.Options.Watches.LogRetentionMs;
 
     /// <summary>Ends current and future long polls, so that they do not delay the node's shutdown.</summary>
     internal void CancelLongPolls() => _stopping.Cancel();
@@ -37,7 +29,6 @@ internal sealed class ChangeLogServer(NodeContext node, ChangeLog log, Immutable
 
     internal async Task<PeerResponse> ReadAsync(ReadChanges request, Deadline deadline, CancellationToken cancellationToken)
     {
-        Volatile.Write(ref _lastReadAt, node.Time.GetTimestamp());
         var feed = node.Clock.ProcessRunId;
         if (request.AfterEntryNumber == ReadChanges.TailPositionOnly)
         {

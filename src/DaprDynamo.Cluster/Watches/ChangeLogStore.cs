@@ -111,7 +111,7 @@ internal sealed class ChangeLogStore
         }
 
         _lastSavedEntryNumber = last;
-        var expiriesUpToMs = Math.Max(ExpiriesLoggedUpToMs, _recorder.Expiries.ExpiriesLoggedUpToMs);
+        var expiriesUpToMs = Math.Max(ExpiriesLoggedUpToMs, _recorder.Expiries.LoggedUpToMs);
         var (after, entries) = _recorder.Log.ReadNewestEntries(_node.Options.Watches.MaxSavedChangeLogSizeBytes);
         var feeds = EarlierRunEndPositions.Append(new(_node.Clock.ProcessRunId, last)).TakeLast(MaxSavedProcessRuns);
         var saved = new SavedChangeLog([.. feeds], expiriesUpToMs, after, entries);

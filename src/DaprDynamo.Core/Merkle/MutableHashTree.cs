@@ -6,9 +6,10 @@ namespace DaprDynamo.Core.Merkle;
 /// The leaves of a partition's <see cref="HashTree"/>, which writes update in place. They are copied only when the tree is read, which is
 /// far less frequent. Not thread-safe.
 /// </summary>
-public sealed class MutableHashTree
+/// <param name="start">The initial leaves; null for an empty tree.</param>
+public sealed class MutableHashTree(HashTree? start = null)
 {
-    private readonly ulong[] _leaves = new ulong[HashTree.LeafCount];
+    private readonly ulong[] _leaves = start?.Leaves.ToArray() ?? new ulong[HashTree.LeafCount];
     private HashTree? _snapshot;
 
     /// <summary>The tree as it is now. Later changes do not affect the returned object.</summary>

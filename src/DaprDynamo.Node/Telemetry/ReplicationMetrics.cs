@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using DaprDynamo.Cluster.AntiEntropy;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Node.Hosting;
@@ -53,6 +54,11 @@ internal sealed class ReplicationMetrics : IDisposable
             statistics => statistics.RecordsLost);
         _meter.CreateObservableGauge("dynamo.records.lost.unacknowledged", CountUnacknowledgedLosses, "{record}",
             "Lost records that no operator has acknowledged. The number survives restarts.");
+        _meter.CreateObservableGauge("dynamo.scrub.progress", () => MeasureScrub(progress => progress.Fraction), "{pass}",
+            "The completed part of the current background check for corrupt data, from 0 to 1.");
+        _meter.CreateObservableGauge(
+            "dynamo.scrub.completed", () => MeasureScrub(progress => progress.LastPassEndedAt?.ToUnixTimeSeconds()), "s",
+            "When the background check for corrupt data last completed a pass, as a Unix time.");
     }
 
     public void Dispose() => _meter.Dispose();
@@ -97,6 +103,9 @@ internal sealed class ReplicationMetrics : IDisposable
     }
 
     private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
+
+    private IEnumerable<Measurement<double>> MeasureScrub(Func<ScrubProgress, double?> read) =>
+        _running.IsRunning && read(_running.Node.Admin.ScrubProgress) is { } value ? [new(value)] : [];
 
     private long CountUnacknowledgedLosses() => _running.IsRunning ? _running.Node.Admin.LostRecords.Unacknowledged : 0;
 

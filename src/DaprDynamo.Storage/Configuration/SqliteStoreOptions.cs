@@ -45,7 +45,7 @@ public sealed record SqliteStoreOptions
     /// The maximum size in bytes, 0 or more, of a database file that gets a full integrity check on startup. Checking a larger file would
     /// take too long; its corruption is detected by the checksum of each row that is read.
     /// </summary>
-    public long MaxSizeBytesForIntegrityCheck { get; init; } = 128L * 1024 * 1024;
+    public long MaxSizeBytesForIntegrityCheck { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>Checks every setting.</summary>
     /// <exception cref="ArgumentException">The folder is empty.</exception>

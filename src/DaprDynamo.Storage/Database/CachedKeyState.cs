@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Storage.Counts;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -50,9 +52,26 @@ internal readonly record struct CachedKeyState
     /// <summary>The combined size of the key's values and its Paxos state, in bytes.</summary>
     public long SizeBytes => (_record?.Versions.ValuesSizeBytes ?? 0) + (_register?.Bytes.Length ?? 0);
 
+    /// <summary>Whether the entry writes or removes a register, or removes the record that a register may belong to.</summary>
+    public bool MayChangeRegisterIndex => IsRegisterCached || (IsRecordCached && Record is null);
+
     public static CachedKeyState Of(StoredRecord? record) => new(record ?? AbsentRecordSentinel, register: null);
 
     public static CachedKeyState Of(StoredRegister? register) => new(record: null, register ?? AbsentRegisterSentinel);
+
+    public RecordSummary SummaryFor(Key key) => RecordSummary.Of(key, Record);
+
+    /// <summary>Returns the due times that the key may have: those of its register for that kind, else those of its record.</summary>
+    public ImmutableArray<DueTime> ListDueTimes(DueKind kind)
+    {
+        if (kind != DueKind.Register)
+        {
+            return DueTime.AllOf(Record);
+        }
+
+        var isListed = IsRegisterCached ? Register is { } register && (Record is null || register.MayHaveProposal) : MayChangeRegisterIndex;
+        return isListed ? [DueTime.OfRegister] : [];
+    }
 
     /// <summary>Summarizes this entry's record for a listing. The result has no siblings if the key has no value.</summary>
     public ListedKey ToListedKey(Key key) =>

@@ -17,6 +17,9 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     private const long MaxFreePages = 1024;
     private const long NearlyFullFreeSizeBytes = 256L * 1024 * 1024;
 
+    // Rewriting a file with more data than this would delay the start for too long.
+    private const long MaxRewrittenSizeBytes = 128L * 1024 * 1024;
+
     // A step releases at most 1 MiB, which blocks other writes for only a few milliseconds. It releases less if the disk is so full that
     // SQLite's write-ahead log could not hold the moved pages, and the pages that refer to them.
     private const long MaxPagesPerStep = 256;
@@ -64,16 +67,14 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     /// Enables incremental vacuum for a file from an earlier release that has too many free pages. This rewrites the whole file, so nothing
     /// else may be using it.
     /// </summary>
-    /// <param name="connection">The write connection.</param>
-    /// <param name="maxSizeBytes">The file is skipped if it holds more data than this, because rewriting it would take too long.</param>
     /// <exception cref="SqliteException">The disk has too little free space. The file is unchanged.</exception>
-    public static void EnableIfNeeded(SqliteConnection connection, long maxSizeBytes)
+    public static void EnableIfNeeded(SqliteConnection connection)
     {
         long Read(string pragma) => (long)SqliteFile.ExecuteScalar(connection, pragma)!;
         var all = Read("PRAGMA page_count");
         var unused = Read("PRAGMA freelist_count");
         if (Read("PRAGMA auto_vacuum") == 0 && HasTooManyFreePages(unused, all)
-            && (all - unused) * Read("PRAGMA page_size") <= maxSizeBytes)
+            && (all - unused) * Read("PRAGMA page_size") <= MaxRewrittenSizeBytes)
         {
             SqliteFile.Run(connection, "PRAGMA auto_vacuum = INCREMENTAL; VACUUM;");
         }

@@ -25,7 +25,7 @@ internal static class IntegrityCheck
             throw file.ExceptionFactory.Corrupt($"SQLite reports '{fault}'");
         }
 
-        if (corruptTables.Contains(LiveKeyTable.Name))
+        if (corruptTables.Exists(SqliteSchema.IndexTables.Contains))
         {
             file.KeyIndexHealth.ReportCorruption(fault);
         }
@@ -47,7 +47,7 @@ internal static class IntegrityCheck
 
     private static bool IsAbandoned(string table) => table.StartsWith(AbandonedTablePrefix, StringComparison.Ordinal);
 
-    private static bool IsKeyIndex(string table) => table == LiveKeyTable.Name || IsAbandoned(table);
+    private static bool IsKeyIndex(string table) => SqliteSchema.IndexTables.Contains(table) || IsAbandoned(table);
 
     // Includes the schema table, because its check also covers the list of free pages.
     private static List<string> ListTables(SqliteConnection connection)

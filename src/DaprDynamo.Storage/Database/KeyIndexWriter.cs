@@ -65,19 +65,22 @@ internal sealed class KeyIndexWriter(SqliteConnection connection, RecordTable re
         }
     }
 
-    /// <summary>Replaces the index with an empty one.</summary>
-    /// <param name="hasIntactPages">
-    /// Whether the old table passes SQLite's integrity check. If not, it is renamed and its space is lost: a corrupt page may refer to
-    /// pages of the records table, and dropping the index would free those too.
+    /// <summary>Replaces all <see cref="SqliteSchema.IndexTables"/> with empty ones.</summary>
+    /// <param name="tablesWithCorruptPages">
+    /// The tables that fail SQLite's integrity check. They are renamed, and their space is lost: a corrupt page may refer to pages of the
+    /// records table, and dropping it would free those too.
     /// </param>
-    public void Replace(bool hasIntactPages)
+    public void Replace(IReadOnlyCollection<string> tablesWithCorruptPages)
     {
-        var abandonedName = string.Create(
-            CultureInfo.InvariantCulture, $"{IntegrityCheck.AbandonedTablePrefix}{IntegrityCheck.CountAbandonedTables(connection)}");
-        SqliteFile.Run(connection, $"""
-            {(hasIntactPages ? $"DROP TABLE {LiveKeyTable.Name}" : $"ALTER TABLE {LiveKeyTable.Name} RENAME TO {abandonedName}")};
-            {SqliteSchema.CreateKeyIndexSql}
-            """);
+        foreach (var table in SqliteSchema.IndexTables)
+        {
+            var abandonedName = string.Create(
+                CultureInfo.InvariantCulture, $"{IntegrityCheck.AbandonedTablePrefix}{IntegrityCheck.CountAbandonedTables(connection)}");
+            var canDrop = !tablesWithCorruptPages.Contains(table);
+            SqliteFile.Run(connection, canDrop ? $"DROP TABLE {table}" : $"ALTER TABLE {table} RENAME TO {abandonedName}");
+        }
+
+        SqliteFile.Run(connection, SqliteSchema.CreateKeyIndexSql + SqliteSchema.CreateSummaryTablesSql);
         health.OnReplaced();
     }
 

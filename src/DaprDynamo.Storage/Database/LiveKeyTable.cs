@@ -47,9 +47,6 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
         }
     }
 
-    /// <summary>Runs SQLite's integrity check on the index, which reads all of it.</summary>
-    public bool HasIntactPages() => IntegrityCheck.FindFault(connection, Name) is null;
-
     public void Dispose()
     {
         _selectFrom.Dispose();

@@ -16,6 +16,12 @@ internal enum MigrationStage
 
     /// <summary>The key index is filled from the records table.</summary>
     BuildKeyIndex = 2,
+
+    /// <summary>The digests, hash trees and due keys are computed from the records table.</summary>
+    SummarizeRecords = 3,
+
+    /// <summary>The registers that need background work are added to the due keys.</summary>
+    IndexRegisters = 4,
 }
 
 /// <summary>How far the migration from an earlier release's layout has come.</summary>
@@ -30,4 +36,7 @@ internal sealed record MigrationPosition(MigrationStage Stage, Key? NextKey = nu
     /// before the values were moved.
     /// </summary>
     public static readonly MigrationPosition RepairStart = new(MigrationStage.ReplaceKeyIndex, IsRepair: true);
+
+    /// <summary>Returns whether <see cref="LiveKeyTable"/> is complete at a position, which is null if the migration is.</summary>
+    public static bool HasLiveKeys(MigrationPosition? position) => position is null or { Stage: > MigrationStage.BuildKeyIndex };
 }

@@ -7,7 +7,8 @@ namespace DaprDynamo.Storage.Database;
 /// Runs the steps that migrate a database from an earlier release's layout, and stores the migration's position in the same transaction.
 /// The store can read and write the database after any step, and a step can safely be repeated. Not thread-safe.
 /// </summary>
-internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace space, KeyIndexWriter index, KeyIndexHealth indexHealth)
+internal sealed class MigrationTable(
+    SqliteConnection connection, PartitionSpace space, KeyIndexWriter index, SummaryWriter summaries, KeyIndexHealth indexHealth)
 {
     private const int IndexedKeysPerStep = 8192;
 
@@ -28,18 +29,24 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
 
     /// <summary>Runs one step of limited size in the current transaction.</summary>
     /// <param name="current">The position before the step.</param>
-    /// <param name="canDropIndex">Whether a step that replaces the key index may drop it; see <see cref="KeyIndexWriter.Replace"/>.</param>
+    /// <param name="corruptTables">For a step that replaces the key index, see <see cref="KeyIndexWriter.Replace"/>.</param>
     /// <returns>The position after the step; null if the migration is complete.</returns>
-    public MigrationPosition? RunStep(MigrationPosition current, bool canDropIndex)
+    public MigrationPosition? RunStep(MigrationPosition current, IReadOnlyCollection<string> corruptTables)
     {
         var to = current.Stage switch
         {
-            MigrationStage.ReplaceKeyIndex => ReplaceIndex(current, canDropIndex),
+            MigrationStage.ReplaceKeyIndex => ReplaceIndex(current, corruptTables),
             _ when indexHealth.IsCorrupt => MigrationPosition.RepairStart,
-            MigrationStage.MoveRecordValues => MoveValues(LargeValueMover.OfRecords(connection, space), current),
-            MigrationStage.MoveRegisterValues => MoveValues(LargeValueMover.OfRegisters(connection, space), current),
-            _ => IndexKeys(current),
+            MigrationStage.MoveRecordValues => Advance(current, LargeValueMover.OfRecords(connection, space).MoveBatch(current.NextKey)),
+            MigrationStage.MoveRegisterValues =>
+                Advance(current, LargeValueMover.OfRegisters(connection, space).MoveBatch(current.NextKey)),
+            MigrationStage.BuildKeyIndex => IndexKeys(current),
+            MigrationStage.SummarizeRecords => Advance(current, summaries.BuildFromRecords(current.NextKey)),
+            _ => summaries.BuildFromRegisters(current.NextKey) is { } next ? current with { NextKey = next } : null,
         };
+
+        // The step may have found corruption.
+        to = indexHealth.IsCorrupt ? MigrationPosition.RepairStart : to;
         WritePosition(to);
         return to;
     }
@@ -56,20 +63,20 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
         }
     }
 
-    private static MigrationPosition MoveValues(LargeValueMover mover, MigrationPosition current) =>
-        mover.MoveBatch(current.NextKey) is { } next ? current with { NextKey = next } : StartOfNextStage(current);
+    private static MigrationPosition Advance(MigrationPosition current, Key? next) =>
+        next is null ? StartOfNextStage(current) : current with { NextKey = next };
 
     private static MigrationPosition StartOfNextStage(MigrationPosition current) => new(current.Stage + 1, IsRepair: current.IsRepair);
 
-    private MigrationPosition ReplaceIndex(MigrationPosition current, bool canDropIndex)
+    private MigrationPosition ReplaceIndex(MigrationPosition current, IReadOnlyCollection<string> corruptTables)
     {
-        index.Replace(canDropIndex);
+        index.Replace(corruptTables);
         return StartOfNextStage(current);
     }
 
     // Copies keys from the records table to the key index. A memtable flush may be in progress, so a copied record can be outdated. That
     // is harmless, because the flush writes its index entries after all its records, and thereby overwrites the outdated copy.
-    private MigrationPosition? IndexKeys(MigrationPosition current)
+    private MigrationPosition IndexKeys(MigrationPosition current)
     {
         using var records = new RecordKeyMerger(connection, space);
         var batch = new RecordKeyBatch(current.NextKey, space.Count, IndexedKeysPerStep);
@@ -80,6 +87,6 @@ internal sealed class MigrationTable(SqliteConnection connection, PartitionSpace
 
         var live = batch.ToSortedList().FindAll(static listed => listed.SiblingCount > 0);
         live.ForEach(index.Set);
-        return batch.Last is null ? null : current with { NextKey = batch.Last, IndexedKeyCount = current.IndexedKeyCount + live.Count };
+        return Advance(current with { IndexedKeyCount = current.IndexedKeyCount + live.Count }, batch.Last);
     }
 }

@@ -6,6 +6,8 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>A read-only connection and its prepared statements. Not thread-safe.</summary>
 internal sealed class ReadSession(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
 {
+    private readonly SqliteStatement _holdSnapshot = new(connection, "SELECT 1 FROM facts");
+
     public RecordTable Records { get; } = new(connection, space, exceptions);
 
     public LiveKeyTable LiveKeys { get; } = new(connection);
@@ -20,8 +22,30 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 
     public MetadataTable Metadata { get; } = new(connection, exceptions);
 
+    public SummaryTable Summaries { get; } = new(connection, space);
+
+    public DueKeyTable DueKeys { get; } = new(connection, space);
+
+    public PartitionTotalsTable Totals { get; } = new(connection);
+
+    /// <summary>Makes all reads see the same state of the database, until the result is disposed of.</summary>
+    public SqliteRows HoldSnapshot()
+    {
+        var rows = _holdSnapshot.Read();
+        rows.Read();
+        return rows;
+    }
+
+    /// <summary>Runs SQLite's integrity check on the tables of the key index, which reads all of them.</summary>
+    public List<string> ListIndexTablesWithCorruptPages() =>
+        [.. SqliteSchema.IndexTables.Where(table => IntegrityCheck.FindFault(connection, table) is not null)];
+
     public void Dispose()
     {
+        _holdSnapshot.Dispose();
+        Summaries.Dispose();
+        DueKeys.Dispose();
+        Totals.Dispose();
         Records.Dispose();
         LiveKeys.Dispose();
         RecordKeys.Dispose();

@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Storage.Counts;
 using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
@@ -77,6 +78,11 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         return MergeMemTableEntries(page, newer, limit);
     }
 
+    /// <summary>Summarizes a partition's records after a key lazily, in key order. It holds only one value at a time.</summary>
+    /// <exception cref="CorruptKeyException">The scan may miss rows.</exception>
+    public IEnumerable<SummarizedRow> ScanSummaries(int partition, Key? after, KeyCheck check) =>
+        Rows.Scan(partition, after, check).Select(found => Summarize(found.Key, found.Row));
+
     /// <summary>Writes a record.</summary>
     /// <returns>The number of bytes written.</returns>
     public int Put(Key key, StoredRecord record)
@@ -112,6 +118,19 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         Rows.Dispose();
         _put.Dispose();
         _selectSiblingCount.Dispose();
+    }
+
+    private SummarizedRow Summarize(Key key, SqliteRows row)
+    {
+        var sizeBytes = key.Utf8.Length + row.BorrowBytes(5).Length;
+        try
+        {
+            return new(key, RecordSummary.Of(key, RecordRow.Read(row, column: 1, owner: "", exceptions).Record), sizeBytes);
+        }
+        catch (StoreCorruptException)
+        {
+            return new(key, Summary: null, sizeBytes);
+        }
     }
 
     /// <summary>Merges the memtable's records into a page of rows, in key order.</summary>

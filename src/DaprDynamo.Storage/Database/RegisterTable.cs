@@ -45,6 +45,11 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
         return [.. page.OrderBy(pair => pair.Key).Take(limit)];
     }
 
+    /// <summary>Enumerates a partition's registers after a key lazily, in key order.</summary>
+    /// <exception cref="CorruptKeyException">The scan may miss rows.</exception>
+    public IEnumerable<(Key Key, StoredRegister Register)> Scan(int partition, Key? after) =>
+        Rows.Scan(partition, after, KeyCheck.Full).Select(static found => (found.Key, Read(found.Row)));
+
     /// <summary>Writes a key's Paxos state (register) to the table.</summary>
     /// <returns>The number of bytes written.</returns>
     public int Put(Key key, StoredRegister register)

@@ -14,9 +14,11 @@ namespace DaprDynamo.Storage.Database;
 /// </summary>
 /// <remarks>It runs in the database writer's transaction, and not during a flush, so that the key index matches the records.</remarks>
 internal sealed class RowRepair(
-    SqliteConnection connection, SqliteFile file, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexWriter index)
+    SqliteConnection connection, SqliteFile file, PartitionSpace space, RecordTable records, RegisterTable registers, KeyIndexWriter index,
+    SummaryWriter summaries)
 {
-    private readonly bool _isIndexUsable = !file.KeyIndexHealth.IsCorrupt && MigrationTable.ReadPosition(connection) is null;
+    private readonly bool _isIndexUsable =
+        !file.KeyIndexHealth.IsCorrupt && MigrationPosition.HasLiveKeys(MigrationTable.ReadPosition(connection));
 
     /// <summary>Marks registers as corrupt, even intact ones, because the acceptor may have voted or dropped them in between.</summary>
     /// <exception cref="StoreCorruptException">A key is unknown, so the acceptor has lost a vote and cannot tell which.</exception>
@@ -30,6 +32,7 @@ internal sealed class RowRepair(
                 ?? throw file.ExceptionFactory.Corrupt($"the key of a Paxos register in partition {row.Partition} cannot be recovered");
             file.Filters.Registers.Add(key.RingPosition);
             registers.PutUnreadable(key);
+            summaries.Write([new(key, CachedKeyState.Of(StoredRegister.Corrupt))]);
         }
     }
 
@@ -96,6 +99,7 @@ internal sealed class RowRepair(
 
         file.Filters.Records.Add(key.RingPosition);
         records.Put(key, record);
+        summaries.Write([new(key, CachedKeyState.Of(record))]);
         if (!file.KeyIndexHealth.IsCorrupt)
         {
             index.Set(CachedKeyState.Of(record).ToListedKey(key));
@@ -110,6 +114,9 @@ internal sealed class RowRepair(
     {
         file.Filters.Records.Add(key.RingPosition);
         records.PutUnreadable(key, siblings);
+
+        // Without a digest, the key differs from that of the other replicas, so anti-entropy reads and repairs it.
+        summaries.Write([new(key, CachedKeyState.Of(record: null))]);
     }
 
     /// <summary>Returns whether the key index, which every write updates, shows that a key has a value; null if it is unusable.</summary>

@@ -22,12 +22,19 @@ internal static class SqliteSchema
             changed_at_ms INTEGER NOT NULL, expires_at_ms INTEGER NOT NULL) WITHOUT ROWID, STRICT;
         """;
 
+    public const string CreateSummaryTablesSql = SummaryTable.CreateSql + DueKeyTable.CreateSql + PartitionTotalsTable.CreateSql;
+
+    /// <summary>The tables that are derived from the records and registers, and can be rebuilt from them.</summary>
+    public static readonly ImmutableArray<string> IndexTables =
+        [LiveKeyTable.Name, SummaryTable.Name, DueKeyTable.Name, PartitionTotalsTable.Name];
+
     private const string GenerationRowName = "generation";
     private const string PartitionCountRowName = "partitions";
     private const string OldestUnflushedLogRowName = "first_log";
 
     // The current schema version. Increment it with every schema change, and add an upgrade step from the last released version.
-    private const long Version = 7;
+    private const long Version = 8;
+    private const long VersionBeforeSummaries = 7;
     private const long VersionBeforeKeyIndex = 6;
     private const long VersionBeforeReceipts = 5;
     private const long VersionBeforeRegisters = 4;
@@ -55,6 +62,7 @@ internal static class SqliteSchema
         {CreateRegistersTableSql}
         {CreateReceiptsTableSql}
         {CreateKeyIndexAndLargeValueTablesSql}
+        {CreateSummaryTablesSql}
         """;
 
     // The tables that LiveKeyTable, LargeValueTable and MigrationTable describe. The table "migration" has one row while a database from an
@@ -144,7 +152,7 @@ internal static class SqliteSchema
         }
 
         var version = ReadVersion(connection);
-        if (version is not (OldestSupportedVersion or VersionBeforeRegisters or VersionBeforeReceipts or VersionBeforeKeyIndex or Version))
+        if (version is not (OldestSupportedVersion or (>= VersionBeforeRegisters and <= Version)))
         {
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
@@ -223,11 +231,16 @@ internal static class SqliteSchema
         {(ReadVersion(connection) == OldestSupportedVersion ? UpgradeOldestVersionSql : "")}
         {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegistersSql : "")}
         {(ReadVersion(connection) <= VersionBeforeReceipts ? CreateReceiptsTableSql : "")}
-        {CreateKeyIndexAndLargeValueTablesSql}
-        INSERT INTO migration (stage, next_key, indexed_keys, is_repair) VALUES ({(int)MigrationStage.MoveRecordValues}, x'', 0, 0);
+        {(ReadVersion(connection) <= VersionBeforeKeyIndex ? CreateKeyIndexAndLargeValueTablesSql : "")}
+        {CreateSummaryTablesSql}
+        INSERT INTO migration (stage, next_key, indexed_keys, is_repair)
+            SELECT {(int)FirstMigrationStageOf(ReadVersion(connection))}, x'', 0, 0 WHERE NOT EXISTS (SELECT 1 FROM migration);
         PRAGMA user_version = {Version};
         COMMIT;
         """);
+
+    private static MigrationStage FirstMigrationStageOf(long version) =>
+        version == VersionBeforeSummaries ? MigrationStage.SummarizeRecords : MigrationStage.MoveRecordValues;
 
     private static long ReadVersion(SqliteConnection connection) =>
         SqliteFile.ExecuteScalar(connection, "PRAGMA user_version") is long version ? version : 0;

@@ -22,6 +22,7 @@ internal sealed class WriteSession : IWriteSession
     private readonly MigrationTable _migration;
     private readonly GrowthLimit _growthLimit;
     private readonly RegisterTable _registers;
+    private readonly SummaryWriter _summaries;
     private readonly ReceiptTable _receipts;
     private readonly HintWriter _hints;
     private readonly MetadataTable _metadata;
@@ -47,9 +48,10 @@ internal sealed class WriteSession : IWriteSession
         _committedHintCounts = hints;
         _records = new(connection, space, file.ExceptionFactory);
         KeyIndex = new(connection, _records, file.KeyIndexHealth);
-        _migration = new(connection, space, KeyIndex, file.KeyIndexHealth);
-        _growthLimit = new(connection, file);
         _registers = new(connection, space);
+        _summaries = new(connection, space, _records, _registers, file.KeyIndexHealth);
+        _migration = new(connection, space, KeyIndex, _summaries, file.KeyIndexHealth);
+        _growthLimit = new(connection, file);
         _receipts = new(connection);
         _hints = new(connection, file.ExceptionFactory, _growthLimit, TrackWrittenBytes) { Counts = hints };
         _metadata = new(connection, file.ExceptionFactory);
@@ -96,6 +98,12 @@ internal sealed class WriteSession : IWriteSession
         {
             _countTable.Put(_committedRecordCounts, _recordCounts);
             _countTable.Put(_committedHintCounts, _hints.Counts);
+        }
+
+        if (HasWritten && _file.KeyIndexHealth.IsCorrupt)
+        {
+            // Writes have skipped the index. Record that in the same transaction, so that it is rebuilt even after a crash.
+            _migration.WritePosition(MigrationPosition.RepairStart);
         }
 
         _commit.Run();
@@ -192,6 +200,7 @@ internal sealed class WriteSession : IWriteSession
             }
         }
 
+        _summaries.Write(keys);
         _recordCounts = counts;
     }
 
@@ -200,8 +209,6 @@ internal sealed class WriteSession : IWriteSession
     {
         if (_file.KeyIndexHealth.IsCorrupt)
         {
-            // Skip the index, and record in the same transaction that it is outdated, so that it is rebuilt even after a crash.
-            _migration.WritePosition(MigrationPosition.RepairStart);
             TrackWrittenBytes(0);
             return;
         }
@@ -217,10 +224,10 @@ internal sealed class WriteSession : IWriteSession
     public void ProtectDiskReserve(bool storesValues) => _growthLimit.ProtectReserve(storesValues);
 
     /// <inheritdoc cref="MigrationTable.RunStep"/>
-    public MigrationPosition? RunMigrationStep(MigrationPosition current, bool canDropIndex)
+    public MigrationPosition? RunMigrationStep(MigrationPosition current, IReadOnlyCollection<string> corruptTables)
     {
         TrackWrittenBytes(0);
-        var next = _migration.RunStep(current, canDropIndex);
+        var next = _migration.RunStep(current, corruptTables);
         _vacuum.MeasureFreePages();
         return next;
     }
@@ -234,10 +241,11 @@ internal sealed class WriteSession : IWriteSession
             (areRecords ? _records.Rows : _registers.Rows).LargeValues.RebuildIndex();
         }
 
-        var repair = new RowRepair(_connection, _file, _space, _records, _registers, KeyIndex);
+        var repair = new RowRepair(_connection, _file, _space, _records, _registers, KeyIndex, _summaries);
         if (areRecords)
         {
             repair.RestoreRecords(_records.Rows.ExtractMisplacedRows(firstPartition, lastPartition));
+            _summaries.RemoveSurplus(firstPartition, lastPartition);
         }
         else
         {
@@ -334,6 +342,7 @@ internal sealed class WriteSession : IWriteSession
         _records.Dispose();
         KeyIndex.Dispose();
         _registers.Dispose();
+        _summaries.Dispose();
         _receipts.Dispose();
         _hints.Dispose();
         _metadata.Dispose();

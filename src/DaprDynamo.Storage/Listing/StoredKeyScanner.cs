@@ -28,7 +28,7 @@ internal sealed class StoredKeyScanner(
     public async ValueTask<KeyScan> ScanAsync(KeyScanQuery query, CancellationToken cancellationToken)
     {
         var indexFault = indexHealth.Fault;
-        if (migration.IsComplete)
+        if (migration.HasLiveKeys)
         {
             var scan = await readers.ReadAsync(session => ScanIndex(session, query), cancellationToken).ConfigureAwait(false);
 

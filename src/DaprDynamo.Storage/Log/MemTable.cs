@@ -60,16 +60,23 @@ internal sealed class MemTable(PartitionSpace space)
     /// Copies this memtable's entries for a partition into <paramref name="keys"/>, where they override older entries. Copies only keys
     /// greater than <paramref name="after"/>, unless that is null.
     /// </summary>
-    public void CopyPartitionEntriesTo(Dictionary<Key, CachedKeyState> keys, int partition, Key? after)
+    public void CopyPartitionEntriesTo(Dictionary<Key, CachedKeyState> keys, int partition, Key? after) =>
+        ForEachInPartition(partition, (key, state) =>
+        {
+            if (key > after)
+            {
+                keys[key] = state.OverlayOn(keys.GetValueOrDefault(key));
+            }
+        });
+
+    /// <summary>Passes each entry of a partition to a callback, in any order. Commits wait until the last call has returned.</summary>
+    public void ForEachInPartition(int partition, Action<Key, CachedKeyState> visit)
     {
         lock (_lock)
         {
             foreach (var (key, state) in _partitions[partition] ?? [])
             {
-                if (after is null || key > after)
-                {
-                    keys[key] = state.OverlayOn(keys.GetValueOrDefault(key));
-                }
+                visit(key, state);
             }
         }
     }

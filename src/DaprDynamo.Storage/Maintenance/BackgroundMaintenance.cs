@@ -1,8 +1,7 @@
 namespace DaprDynamo.Storage.Maintenance;
 
 /// <summary>Runs a store's background tasks from its opening until its closing.</summary>
-internal sealed class BackgroundMaintenance(
-    LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters, KeyIndexVerifier verifier) : IAsyncDisposable
+internal sealed class BackgroundMaintenance(LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _closing = new();
     private Task _running = Task.CompletedTask;
@@ -11,8 +10,7 @@ internal sealed class BackgroundMaintenance(
 
     /// <summary>Starts the tasks. The store's writer threads must be running.</summary>
     public void Start() => _running = Task.WhenAll(
-        migration.RunAsync(_closing.Token), reclaimer.RunAsync(_closing.Token), filters.RunAsync(_closing.Token),
-        verifier.RunAsync(_closing.Token));
+        migration.RunAsync(_closing.Token), reclaimer.RunAsync(_closing.Token), filters.RunAsync(_closing.Token));
 
     /// <summary>Stops the tasks, and waits for their current steps.</summary>
     public async ValueTask DisposeAsync()

@@ -1,7 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Database;
 using Microsoft.Extensions.Logging;
 
@@ -16,13 +15,15 @@ namespace DaprDynamo.Storage.Maintenance;
 /// <param name="readLiveKeyCount">Returns the number of keys, from which the progress is estimated.</param>
 /// <param name="space">The partition space.</param>
 /// <param name="file">The database.</param>
-/// <param name="databaseWriter">Runs the steps.</param>
+/// <param name="runStepAsync">Runs a step on the database writer, and again after the repair of a corrupt key.</param>
+/// <param name="enableIndexAsync">Lets the store use the completed index.</param>
 /// <param name="readers">Checks a corrupt key index before it is replaced.</param>
 /// <param name="time">Measures the pauses.</param>
 /// <param name="logger">Receives the progress.</param>
 internal sealed class LayoutMigration(
     MigrationPosition? start, Func<long> readLiveKeyCount, PartitionSpace space, SqliteFile file,
-    GroupCommitWriter<WriteSession> databaseWriter, ReadPool readers, TimeProvider time, ILogger logger)
+    Func<Func<WriteSession, MigrationPosition?>, ValueTask<MigrationPosition?>> runStepAsync, Func<Task> enableIndexAsync,
+    ReadPool readers, TimeProvider time, ILogger logger)
 {
     /// <summary>The free disk space, in bytes, below which the migration pauses and leaves the rest to the clients' writes.</summary>
     public const long MinFreeSizeBytes = 32L * 1024 * 1024;
@@ -40,8 +41,8 @@ internal sealed class LayoutMigration(
     private volatile string? _pauseReason;
     private Task<string>? _loggedIndexFault;
 
-    /// <summary>Whether the database has the current layout, and its key index is complete and usable. Thread-safe.</summary>
-    public bool IsComplete => Position is null;
+    /// <summary>Whether large values have left their rows, and listings can use the key index. Thread-safe.</summary>
+    public bool HasLiveKeys => MigrationPosition.HasLiveKeys(Position);
 
     /// <summary>Describes the progress for an operator; null if the migration is complete. Thread-safe.</summary>
     public string? Status
@@ -125,11 +126,17 @@ internal sealed class LayoutMigration(
         try
         {
             // Check the old index on a read connection, because SQLite forbids writes in a transaction that has met corruption.
-            var canDropIndex = position.Stage == MigrationStage.ReplaceKeyIndex
-                && await readers.ReadAsync(static session => session.LiveKeys.HasIntactPages(), CancellationToken.None)
-                    .ConfigureAwait(false);
-            _position = await databaseWriter.WriteAsync(session => session.RunMigrationStep(position, canDropIndex), CancellationToken.None)
-                .ConfigureAwait(false);
+            var corruptTables = position.Stage == MigrationStage.ReplaceKeyIndex
+                ? await readers.ReadAsync(static session => session.ListIndexTablesWithCorruptPages(), CancellationToken.None)
+                    .ConfigureAwait(false)
+                : [];
+            var next = await runStepAsync(session => session.RunMigrationStep(position, corruptTables)).ConfigureAwait(false);
+            if (next is null)
+            {
+                await enableIndexAsync().ConfigureAwait(false);
+            }
+
+            _position = next;
             _pauseReason = null;
 
             // Wait longer before starting over, so that a disk that corrupts every new index does not keep the node busy.
@@ -167,21 +174,23 @@ internal sealed class LayoutMigration(
         {
             _pauseReason = reason;
             logger.LogWarning(
-                "Paused migrating {File}; listing keys is slower until it is migrated. {Reason}",
+                "Paused migrating {File}. Anti-entropy, expiry events and reaping wait for the migration. {Reason}",
                 file.ExceptionFactory.DatabasePath, reason);
         }
     }
 
-    // Estimates the progress. The two stages that move values advance through the partitions in order.
+    // Estimates the progress. All stages except that of the listed keys advance through the partitions in order.
     private int PercentOf(MigrationPosition position)
     {
         var partitionFraction = position.NextKey is { } key ? (double)space.PartitionOf(key) / space.Count : 0;
         return (int)(position.Stage switch
         {
             MigrationStage.ReplaceKeyIndex => 0,
-            MigrationStage.MoveRecordValues => 45 * partitionFraction,
-            MigrationStage.MoveRegisterValues => 45 + (5 * partitionFraction),
-            _ => 50 + (49 * Math.Min((double)position.IndexedKeyCount / Math.Max(readLiveKeyCount(), 1), 1)),
+            MigrationStage.MoveRecordValues => 25 * partitionFraction,
+            MigrationStage.MoveRegisterValues => 25 + (5 * partitionFraction),
+            MigrationStage.BuildKeyIndex => 30 + (20 * Math.Min((double)position.IndexedKeyCount / Math.Max(readLiveKeyCount(), 1), 1)),
+            MigrationStage.SummarizeRecords => 50 + (40 * partitionFraction),
+            _ => 90 + (9 * partitionFraction),
         });
     }
 }

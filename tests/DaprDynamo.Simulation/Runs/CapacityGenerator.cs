@@ -29,13 +29,13 @@ internal static class CapacityGenerator
             MaxCorruptKeysAwaitingRepair = Pick(limits.MaxCorruptKeysAwaitingRepair, 1, 2),
             MaxHintsPerPage = Pick(limits.MaxHintsPerPage, 1, 4),
             MaxCorruptHintsDeletedPerRead = Pick(limits.MaxCorruptHintsDeletedPerRead, 1, 1),
-            MaxTombstoneQueueSizeBytes = PickLong(limits.MaxTombstoneQueueSizeBytes, 20, 600),
+            MaxDigestsPerComparison = Pick(limits.MaxDigestsPerComparison, 1, 4),
+            StartupScrubSizeBytes = PickLong(limits.StartupScrubSizeBytes, 0, 600),
             MaxTrackedUnusedRegisters = Pick(limits.MaxTrackedUnusedRegisters, 0, 2),
             InitialTransferBatchRecords = Pick(limits.InitialTransferBatchRecords, 1, 3),
             ConcurrentTransferMerges = Pick(limits.ConcurrentTransferMerges, 1, 3),
             MaxTransferOverloadRetries = Pick(limits.MaxTransferOverloadRetries, 1, 3),
             MaxHandoffAttemptsPerRecord = Pick(limits.MaxHandoffAttemptsPerRecord, handoffRounds, handoffRounds + 2),
-
             // Lower the number of seed nodes that are contacted concurrently, except under heavy message loss. Forming a cluster needs one
             // round in which all seeds respond. Under heavy loss that takes many rounds, which would last too long if each contacted only a
             // few seeds at a time.
@@ -51,7 +51,6 @@ internal static class CapacityGenerator
             MaxKeysPerListScan = Pick(limits.MaxKeysPerListScan, 1, 3),
             MaxTombstonesSkippedPerPage = Pick(limits.MaxTombstonesSkippedPerPage, 1, 3),
             ConcurrentListReads = Pick(limits.ConcurrentListReads, 1, 2),
-
             // A node reserves actor epochs (the numbers that make its writer IDs unique) in blocks. Make a block only slightly larger than
             // the minimum reserve, so that the node must reserve the next block after its first few writes.
             MinSpareActorEpochs = hasFewEpochs ? LoweredSpareActorEpochs : limits.MinSpareActorEpochs,
@@ -64,7 +63,6 @@ internal static class CapacityGenerator
             LogRetentionMs = Pick(watches.LogRetentionMs, 10_000, 60_000),
             MaxSavedChangeLogSizeBytes = Pick(watches.MaxSavedChangeLogSizeBytes, 500, 5_000),
             PageSizeBytes = Pick(watches.PageSizeBytes, 20, 200),
-            ExpiryQueueSizeBytes = PickLong(watches.ExpiryQueueSizeBytes, 0, 600),
             MaxPendingKeysPerStream = Pick(watches.MaxPendingKeysPerStream, 1, 4),
             MaxDeduplicatedKeysPerStream = Pick(watches.MaxDeduplicatedKeysPerStream, 1, 3),
             MaxKeysForEventDeduplication = Pick(watches.MaxKeysForEventDeduplication, 0, 8),

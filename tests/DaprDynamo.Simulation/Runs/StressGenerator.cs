@@ -100,7 +100,7 @@ internal static class StressGenerator
             MaxDifferingKeysPerResponse = random.Next(1, 9),
             MaxDifferingPartitionsPerResponse = random.Next(1, 5),
             MaxTombstonesPerMessage = random.Next(1, 5),
-            MaxQueuedTombstones = random.Next(2, 20),
+            MaxDigestsPerComparison = random.Next(2, 20),
             MaxTombstoneFences = random.Next(2, 50),
         };
         if (!random.Chance(SmallLimitsShare))

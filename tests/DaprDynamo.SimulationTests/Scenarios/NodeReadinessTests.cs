@@ -135,8 +135,7 @@ public class NodeReadinessTests
         foreach (var node in scenario.Cluster.Nodes)
         {
             node.Crash();
-            // Slow the disk down so much that building the hash trees of 16 partitions takes half a minute.
-            node.Disk.ExtraLatency = TimeSpan.FromSeconds(2);
+            node.Disk.IsBuildingIndex = true;
             node.Start();
         }
 

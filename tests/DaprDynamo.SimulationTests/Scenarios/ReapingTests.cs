@@ -65,9 +65,9 @@ public class ReapingTests
     }
 
     [Fact]
-    public void Tombstones_that_overflow_the_reaping_queue_are_still_reaped()
+    public void Tombstones_that_fill_many_pages_and_messages_are_all_reaped()
     {
-        var few = new CapacityLimits { MaxTombstonesPerMessage = 8, MaxQueuedTombstones = 20, MaxRecordsPerPage = 4 };
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 8, MaxRecordsPerPage = 4 };
         using var scenario = Scenario.Start(Engine with { Capacity = few }, nodes: 3);
         DeleteAll(scenario, ManyKeys.Of(400));
 

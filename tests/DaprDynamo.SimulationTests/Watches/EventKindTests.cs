@@ -196,15 +196,18 @@ public class EventKindTests
     }
 
     [Fact]
-    public void Every_expiry_is_reported_even_if_the_expiry_queue_overflows()
+    public void Every_expiry_is_reported_even_if_the_index_is_unavailable_when_it_is_due()
     {
-        using var scenario = Scenario.Start(Engine with { Watches = new() { ExpiryQueueSizeBytes = 1000 } }, nodes: 3);
+        using var scenario = Scenario.Start(Engine with { Capacity = new() { MaxRecordsPerPage = 2 } }, nodes: 3);
         var nodes = scenario.Cluster.Nodes;
         var keys = ManyKeys.Of(100);
         var reader = scenario.Watch(nodes[1]);
 
         scenario.WriteAll(nodes[0], keys, ttlSeconds: 10);
+        nodes.ToList().ForEach(node => node.Disk.IsBuildingIndex = true);
         scenario.RunSeconds(30);
+        nodes.ToList().ForEach(node => node.Disk.IsBuildingIndex = false);
+        scenario.RunSeconds(5);
 
         Assert.All(
             keys, key => Assert.Equal([ChangeKind.Created, ChangeKind.Expired], reader.EventsFor(key).Select(change => change.Kind)));

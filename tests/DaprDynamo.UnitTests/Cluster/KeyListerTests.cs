@@ -90,7 +90,7 @@ public sealed class KeyListerTests : IAsyncDisposable
     }
 
     private async Task<KeyLister> CreateListerAsync(int maxDeleted) => new(
-        new LocalRecords(_store, Space, _time, new ClusterTime(_time), tombstoneGraceMs: 1000, new(), new()),
+        new LocalRecords(_store, Space, _time, new ClusterTime(_time), new(), new()),
         await TransferLedger.OpenAsync(_store, CancellationToken.None), Space, _time, new() { MaxTombstonesSkippedPerPage = maxDeleted });
 
     private async Task<List<string>> ListAllAsync(string? prefix, int limit, int maxDeleted)

@@ -268,6 +268,7 @@ public sealed class CorruptKeyTests : IDisposable
         await Assert.AllAsync(Keys, async key => Assert.Equal(value, Value(await store.ReadAsync(key, None))));
         Assert.Equal(Keys.Count, (await store.ReadStatisticsAsync(None)).LiveKeys);
         Assert.Equal(await store.ListFromRecordsAsync(Space), await store.ScanAllAsync(Query(Space, 500)));
+        await store.AssertIndexIsRightAsync(Space);
     }
 
     private static async Task<List<Key>> ScanAsync(SqliteRecordStore store, Action<Key>? onCorrupt = null)

@@ -59,12 +59,13 @@ public sealed class KeyIndexRepairTests : IDisposable
         // The index has one page, so a binary search starts at the middle key. Once that is lower, the search skips the keys before it.
         await FillAsync(count: 21);
         var bytes = await File.ReadAllBytesAsync(_folder.DatabasePath);
-        var page = bytes.Chunk(4096).Index().Single(page => IsIndexPage(page.Item, "k/00010"u8));
+        var page = bytes.Chunk(4096).Index().First(page => IsIndexPage(page.Item, "k/00010"u8));
         bytes[(page.Index * 4096) + page.Item.AsSpan().IndexOf("k/00010"u8)] = (byte)'a';
         await File.WriteAllBytesAsync(_folder.DatabasePath, bytes);
         await using var store = Open(_folder);
 
         Assert.Equal(Numbered("k/", 21), (await store.ScanAllAsync(Query(Space, 100, "k/"))).Select(listed => listed.Key));
+        Assert.NotNull(store.MigrationStatus);
     }
 
     [Theory]
@@ -159,26 +160,20 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("DELETE FROM live_keys", 1000)]
     [InlineData($"DELETE FROM records WHERE {OneKeySql}", 999)]
     [InlineData($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}", 1000)]
-    public async Task Background_check_finds_an_index_that_differs_from_the_records(string sql, int keyCount)
+    public async Task Scrub_finds_an_index_that_differs_from_the_records(string sql, int keyCount)
     {
         await FillAsync();
         _folder.Execute(sql);
         await using var store = Open(_folder);
 
-        await Poll.UntilAsync(
-            () =>
-            {
-                var isFound = store.MigrationStatus is not null;
-                _time.Advance(isFound ? TimeSpan.Zero : KeyIndexVerifier.CheckInterval);
-                return isFound;
-            },
-            () => "The difference was not found.");
+        await store.ScrubAsync(Space);
 
+        Assert.NotNull(store.MigrationStatus);
         await WaitForRebuildAsync(store, keyCount);
     }
 
     [Fact]
-    public async Task Background_check_accepts_an_index_that_writes_and_flushes_are_changing()
+    public async Task Scrub_accepts_an_index_that_writes_and_flushes_are_changing()
     {
         await FillAsync();
         await using var store = SqliteStoreFactory.Open(
@@ -186,8 +181,9 @@ public sealed class KeyIndexRepairTests : IDisposable
 
         for (var round = 0; round < 40; round++)
         {
-            _time.Advance(KeyIndexVerifier.CheckInterval);
+            var scrub = store.ScrubAsync(Space);
             await store.ChangeAllAsync(Numbered("k/", 1000).Skip(round % 7 * 100).Take(100), round % 2 == 0 ? _ => null : Write("v"));
+            Assert.Empty(await scrub);
             Assert.Null(store.MigrationStatus);
         }
     }
@@ -216,6 +212,7 @@ public sealed class KeyIndexRepairTests : IDisposable
             },
             () => store.MigrationStatus!);
         await AssertListingAsync(store, keyCount);
+        await store.AssertIndexIsRightAsync(Space, leaves: 1);
         Assert.Null(store.MigrationStatus);
     }
 

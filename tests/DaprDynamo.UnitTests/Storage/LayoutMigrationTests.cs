@@ -32,6 +32,7 @@ public sealed class LayoutMigrationTests : IDisposable
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(7)]
     public async Task Migration_keeps_all_data_and_indexes_the_live_keys(int format)
     {
         await CreateAsync(format, async store =>
@@ -52,6 +53,7 @@ public sealed class LayoutMigrationTests : IDisposable
         Assert.Equal(format >= 5 ? Large : null, Text(await migrated.ReadRegisterAsync(Key("k"), None)));
         Assert.Equal(Large, Value(await migrated.ReadHintAsync("node-2", Key("k"), None)));
         Assert.Equal(10, (await migrated.ReadStatisticsAsync(None)).Tombstones);
+        await migrated.AssertIndexIsRightAsync(Space, nowMs: 8_000);
     }
 
     [Fact]
@@ -82,7 +84,7 @@ public sealed class LayoutMigrationTests : IDisposable
             isComplete = store.MigrationStatus is null;
         }
 
-        Assert.InRange(starts, 6, 9);
+        Assert.InRange(starts, 9, 14);
         await using var migrated = await OpenAndMigrateAsync(_folder);
         await AssertContentsAsync(migrated, expected);
     }
@@ -159,7 +161,7 @@ public sealed class LayoutMigrationTests : IDisposable
             Assert.True(await migrated.ReplaceCorruptAsync(key, Record("repaired"), None));
         }
 
-        Assert.Null(await migrated.ReadAsync(Key("k/00005"), None));
+        await Assert.ThrowsAsync<StoreCorruptException>(() => migrated.ReadAsync(Key("k/00005"), None).AsTask());
         Assert.Same(StoredRegister.Corrupt, await migrated.ReadRegisterAsync(Key("k/00006"), None));
         Assert.Equal(
             Numbered("k/", 100).Except([Key("k/00004"), Key("k/00005")]),

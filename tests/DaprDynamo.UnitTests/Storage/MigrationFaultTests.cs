@@ -77,7 +77,7 @@ public sealed class MigrationFaultTests : IDisposable
         await using var store = Open();
         var time = new TimerCountingTime();
         var lister = new KeyLister(
-            new LocalRecords(store, OnePartition, time, new ClusterTime(time), tombstoneGraceMs: 1000, new(), new()),
+            new LocalRecords(store, OnePartition, time, new ClusterTime(time), new(), new()),
             await TransferLedger.OpenAsync(store, None), OnePartition, time, new() { MaxKeysPerListScan = 10 });
         using var beforeFirstScan = new ManualResetEventSlim();
         using var afterFirstScan = new ManualResetEventSlim();

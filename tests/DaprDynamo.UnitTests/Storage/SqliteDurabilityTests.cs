@@ -141,9 +141,9 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        _folder.Execute("PRAGMA user_version = 8");
+        _folder.Execute("PRAGMA user_version = 9");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 8", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 9", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -72,6 +72,7 @@ public sealed class PowerCutTests
         }
 
         Assert.Equal(expected, found);
+        await store.AssertIndexIsRightAsync(OnePartition);
         var statistics = await store.ReadStatisticsAsync(None);
         Assert.Equal(
             (found.Values.Count(state => state.Value is not (null or Deleted)), found.Values.Count(state => state.Value is Deleted)),

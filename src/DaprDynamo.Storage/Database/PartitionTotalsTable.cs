@@ -1,0 +1,57 @@
+using System.Buffers.Binary;
+using DaprDynamo.Core.Merkle;
+using DaprDynamo.Storage.Counts;
+using Microsoft.Data.Sqlite;
+
+namespace DaprDynamo.Storage.Database;
+
+/// <summary>
+/// Accesses each partition's hash tree and number of reapable records, which are the totals of its rows in <see cref="SummaryTable"/>,
+/// through one connection. A partition that has never had a record has no row. Not thread-safe.
+/// </summary>
+internal sealed class PartitionTotalsTable(SqliteConnection connection) : IDisposable
+{
+    public const string Name = "partition_totals";
+
+    public const string CreateSql = $"""
+        CREATE TABLE {Name} (
+            partition INTEGER NOT NULL PRIMARY KEY, reapable INTEGER NOT NULL, leaves BLOB NOT NULL, seal INTEGER NOT NULL) STRICT;
+        """;
+
+    private readonly SqliteStatement _put = new(connection, $"INSERT OR REPLACE INTO {Name} VALUES (?1, ?2, ?3, ?4)");
+
+    private readonly SqliteStatement _find =
+        new(connection, $"SELECT partition, x'', reapable, leaves, seal FROM {Name} WHERE partition = ?1");
+
+    /// <exception cref="InvalidDataException">The row is corrupt.</exception>
+    public PartitionTotals? Find(int partition)
+    {
+        using var row = _find.Read(partition);
+        var hasRow = IndexRows.ReadNextInGroup(row, partition);
+        if (!hasRow)
+        {
+            return null;
+        }
+
+        var leaves = row.Bytes(3).Chunk(sizeof(ulong)).Select(static leaf => BinaryPrimitives.ReadUInt64LittleEndian(leaf));
+        return new(new(HashTree.FromLeaves([.. leaves])), reapableCount: row.Integer(2));
+    }
+
+    public void Put(int partition, PartitionTotals totals)
+    {
+        var summary = totals.Summary;
+        var leaves = new byte[HashTree.LeafCount * sizeof(ulong)];
+        for (var leaf = 0; leaf < HashTree.LeafCount; leaf++)
+        {
+            BinaryPrimitives.WriteUInt64LittleEndian(leaves.AsSpan(leaf * sizeof(ulong)), summary.Tree.Leaves[leaf]);
+        }
+
+        _put.Run(partition, summary.ReapableCount, leaves, IndexRows.ChecksumOf(partition, key: [], summary.ReapableCount, leaves));
+    }
+
+    public void Dispose()
+    {
+        _put.Dispose();
+        _find.Dispose();
+    }
+}

@@ -1,0 +1,44 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Simulation.Disks;
+
+/// <summary>As in the real store, the index keeps the digest of a record that has become corrupt.</summary>
+internal sealed partial class SimulatedStore : IRecordIndex
+{
+    private const int RecordsPerVerifiedPage = 8;
+    private const int VerifiedRecordSizeBytes = 100;
+
+    public IRecordIndex Index => this;
+
+    PartitionSummary? IRecordIndex.SummaryOf(int partition) => disk.IsBuildingIndex ? null : disk.DurableStore.Index.SummaryOf(partition);
+
+    ValueTask IRecordIndex.CountExpiredAsync(long upToMs, CancellationToken cancellationToken) =>
+        disk.DurableStore.Index.CountExpiredAsync(upToMs, CancellationToken.None);
+
+    ValueTask<IReadOnlyList<KeyDigest>> IRecordIndex.ReadDigestsAsync(
+        int partition, ulong leaves, Key? after, int limit, CancellationToken cancellationToken) =>
+        ReadIndex(index => index.ReadDigestsAsync(partition, leaves, after, limit, CancellationToken.None), cancellationToken);
+
+    ValueTask<DuePage> IRecordIndex.ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken) =>
+        ReadIndex(index => index.ReadDueKeysAsync(query, CancellationToken.None), cancellationToken);
+
+    async ValueTask<VerifiedPage> IRecordIndex.VerifyRecordsAsync(
+        int partition, Key? after, Action<Key> onCorrupt, CancellationToken cancellationToken)
+    {
+        var page = await ReadPageAsync(partition, after, RecordsPerVerifiedPage, cancellationToken, onCorrupt);
+        return new(page.Count < RecordsPerVerifiedPage ? null : page[^1].Key, page.Count * VerifiedRecordSizeBytes);
+    }
+
+    ValueTask<VerifiedPage> IRecordIndex.VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) => default;
+
+    private ValueTask<T> ReadIndex<T>(Func<IRecordIndex, ValueTask<T>> read, CancellationToken cancellationToken) => Read(
+        () => disk switch
+        {
+            { IsBuildingIndex: true } => throw new StoreBusyException("The simulated store is building its index."),
+            { AreScansFailing: true } => throw new StoreCorruptException("The simulated disk returned an I/O error."),
+            _ => read(disk.DurableStore.Index),
+        },
+        cancellationToken);
+}
