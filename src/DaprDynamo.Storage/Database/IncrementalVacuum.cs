@@ -25,6 +25,12 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     private const long MaxPagesPerStep = 256;
     private const long RequiredFreeBytesPerPage = 16 * 1024;
 
+    // For each page that it releases, SQLite searches its free list, which has one page for every thousand free pages. So a step is also
+    // limited by the pages that it may search, and the connection caches the list while the file shrinks, up to 16 GiB of free space.
+    private const long FreePagesPerListPage = 1000;
+    private const long MaxListPagesPerStep = 16 * 1024;
+    private const long MaxCachedListPages = 4096;
+
     private readonly SqliteStatement _freePageCount = new(connection, "PRAGMA freelist_count");
     private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
     private readonly long _pageSizeBytes = (long)SqliteFile.ExecuteScalar(connection, "PRAGMA page_size")!;
@@ -46,13 +52,16 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     {
         var before = MeasureFreePages();
         var isDue = before > MaxFreePages && (IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount)));
-        if (!isDue || IntegrityCheck.HasCorruptKeyIndex(connection, file))
+        var canShrink = isDue && !IntegrityCheck.HasCorruptKeyIndex(connection, file);
+        var listPages = 1 + (before / FreePagesPerListPage);
+        SqliteFile.SetWriterCache(connection, extraSizeBytes: canShrink ? Math.Min(listPages, MaxCachedListPages) * _pageSizeBytes : 0);
+        if (!canShrink)
         {
             return false;
         }
 
         var freeBytes = file.ReadVolumeSpace()?.FreeBytes ?? long.MaxValue;
-        var pages = Math.Clamp(freeBytes / RequiredFreeBytesPerPage, 1, MaxPagesPerStep);
+        var pages = Math.Clamp(Math.Min(freeBytes / RequiredFreeBytesPerPage, MaxListPagesPerStep / listPages), 1, MaxPagesPerStep);
         using var release =
             new SqliteStatement(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA incremental_vacuum({pages})"));
         release.Run();

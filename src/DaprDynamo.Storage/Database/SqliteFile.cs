@@ -96,10 +96,10 @@ internal sealed class SqliteFile
                 PRAGMA synchronous = FULL;
                 PRAGMA fullfsync = ON;
                 PRAGMA checkpoint_fullfsync = ON;
-                PRAGMA cache_size = -{WriterCacheKiB};
                 PRAGMA wal_autocheckpoint = {AutoCheckpointPageCount};
                 PRAGMA journal_size_limit = {_options.MaxWalSizeBytes};
                 """));
+            SetWriterCache(connection, extraSizeBytes: 0);
             GrowthLimit.Apply(connection, MaxSizeBytes);
             return connection;
         }
@@ -109,6 +109,10 @@ internal sealed class SqliteFile
             throw;
         }
     }
+
+    /// <summary>Sets the size of the write connection's page cache to its usual size plus some bytes.</summary>
+    public static void SetWriterCache(SqliteConnection writer, long extraSizeBytes) =>
+        Run(writer, string.Create(CultureInfo.InvariantCulture, $"PRAGMA cache_size = -{WriterCacheKiB + (extraSizeBytes / 1024)}"));
 
     /// <summary>Opens a read-only connection.</summary>
     /// <exception cref="SqliteException">SQLite cannot open the file.</exception>

@@ -55,6 +55,7 @@ internal sealed class SpaceReclaimer(
     {
         while (true)
         {
+            var startedAt = time.GetTimestamp();
             var hasShrunk = await databaseWriter.WriteAsync(static session => session.TryRunVacuumStep(), CancellationToken.None)
                 .ConfigureAwait(false);
             if (!hasShrunk)
@@ -62,7 +63,9 @@ internal sealed class SpaceReclaimer(
                 return;
             }
 
-            await Task.Delay(StepInterval, time, closing).ConfigureAwait(false);
+            // Leave at least half of the writer's time to flushes and hints.
+            var took = time.GetElapsedTime(startedAt);
+            await Task.Delay(took > StepInterval && took < CheckInterval ? took : StepInterval, time, closing).ConfigureAwait(false);
         }
     }
 }
