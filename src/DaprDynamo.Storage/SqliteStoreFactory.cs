@@ -47,6 +47,8 @@ internal static class SqliteStoreFactory
                 ? logs.Recover(firstLog)
                 : [];
             var records = recovered is [.., var last] ? last.Counts : inDatabase;
+            file.Filters.Records.EstimateRowCount(records.LiveKeys + records.Tombstones);
+            file.Filters.Registers.EstimateRowCount(records.LiveKeys + records.Tombstones);
             var session = TrackForDisposal(opened, new WriteSession(connection, space, file, inDatabase, hints, logger));
             var readers = new List<ReadSession>(options.ReadConnections + 1);
             while (readers.Count < readers.Capacity)

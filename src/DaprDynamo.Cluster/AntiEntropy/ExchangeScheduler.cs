@@ -27,6 +27,9 @@ internal sealed class ExchangeScheduler(
     /// <summary>The report of the latest anti-entropy exchange with each peer.</summary>
     internal IReadOnlyCollection<ExchangeReport> LatestReports => [.. _latestReports.Values];
 
+    /// <summary>Whether exchanges compare nothing, because the store is building its index.</summary>
+    internal bool IsWaitingForIndex => index.SummaryOf(partition: 0) is null;
+
     /// <summary>The latest completed anti-entropy comparison of each partition with each peer.</summary>
     internal ComparedPartitions CompletedComparisons { get; } = new();
 

@@ -92,6 +92,11 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
             return CheckClusterTime(attempt, view, live.Count);
         }
 
+        if (exchanges.IsWaitingForIndex)
+        {
+            return StepResult.Blocked("The node is indexing its data to find the writes that it missed. Its log shows the progress.");
+        }
+
         return node.Disk.State == DiskState.Full
             ? StepResult.Blocked("The node cannot copy the writes that it missed, because its disk is full.")
             : StepResult.Blocked($"The node is copying the writes that it missed from {string.Join(", ", awaited)}.");

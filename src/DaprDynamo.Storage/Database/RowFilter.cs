@@ -31,6 +31,9 @@ internal sealed class RowFilter
     public bool IsBuildDue =>
         Interlocked.Read(ref _futileLookupCount) >= Math.Max(MinFutileLookupsPerBuild, _scannedCount / ScannedRowsPerFutileLookup);
 
+    /// <summary>Sets the table's estimated size, which determines when the first build pays off and how large its filter is.</summary>
+    public void EstimateRowCount(long count) => _scannedCount = count;
+
     /// <summary>Returns false only if the table has no row with this hash.</summary>
     public bool MayContain(ulong hash) => _current?.MayContain(hash) ?? true;
 
