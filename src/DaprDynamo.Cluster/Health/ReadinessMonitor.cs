@@ -25,8 +25,12 @@ internal sealed class ReadinessMonitor(
     CatchUpTracker catchUp)
 {
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
-    internal string? NotServingReason =>
-        gossip.NotServingReason ?? (node.Members.OwnRecord is { State: MemberState.Left } ? $"{node.SelfId} has left the cluster." : null);
+    internal string? NotServingReason => gossip.NotServingReason ?? node.Members.OwnRecord switch
+    {
+        { State: MemberState.Left, IsRemoved: true } => $"{node.SelfId} was removed from the cluster.",
+        { State: MemberState.Left } => $"{node.SelfId} has left the cluster.",
+        _ => null,
+    };
 
     /// <summary>A message that says why the node is not ready; null if it is ready.</summary>
     internal string? NotReadyReason => node.Disk.FaultDescription ?? DescribeMembershipProblem() ?? catchUp.WaitReason;
