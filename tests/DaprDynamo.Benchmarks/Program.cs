@@ -113,7 +113,7 @@ coldStart.SetAction((parsed, _) => new WarmUpRun(
 
 Option<int> manyKeys = new("--keys") { Description = "How many keys the cluster grows to", DefaultValueFactory = _ => 1_000_000 };
 Option<string?> cache = new("--cache") { Description = "A folder in which loaded data directories are kept for later runs" };
-Command growth = new("growth", "Compare the throughput with many keys and with few, and measure memory and restart time")
+Command growth = new("growth", "Compare the throughput with many keys and with few, and measure memory")
 {
     threeNodes, manyKeys, roundSeconds, rounds, connections, valueSize, cache,
 };
@@ -311,6 +311,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
-    StateStoreRun.CreateCommand(),
+    StateStoreRun.CreateCommand(), RestartRun.CreateCommand(),
 };
 return await root.Parse(args).InvokeAsync();

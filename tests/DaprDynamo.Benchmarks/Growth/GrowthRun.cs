@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 using static System.FormattableString;
@@ -8,7 +7,7 @@ namespace DaprDynamo.Benchmarks.Growth;
 
 /// <summary>
 /// Compares the throughput of a cluster with many keys with that of a cluster with few, in interleaved rounds. It also measures the memory
-/// usage with many keys, and the time that a node needs to restart.
+/// usage with many keys.
 /// </summary>
 internal sealed class GrowthRun(LoadedClusterOptions options, int seconds, int rounds)
 {
@@ -26,11 +25,6 @@ internal sealed class GrowthRun(LoadedClusterOptions options, int seconds, int r
         var failures = await CompareAsync("gets", (few, fewLoad), (many, manyLoad), static (load, time) => load.MeasureGetsAsync(time));
         failures += await CompareAsync("puts", (few, fewLoad), (many, manyLoad), static (load, time) => load.MeasurePutsAsync(time));
         Console.WriteLine($"memory of the nodes: {string.Join(", ", many.Nodes.Select(node => $"{node.MemorySizeBytes >> 20} MiB"))}");
-
-        await many.Nodes[0].KillAsync();
-        var started = Stopwatch.GetTimestamp();
-        await many.Nodes[0].RestartAsync();
-        Console.WriteLine(Invariant($"a killed node is ready again after {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s"));
         return failures == 0 ? 0 : 1;
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 
 namespace DaprDynamo.TestKit.Processes;
 
@@ -42,6 +43,11 @@ public sealed class ChildProcess : IAsyncDisposable
 
     /// <summary>Whether the process has exited.</summary>
     public bool HasExited => _process.HasExited;
+
+    /// <summary>The bytes that the process has read from files, including from the page cache. Only Linux reports them.</summary>
+    public long ReadSizeBytes => OperatingSystem.IsLinux()
+        ? long.Parse(File.ReadLines($"/proc/{_process.Id}/io").First().Split(' ')[1], CultureInfo.InvariantCulture)
+        : 0;
 
     /// <summary>The CPU time and memory that the process has used.</summary>
     public ProcessUsage Usage

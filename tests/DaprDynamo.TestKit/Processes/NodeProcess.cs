@@ -82,6 +82,9 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <summary>The working set of the current process, in bytes.</summary>
     public long MemorySizeBytes => _process?.Usage.MemorySizeBytes ?? 0;
 
+    /// <inheritdoc cref="ChildProcess.ReadSizeBytes"/>
+    public long ReadSizeBytes => _process?.ReadSizeBytes ?? 0;
+
     /// <summary>Returns the last output lines of the previous and the current process.</summary>
     public string Output(int lines) => $"--- {Id} at {Address}\n{_earlierOutput}{_process?.Output.Tail(lines)}";
 
