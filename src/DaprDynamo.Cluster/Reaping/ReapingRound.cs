@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
-using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Reaping;

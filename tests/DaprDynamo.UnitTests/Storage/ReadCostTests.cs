@@ -85,6 +85,24 @@ public sealed class ReadCostTests : IDisposable
     }
 
     [Fact]
+    public async Task Start_repair_and_expiry_read_only_their_part_of_the_index()
+    {
+        Needs.Linux("it reads the I/O counters of a thread");
+        await using (var store = await OpenAsync(TimeProvider.System))
+        {
+            await store.ChangeAllAsync(Numbered("large/", 100), Write(new string('x', LargeSizeBytes)));
+            await store.ChangeAllAsync(Numbered("session/", 20_000), _ => RecordWithExpiries(9_000));
+            await store.ChangeAsync(Key("due"), _ => RecordWithExpiries(1_000), None);
+        }
+
+        var partition = Space.PartitionOf(Key("due"));
+        var expiries = new DueQuery(partition, DueKind.Expiry, FromMs: 0, ToMs: 1_000);
+        AssertReadsAtMost(BudgetBytes, session => Assert.NotNull(session.Totals.Find(partition)));
+        AssertReadsAtMost(BudgetBytes, session => Assert.InRange(session.Summaries.Enumerate(partition, leaves: 1, null).Count(), 5, 50));
+        AssertReadsAtMost(BudgetBytes, session => Assert.Equal(Key("due"), session.DueKeys.EnumerateFrom(expiries).First().Key));
+    }
+
+    [Fact]
     public async Task Listing_stops_skipping_deleted_keys_before_the_log_is_flushed()
     {
         await using (var filled = await OpenAsync(TimeProvider.System))

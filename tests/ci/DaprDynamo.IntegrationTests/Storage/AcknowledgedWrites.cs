@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.CrashWriter;
 using DaprDynamo.Storage;
@@ -60,11 +61,18 @@ internal sealed class AcknowledgedWrites
         var records = new List<ListedKey>();
         for (var partition = 0; partition < CrashRecords.Space.Count; partition++)
         {
+            var tree = new MutableHashTree();
+            var digests = new List<KeyDigest>();
             foreach (var (key, record) in await store.ReadPageAsync(partition, null, int.MaxValue, none))
             {
                 Check((false, key), record);
                 records.Add(ListedKey.Of(key, record.Versions, record.ChangedAtMs));
+                digests.Add(new(key, RecordDigest.Of(key, record.Versions)));
+                tree.ApplyRecordChange(key, before: 0, digests[^1].Digest);
             }
+
+            Assert.Equal(digests, await store.Index.ReadDigestsAsync(partition, leaves: ulong.MaxValue, null, int.MaxValue, none));
+            Assert.Equal(tree.Snapshot.Root, store.Index.SummaryOf(partition)?.Tree.Root);
         }
 
         var listed = await store.ScanKeysAsync(new([.. Enumerable.Range(0, CrashRecords.Space.Count)], null, null, int.MaxValue), none);
