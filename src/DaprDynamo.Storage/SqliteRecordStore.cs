@@ -96,20 +96,16 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        var state = _components.Cache.Find(key, out var writeCount);
-        if (!state.IsRecordCached && _components.Log.Find(key) is { IsRecordCached: true } logged)
-        {
-            state = _components.Cache.Offer(key, logged, writeCount);
-        }
-
-        var isKnown = state.IsRecordCached || !_components.File.Filters.Records.MayContain(key.RingPosition);
-        return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
-            ? ValueTask.FromResult(state.Record)
+    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
+        FindInMemory(key, out var writeCount, cancellationToken) is { } known
+            ? ValueTask.FromResult(known.Record)
             : ReadFromDiskAsync(key, writeCount, cancellationToken);
-    }
+
+    /// <inheritdoc/>
+    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken) =>
+        FindInMemory(key, out var writeCount, cancellationToken) is { } known
+            ? ValueTask.FromResult(SizedRecord.Of(known.Record, maxSizeBytes))
+            : ReadFromDiskAsync(key, maxSizeBytes, writeCount, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
@@ -263,6 +259,46 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <see cref="ObjectDisposedException"/>.
     /// </summary>
     public ValueTask DisposeAsync() => new(_closeTask.Value);
+
+    /// <returns>Null if the read must go to the reader threads, which also report a closed store or a cancellation.</returns>
+    private CachedKeyState? FindInMemory(Key key, out long writeCount, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        var state = _components.Cache.Find(key, out writeCount);
+        if (!state.IsRecordCached && _components.Log.Find(key) is { IsRecordCached: true } logged)
+        {
+            state = _components.Cache.Offer(key, logged, writeCount);
+        }
+
+        var isKnown = state.IsRecordCached || !_components.File.Filters.Records.MayContain(key.RingPosition);
+        return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested ? state : null;
+    }
+
+    private ValueTask<SizedRecord> ReadFromDiskAsync(Key key, int maxSizeBytes, long writeCount, CancellationToken cancellationToken) =>
+        _reader.ReadAsync(session => ReadFromDisk(session, key, maxSizeBytes, writeCount), cancellationToken);
+
+    private SizedRecord ReadFromDisk(ReadSession session, Key key, int maxSizeBytes, long writeCount)
+    {
+        if (_components.Log.Find(key).IsRecordCached)
+        {
+            return SizedRecord.Of(ReadFromDisk(session, key, writeCount), maxSizeBytes);
+        }
+
+        var found = session.Records.FindUpTo(key, maxSizeBytes);
+        if (found is { Record: null } tooLarge)
+        {
+            return tooLarge;
+        }
+
+        var stored = found?.Record;
+        if (stored is null)
+        {
+            _components.File.Filters.Records.CountFutileLookup();
+            stored = session.Records.Rows.IsAbsent(key) ? null : session.Records.Find(key, canRepair: true);
+        }
+
+        return SizedRecord.Of(_components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Record, maxSizeBytes);
+    }
 
     private ValueTask<StoredRecord?> ReadFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
         _reader.ReadAsync(session => ReadFromDisk(session, key, writeCount), cancellationToken);

@@ -62,6 +62,13 @@ public interface IRecordStore : IAsyncDisposable
     ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken);
 
     /// <summary>
+    /// Reads a key's durable record unless its values exceed <paramref name="maxSizeBytes"/>. It then returns only their size, so that the
+    /// caller can reserve memory first. The default suits a store that holds its records in memory anyway.
+    /// </summary>
+    async ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken) =>
+        SizedRecord.Of(await ReadAsync(key, cancellationToken), maxSizeBytes);
+
+    /// <summary>
     /// Returns whether a key has a durable record, which may be a tombstone or corrupt. The record's values are neither read nor cached.
     /// </summary>
     ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken);

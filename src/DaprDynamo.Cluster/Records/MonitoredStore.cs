@@ -49,6 +49,9 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadAsync(key, cancellationToken), disk.ReadActivity);
 
+    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken) =>
+        TrackDiskHealth(store.ReadUpToAsync(key, maxSizeBytes, cancellationToken), disk.ReadActivity);
+
     public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.HasRecordAsync(key, cancellationToken), disk.ReadActivity);
 

@@ -27,6 +27,15 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     private readonly SqliteStatement _selectSiblingCount =
         new(connection, "SELECT siblings FROM records WHERE partition = ?1 AND key = ?2");
 
+    // Compare the key again, because a misled search can stop at another row. Cap the size, because the checksum does not cover it.
+    private readonly SqliteStatement _findUpTo = new(
+        connection,
+        $"""
+        SELECT min(values_size_bytes, {int.MaxValue}), key, epoch, changed_at_ms, seal,
+            CASE WHEN values_size_bytes <= ?3 THEN {LargeValueTable.ValueSql("records", "partition", "versions")} END
+        FROM records WHERE partition = ?1 AND key = ?2 AND hex(key) = hex(?2)
+        """);
+
     public PartitionedRows Rows { get; } = PartitionedRows.OfRecords(connection, space);
 
     /// <summary>Reads a record; null if the search finds none.</summary>
@@ -46,6 +55,27 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         }
 
         return RecordRow.Read(row, column: 1, owner: "", exceptions).Record;
+    }
+
+    /// <summary>Reads a record, or only its size if its values exceed the limit.</summary>
+    /// <returns>Null if the search finds no row or no value. As with <see cref="Find"/>, that is no proof of absence.</returns>
+    public SizedRecord? FindUpTo(Key key, int maxSizeBytes)
+    {
+        using var row = _findUpTo.Read(space.PartitionOf(key), key.Utf8, maxSizeBytes);
+        var hasRow = row.Read();
+        if (!hasRow)
+        {
+            return null;
+        }
+
+        if (row.Integer(0) > maxSizeBytes)
+        {
+            return new(Record: null, (int)row.Integer(0));
+        }
+
+        return row.BorrowBytes(5).IsEmpty
+            ? null
+            : SizedRecord.Of(RecordRow.Read(row, column: 1, owner: "", exceptions).Record, maxSizeBytes);
     }
 
     /// <summary>
@@ -117,6 +147,7 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     {
         Rows.Dispose();
         _put.Dispose();
+        _findUpTo.Dispose();
         _selectSiblingCount.Dispose();
     }
 

@@ -69,6 +69,22 @@ public sealed class CorruptKeyTests : IDisposable
         await AssertAllHaveAsync(store, "new");
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(2000)]
+    public async Task Read_with_a_limit_finds_the_rows_that_a_corrupt_key_hides(int valueSize)
+    {
+        var value = new string('v', valueSize);
+        await FillAsync(value);
+        Corrupt(Keys[29], offset: 0, mask: 0x80);
+        await using var store = await OpenAsync();
+
+        foreach (var key in Keys)
+        {
+            Assert.Equal(value, Value((await store.ReadUpToAsync(key, valueSize, None)).Record));
+        }
+    }
+
     [Fact]
     public async Task Removing_the_neighbours_of_a_corrupt_key_removes_exactly_their_rows()
     {

@@ -59,6 +59,7 @@ public sealed class ReadCostTests : IDisposable
         AssertReadsAtMost(BudgetBytes, session => Assert.Null(session.Records.Find(Key("m/absent"))));
         AssertReadsAtMost(BudgetBytes, session => Assert.Null(session.Registers.Find(Key("m/absent"))));
         AssertReadsAtMost(BudgetBytes, session => Assert.Equal(1, session.Records.SiblingCountOf(Key("m/00039"))));
+        AssertReadsAtMost(BudgetBytes, session => Assert.Equal(LargeSizeBytes, session.Records.FindUpTo(Key("m/00039"), 1000)?.SizeBytes));
         AssertReadsAtMost(LargeSizeBytes + (2 * BudgetBytes), session => Assert.Equal(large, Value(session.Records.Find(Key("m/00039")))));
         AssertReadsAtMost(LargeSizeBytes + (2 * BudgetBytes), session => Assert.Equal(large, Text(session.Registers.Find(Key("m/00039")))));
         if (!isMigrated)

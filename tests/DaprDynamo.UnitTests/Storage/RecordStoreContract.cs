@@ -52,6 +52,16 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Read_with_a_limit_returns_only_the_size_of_a_larger_record()
+    {
+        var written = await Store.ChangeAsync(Key("k"), Write("12345"), None);
+
+        Assert.Equal(new(written, 5), await Store.ReadUpToAsync(Key("k"), maxSizeBytes: 5, None));
+        Assert.Equal(new(Record: null, 5), await Store.ReadUpToAsync(Key("k"), maxSizeBytes: 4, None));
+        Assert.Equal(new(Record: null, 0), await Store.ReadUpToAsync(Key("unknown"), maxSizeBytes: 4, None));
+    }
+
+    [Fact]
     public async Task Change_callback_receives_the_record_that_the_previous_change_stored()
     {
         await Store.ChangeAsync(Key("k"), Write("first"), None);
