@@ -7,6 +7,7 @@ public sealed class RuntimeSettingsTests
 {
     /// <summary><c>daprdynamo node</c> runs inside the tool's process, so it gets only the tool's settings.</summary>
     [Theory]
+    [InlineData("System.GC.HeapHardLimitPercent")]
     [InlineData("System.GC.Gen0MaxBudget")]
     [InlineData("System.GC.ConserveMemory")]
     [InlineData("System.GC.RegionSize")]
