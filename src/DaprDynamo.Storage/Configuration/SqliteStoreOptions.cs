@@ -38,6 +38,9 @@ public sealed record SqliteStoreOptions
     /// <summary>The estimated memory limit of the cache of recently used records, in bytes; 0 disables the cache.</summary>
     public long MaxCacheSizeBytes { get; init; } = 64L * 1024 * 1024;
 
+    /// <summary>The memory limit of the Bloom filters, in bytes. With too little, more lookups of absent keys read the database.</summary>
+    public long MaxFiltersSizeBytes { get; init; } = 128L * 1024 * 1024;
+
     /// <summary>The maximum size of the database file, in bytes; at least 1. By default, only the disk limits it.</summary>
     public long MaxSizeBytes { get; init; } = long.MaxValue;
 
@@ -61,6 +64,7 @@ public sealed record SqliteStoreOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSizeBytes, 1, nameof(MaxSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxSizeBytesForIntegrityCheck, nameof(MaxSizeBytesForIntegrityCheck));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxCacheSizeBytes, nameof(MaxCacheSizeBytes));
+        ArgumentOutOfRangeException.ThrowIfNegative(MaxFiltersSizeBytes, nameof(MaxFiltersSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxLogSizeBytes, nameof(MaxLogSizeBytes));
     }
 

@@ -13,6 +13,9 @@ internal sealed class BloomFilter(long capacity)
 
     private readonly ulong[] _words = new ulong[(capacity / HashesPerWord) + 1];
 
+    /// <summary>Returns the capacity of a filter that takes this much memory.</summary>
+    public static long CapacityOf(long sizeBytes) => sizeBytes / sizeof(ulong) * HashesPerWord;
+
     /// <summary>Adds a hash, whose bits must be uniformly distributed.</summary>
     /// <returns>False if the filter already seemed to contain it.</returns>
     public bool Add(ulong hash)

@@ -9,7 +9,8 @@ namespace DaprDynamo.Storage.Database;
 /// exist. The same rule triggers a rebuild when growth or deleted rows have made false positives frequent.
 /// </para>
 /// </summary>
-internal sealed class RowFilter
+/// <param name="maxSizeBytes">The memory limit of one build.</param>
+internal sealed class RowFilter(long maxSizeBytes)
 {
     /// <summary>The minimum number of futile lookups between two builds.</summary>
     public const int MinFutileLookupsPerBuild = 1000;
@@ -17,9 +18,8 @@ internal sealed class RowFilter
     // A futile lookup costs more than scanning this many rows.
     private const int ScannedRowsPerFutileLookup = 8;
 
-    // The limits of the capacity, which correspond to 0.3 and 32 MiB.
+    // This capacity takes 0.3 MiB.
     private const long MinCapacity = 256 * 1024;
-    private const long MaxCapacity = 24 * 1024 * 1024;
 
     private volatile BloomFilter? _current;
     private volatile BloomFilter? _beingBuilt;
@@ -58,7 +58,7 @@ internal sealed class RowFilter
     {
         // Leave space for as many rows again. Count only a limited number of added rows, because they may have replaced deleted ones.
         var estimatedRows = _scannedCount + Math.Min(Interlocked.Read(ref _addedCount), Math.Max(_scannedCount, MinCapacity));
-        var filter = new BloomFilter(Math.Clamp(2 * estimatedRows, MinCapacity, MaxCapacity));
+        var filter = new BloomFilter(Math.Min(Math.Max(2 * estimatedRows, MinCapacity), BloomFilter.CapacityOf(maxSizeBytes)));
         _beingBuilt = filter;
         return filter;
     }

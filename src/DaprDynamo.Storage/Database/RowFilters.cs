@@ -4,16 +4,20 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>The <see cref="RowFilter"/> of each table in which lookups often find nothing.</summary>
-internal sealed class RowFilters
+/// <param name="maxSizeBytes">The memory limit of all filters together.</param>
+internal sealed class RowFilters(long maxSizeBytes)
 {
+    // One filter for each table, and one that is being rebuilt.
+    private const int MaxFilterCount = 4;
+
     /// <summary>Contains the ring position of each record's key.</summary>
-    public RowFilter Records { get; } = new();
+    public RowFilter Records { get; } = new(maxSizeBytes / MaxFilterCount);
 
     /// <summary>Contains the ring position of each Paxos register's key.</summary>
-    public RowFilter Registers { get; } = new();
+    public RowFilter Registers { get; } = new(maxSizeBytes / MaxFilterCount);
 
     /// <summary>Contains two hashes for each receipt: the ring position of its key, and <see cref="HashOf"/>.</summary>
-    public RowFilter Receipts { get; } = new();
+    public RowFilter Receipts { get; } = new(maxSizeBytes / MaxFilterCount);
 
     /// <summary>Reads a key's record from the database, unless the filter proves that there is none.</summary>
     /// <exception cref="CorruptKeyException">The search may have missed the record.</exception>

@@ -28,12 +28,13 @@ internal sealed class SqliteFile
         _folder = Path.GetFullPath(options.Folder);
         _path = Path.Combine(_folder, "store.db");
         ExceptionFactory = new StoreExceptionFactory(_folder, _path);
+        Filters = new RowFilters(options.MaxFiltersSizeBytes);
     }
 
     public StoreExceptionFactory ExceptionFactory { get; }
 
     /// <summary>The in-memory filters of the database's rows, which all connections share.</summary>
-    public RowFilters Filters { get; } = new();
+    public RowFilters Filters { get; }
 
     /// <summary>The state of the database's key index, which all connections share.</summary>
     public KeyIndexHealth KeyIndexHealth { get; } = new();

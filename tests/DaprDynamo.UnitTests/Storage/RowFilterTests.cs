@@ -139,7 +139,7 @@ public sealed class RowFilterTests : IDisposable
     [Fact]
     public void Row_that_is_added_during_a_build_is_in_the_new_filter()
     {
-        var filter = new RowFilter();
+        var filter = new RowFilter(maxSizeBytes: 1024 * 1024);
         filter.BeginBuild().Add(Key("scanned").RingPosition);
         filter.Add(Key("added").RingPosition);
         filter.CompleteBuild(scannedCount: 1);
@@ -147,6 +147,19 @@ public sealed class RowFilterTests : IDisposable
         Assert.True(filter.MayContain(Key("scanned").RingPosition));
         Assert.True(filter.MayContain(Key("added").RingPosition));
         Assert.False(filter.MayContain(Key("absent").RingPosition));
+    }
+
+    [Fact]
+    public void Filter_stays_within_its_memory_limit()
+    {
+        const int MaxSizeBytes = 16 * 1024;
+        var filter = new RowFilter(MaxSizeBytes);
+        filter.CompleteBuild(scannedCount: 10_000_000);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        filter.BeginBuild();
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, MaxSizeBytes, 2 * MaxSizeBytes);
     }
 
     [Fact]
