@@ -28,20 +28,19 @@ public sealed class KeyService
 
     /// <summary>Executes an operation on this node, or forwards it to a replica of its key.</summary>
     /// <param name="operation">The operation.</param>
+    /// <param name="response">Grows before the operation loads a large record that its result may contain. If it gets no memory in time,
+    /// the operation ends with <see cref="OperationStatus.Overloaded"/> and has changed nothing.</param>
     /// <param name="deadline">When the client stops waiting.</param>
     /// <param name="cancellationToken">Cancels a read. A write that has begun continues.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public Task<OperationResult> ExecuteAsync(
+        KeyOperation operation, MemoryLease? response, Deadline deadline, CancellationToken cancellationToken) =>
+        _router.ExecuteAsync(operation, response, deadline, cancellationToken);
+
+    /// <summary>Executes an operation for a caller that needs no memory for the result, or has reserved it already.</summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<OperationResult> ExecuteAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
         _router.ExecuteAsync(operation, deadline, cancellationToken);
-
-    /// <summary>
-    /// Executes an operation like <see cref="ExecuteAsync"/>, but reserves memory for the records that this node loads. If it gets none
-    /// in time, it ends with <see cref="OperationStatus.Overloaded"/> and has changed nothing.
-    /// </summary>
-    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
-    public Task<OperationResult> ExecuteWithinMemoryBudgetAsync(
-        KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
-        _router.ExecuteWithinMemoryBudgetAsync(operation, deadline, cancellationToken);
 
     /// <summary>Executes independent operations concurrently, and combines their requests to each peer into fewer messages.</summary>
     /// <param name="operations">The operations. Those on the same key run in no particular order.</param>
@@ -54,19 +53,20 @@ public sealed class KeyService
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<IReadOnlyList<OperationResult>> ExecuteAllAsync(
         IReadOnlyList<KeyOperation> operations, long maxReadSizeBytes, Deadline deadline, CancellationToken cancellationToken) =>
-        ExecuteAllAsync(operations, new BatchLimits(maxReadSizeBytes), deadline, cancellationToken);
+        ExecuteAllAsync(operations, maxReadSizeBytes, response: null, deadline, cancellationToken);
 
     /// <summary>
-    /// Executes a batch of independent operations concurrently. Values that would exceed the batch's size limits are omitted from the
-    /// results.
+    /// Executes a batch, and grows <paramref name="response"/> for the values in its results. Operations that get no memory in time end
+    /// with <see cref="OperationStatus.Overloaded"/> and have changed nothing.
     /// </summary>
     /// <returns>The results, in the order of the operations.</returns>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<IReadOnlyList<OperationResult>> ExecuteAllAsync(
-        IReadOnlyList<KeyOperation> operations, BatchLimits limits, Deadline deadline, CancellationToken cancellationToken)
+        IReadOnlyList<KeyOperation> operations, long maxReadSizeBytes, MemoryLease? response, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(operations);
-        return _batchExecutor.ExecuteAsync(operations, limits, deadline, cancellationToken);
+        return _batchExecutor.ExecuteAsync(operations, maxReadSizeBytes, response, deadline, cancellationToken);
     }
 
     /// <summary>Lists one page of keys with the cluster's read quorum.</summary>
@@ -94,7 +94,7 @@ public sealed class KeyService
     }
 
     /// <summary>
-    /// Reads a key returned by a listing. Unlike <see cref="ExecuteAsync"/>, it does not trust "not found" from a fallback replica.
+    /// Reads a key returned by a listing. Unlike an ordinary operation, it does not trust "not found" from a fallback replica.
     /// </summary>
     public Task<OperationResult> ReadListedAsync(
         Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
@@ -146,7 +146,7 @@ public sealed class KeyService
         _hints.CountInClusterAsync(deadline, cancellationToken);
 
     /// <summary>
-    /// Deletes a key returned by a listing. Unlike <see cref="ExecuteAsync"/>, it does not trust "not found" from a fallback replica.
+    /// Deletes a key returned by a listing. Unlike an ordinary operation, it does not trust "not found" from a fallback replica.
     /// </summary>
     public Task<OperationResult> DeleteListedKeyAsync(
         Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>

@@ -19,6 +19,7 @@ internal sealed class PeerRequestHandler(
     OperationRouter router,
     BundleResponder bundles,
     LocalReplica local,
+    RecordMemory memory,
     Acceptor acceptor,
     KeyLister lister,
     HintCounter hintCounter,
@@ -39,6 +40,12 @@ internal sealed class PeerRequestHandler(
     private Task<PeerResponse> HandleAsync(
         PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
+        // Reads and forwarded operations reserve memory themselves, once they know the size of the record.
+        if (request.MaxRecordSizeBytes > memory.SmallSizeBytes && request is not (ReadReplica or CoordinateOperation))
+        {
+            return ReserveAndHandleAsync(request, bundler, deadline, cancellationToken);
+        }
+
         if (gate.Check(request) is { } rejection)
         {
             return Task.FromResult<PeerResponse>(rejection);
@@ -47,13 +54,23 @@ internal sealed class PeerRequestHandler(
         // The most frequent requests bypass the state machine of DispatchAsync. Their handlers report store failures themselves.
         return request switch
         {
-            ReadReplica read => local.HandleReadAsync(read, cancellationToken),
+            ReadReplica read => local.HandleReadAsync(read, deadline, cancellationToken),
             MergeReplica merge => gate.AcknowledgeUnlessFencedAsync(merge, local.HandleMergeAsync(merge)),
             PrepareRequest prepare => gate.AcknowledgeUnlessFencedAsync(prepare, acceptor.PrepareAsync(prepare)),
             AcceptRequest accept => gate.AcknowledgeUnlessFencedAsync(accept, acceptor.AcceptAsync(accept)),
             CommitRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.CommitAsync(commit)),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
+    }
+
+    private async Task<PeerResponse> ReserveAndHandleAsync(
+        PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
+    {
+        using var lease = memory.PeerRequests.CreateLease();
+        var isReserved = await lease.GrowToAsync(request.MaxRecordSizeBytes, deadline);
+        return isReserved
+            ? await HandleAsync(request with { MaxRecordSizeBytes = 0 }, bundler, deadline, cancellationToken)
+            : RecordMemory.ExhaustedFailure;
     }
 
     private async Task<PeerResponse> DispatchAsync(

@@ -13,12 +13,12 @@ namespace DaprDynamo.Cluster;
 /// <param name="RoundTrips">The round-trip times of recent heartbeats.</param>
 internal sealed record PeerServices(ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips)
 {
-    internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport, BulkMemory memory)
+    internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport)
     {
         var detector = new FailureDetector(
             node.Time, TimeSpan.FromMilliseconds(node.Options.MinHedgeDelayMs), TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
-        var client = new ReplicaClient(node, local, transport, detector, statuses, memory);
+        var client = new ReplicaClient(node, local, transport, detector, statuses);
         return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time));
     }
 }

@@ -43,9 +43,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         // Create the services that communicate with peers.
         _node = node;
-        var memory = new BulkMemory(node);
-        var localReplica = new LocalReplica(node, local.Ledger, local.Records, local.Hints, local.Fences, local.Losses);
-        var peers = PeerServices.Create(node, localReplica, transport, memory);
+        var memory = new RecordMemory(node.Options.Capacity, node.Time);
+        var localReplica =
+            new LocalReplica(node, local.Ledger, ports.Store, local.Records, local.Hints, local.Fences, local.Losses, memory);
+        var peers = PeerServices.Create(node, localReplica, transport);
         var replicas = peers.Client;
         var ringEpochs = new RingEpochTracker(node.Members);
         var barrier = new RingChangeBarrier(node, peers.Detector, peers.Statuses, ringEpochs);
@@ -64,33 +65,30 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         // Create the components that execute client operations.
         _background = new BackgroundWork(node.Options.MaxBackgroundTasks, node.Logger);
-        var reads = new ReadCoordinator(node, replicas, peers.Detector, _background);
+        var reads = new ReadCoordinator(node, replicas, peers.Detector, memory, _background);
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
         var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Fences);
         var phases = new PaxosPhases(node, local.Registers, new AcceptorClient(node, acceptor, replicas, peers.Detector), epochs);
         var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, _background, new Random(random.Next()));
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer);
-        var bulkOperations = new BulkOperationExecutor(node, memory, local.Records, operations);
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
-        var localCoordinator = new LocalCoordinator(node, operations, bulkOperations);
-        var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas);
+        var localCoordinator = new LocalCoordinator(node, operations, ports.Store, memory);
+        var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas, memory);
         var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
         var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
-        var scan =
-            new ClusterScan(
-                node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteWithinMemoryBudgetAsync);
+        var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
         Keys = new KeyService(router, batches, scan, hintCounter);
         Admin = new AdminService(
             node, local.Ledger, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
-        Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, router, () => NotServingReason is null);
+        Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, memory, router, () => NotServingReason is null);
 
         var gate = new RingEpochGate(node.Members, ringEpochs, backupCheck);
         _peerRequestHandler = new PeerRequestHandler(
-            gate, router, new BundleResponder(node, replicas, memory), localReplica, acceptor,
+            gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
         var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);

@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
@@ -28,7 +29,7 @@ public sealed class WatchService
 
     internal WatchService(
         NodeContext node, RingEpochTracker epochs, LocalRecords records, ChangeLogStore savedLog, PeerServices peers,
-        OperationRouter router, Func<bool> isServing)
+        RecordMemory memory, OperationRouter router, Func<bool> isServing)
     {
         _node = node;
         _background = new(node.Options.MaxBackgroundTasks, node.Logger);
@@ -36,7 +37,8 @@ public sealed class WatchService
         var recorder = records.ChangeLogRecorder;
         ChangeLogServer = new ChangeLogServer(node, recorder.Log, savedLog.EarlierRunEndPositions);
         _changeLogClient = new ChangeLogClient(node, peers.Client, peers.Detector, ChangeLogServer);
-        _keyStateReads = new(new KeyStateReader(node, epochs, peers.Client, peers.Detector).ReadAsync, _background, node.Time, node.Logger);
+        var states = new KeyStateReader(node, epochs, peers.Client, peers.Detector, memory);
+        _keyStateReads = new(states.ReadAsync, _background, node.Time, node.Logger);
         _readKeyCoalescer = new(ReadAsync, _background, node.Time, node.Logger);
         var expiries = new ExpiryNotifier(node, records, savedLog.ExpiriesLoggedUpToMs);
         Loops =

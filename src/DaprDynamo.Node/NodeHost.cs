@@ -1,6 +1,7 @@
 using System.Reflection;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
@@ -194,12 +195,13 @@ public static class NodeHost
         services.AddSingleton<RingChangeEndpoints>();
         services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
-        services.AddSingleton(new RequestBodyReader());
+        services.AddSingleton(new RequestBodyReader(MemoryPlan.OfProcess[MemoryUse.RequestBodies]));
         services.AddSingleton<RejectedRequestRecorder>();
         services.AddHostedService(provider => provider.GetRequiredService<RejectedRequestRecorder>());
         services.AddSingleton<RequestLimit>();
-        services.AddSingleton<ResponseMemory>();
-        services.AddSingleton<LargeValueRisk>();
+        services.AddSingleton(provider => new MemoryBudget(
+            MemoryPlan.OfProcess[MemoryUse.Responses], MemoryPlan.MaxSmallResponseSizeBytes, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<LargeResponseSender>();
         services.AddSingleton<AnonymousAccess>();
         services.AddNetworkExposureCheck(
             static (provider, address) => provider.GetRequiredService<AnonymousAccess>().CheckNonLoopbackAddress(address));

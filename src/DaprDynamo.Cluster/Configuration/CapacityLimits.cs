@@ -87,23 +87,23 @@ public sealed record CapacityLimits
     public int ConcurrentBatchOperations { get; init; } = 128;
 
     /// <summary>
-    /// The memory limit, in bytes, for the records held by all batches, listings and prefix deletes that a node coordinates. At the limit,
-    /// operations wait, and fail as overloaded shortly before their deadline. A host with little memory lowers this limit.
+    /// The memory for the large records of the operations that a node coordinates, in bytes. At the limit, operations wait, and fail as
+    /// overloaded if that takes half of their time.
     /// </summary>
-    public long BulkOperationMemoryBudgetBytes { get; init; } = 256 * 1024 * 1024;
+    public long OperationMemorySizeBytes { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>The memory for the large records that a node loads as a replica for its peers, in bytes. Further requests wait.</summary>
+    public long PeerRequestMemorySizeBytes { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>
-    /// How many bytes a node reserves for reading its store on behalf of batches, listings and prefix deletes, including those that its
-    /// peers coordinate. A read counts as 1 MiB until its size is known. Further reads wait. A host with little memory lowers this limit.
+    /// Records with at most this many bytes of values, 1 or more, are loaded without a reservation. An operation on a larger one learns its
+    /// size first, which can cost a round trip.
     /// </summary>
-    public long BulkReadMemoryBudgetBytes { get; init; } = 256 * 1024 * 1024;
-
-    /// <summary>Records with at most this many bytes of values do not count against <see cref="BulkOperationMemoryBudgetBytes"/>.</summary>
-    public long MaxRecordBytesWithoutReservation { get; init; } = 4 * 1024;
+    public int MaxSmallRecordSizeBytes { get; init; } = 32 * 1024;
 
     /// <summary>
     /// The size limit of a bundle (several peer requests in one message), in bytes of values. The sender splits a larger bundle. The
-    /// receiver starts no further reads once their results reach this size, and the sender requests the remaining ones again.
+    /// receiver loads no further large records once they reach this size, and the sender requests the remaining ones again.
     /// </summary>
     public long MaxRequestBundleSizeBytes { get; init; } = 1024 * 1024;
 
@@ -112,12 +112,6 @@ public sealed record CapacityLimits
     /// The sender requests omitted results again. The limit is far below the largest message that a link allows.
     /// </summary>
     public long MaxBundleResponseSizeBytes { get; init; } = 4 * 1024 * 1024;
-
-    /// <summary>
-    /// How many reads of one bundle (several peer requests in one message) may wait for the disk concurrently, while their size is still
-    /// unknown. The others wait.
-    /// </summary>
-    public int ConcurrentBundleReads { get; init; } = 32;
 
     /// <summary>
     /// How long the result of a forwarded operation is retained to answer duplicate requests, in milliseconds. It is longer than a client's

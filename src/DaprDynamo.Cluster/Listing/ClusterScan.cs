@@ -6,7 +6,7 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Listing;
 
-/// <summary>Executes a client's operation; see <see cref="KeyService.ExecuteAsync"/>.</summary>
+/// <summary>Executes a client's operation; see <see cref="KeyService"/>.</summary>
 internal delegate Task<OperationResult> KeyOperationExecutor(
     KeyOperation operation, Deadline deadline, CancellationToken cancellationToken);
 

@@ -107,6 +107,18 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     public bool AreValuesOmitted { get; init; }
 
     /// <summary>
+    /// The size of the key's record, if the operation stopped before loading it because too little memory was reserved; otherwise 0. The
+    /// router reserves the memory and starts the operation again, so such a result never reaches a client.
+    /// </summary>
+    internal int SizeBytesToReserve { get; init; }
+
+    internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
+        new(status, coordinator) { HadNoEffect = true };
+
+    internal static OperationResult NeedsMemory(int recordSizeBytes, string coordinator) =>
+        new(OperationStatus.LeftOut, coordinator) { HadNoEffect = true, SizeBytesToReserve = recordSizeBytes };
+
+    /// <summary>
     /// Creates the result for an operation that is rejected because it depends on an expiry while the cluster time is unknown; see
     /// <see cref="IsClusterTimeUnknown"/>.
     /// </summary>

@@ -39,6 +39,16 @@ public abstract record PeerRequest
     /// <summary>The W3C trace context of the client's request, for forwarded operations. Otherwise empty.</summary>
     public string TraceParent { get; init; } = "";
 
+    /// <summary>
+    /// The size of the largest record for which the sender has memory; 0 if it states none. If the key's record is larger, the receiver of
+    /// a read or a forwarded operation returns only its size. The receiver of any other request reserves this much memory first. Releases
+    /// before 0.4.0 skip the field and never send it, so each request negotiates this by itself.
+    /// </summary>
+    internal int MaxRecordSizeBytes { get; init; }
+
+    /// <summary>The size up to which the response may contain the key's record.</summary>
+    internal int EffectiveMaxRecordSizeBytes => MaxRecordSizeBytes > 0 ? MaxRecordSizeBytes : int.MaxValue;
+
     /// <summary>The request's priority.</summary>
     public RequestPriority Priority { get; }
 
@@ -163,7 +173,8 @@ public abstract record PeerRequest
             }))
             ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
             ?? throw new InvalidDataException("Unknown request from a peer.");
-        return m ?? request with { TraceParent = traceParent, RingEpoch = epoch };
+        var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
+        return m ?? request with { TraceParent = traceParent, RingEpoch = epoch, MaxRecordSizeBytes = maxRecordSizeBytes };
     }
 
     private static PeerRequest? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)

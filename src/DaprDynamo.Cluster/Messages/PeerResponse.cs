@@ -97,6 +97,7 @@ public abstract record PeerResponse
             new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLastPage)))
         ?? VariantField(ref f, 23, m as HintsCounted, (ref f, m) =>
             new(f.Number(1, m?.Count)) { LostRecords = f.Number(2, m?.LostRecords) })
+        ?? VariantField(ref f, 40, m as RecordTooLarge, (ref f, m) => new(f.Number(1, m?.SizeBytes)))
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
     private static PeerResponse? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
@@ -113,6 +114,7 @@ public abstract record PeerResponse
             HadNoEffect = f.Flag(8, m?.HadNoEffect),
             RetryKind = f.EnumValue(9, m?.RetryKind),
             IsClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown),
+            SizeBytesToReserve = f.Number(11, m?.SizeBytesToReserve),
         };
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>

@@ -10,6 +10,10 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="Versions">The node's record; empty if it has none.</param>
 internal sealed record ReplicaRead(DottedVersionVectorSet Versions) : PeerResponse;
 
+/// <summary>The response to a <see cref="ReadReplica"/> whose record exceeds <see cref="PeerRequest.MaxRecordSizeBytes"/>.</summary>
+/// <param name="SizeBytes">The total size of the record's values.</param>
+internal sealed record RecordTooLarge(int SizeBytes) : PeerResponse;
+
 /// <summary>Acknowledges a <see cref="MergeReplica"/> or <see cref="StoreHint"/>: the record is durable.</summary>
 internal sealed record ReplicaMerged : PeerResponse
 {

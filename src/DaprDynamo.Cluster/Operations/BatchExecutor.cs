@@ -13,10 +13,11 @@ namespace DaprDynamo.Cluster.Operations;
 internal sealed class BatchExecutor(NodeContext node, OperationRouter router, ReplicaClient replicas)
 {
     internal async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
-        IReadOnlyList<KeyOperation> operations, BatchLimits limits, Deadline deadline, CancellationToken cancellationToken)
+        IReadOnlyList<KeyOperation> operations, long maxSizeBytes, MemoryLease? response, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         var groupSize = node.Options.Capacity.ConcurrentBatchOperations;
-        var results = new BatchResults(operations, limits);
+        var results = new BatchResults(operations, maxSizeBytes, response, deadline);
         var running = new List<Task>(Math.Min(operations.Count, groupSize));
         for (var first = 0; first < operations.Count; first += groupSize)
         {
@@ -25,7 +26,7 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
             {
                 for (var i = first; i < Math.Min(first + groupSize, operations.Count); i++)
                 {
-                    running.Add(ExecuteAsync(operations[i], i, results, bundler, deadline, cancellationToken));
+                    running.Add(ExecuteAsync(i, results, bundler, deadline, cancellationToken));
                 }
             }
 
@@ -36,26 +37,24 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
             cancellationToken.ThrowIfCancellationRequested();
         }
 
-        return results.All;
+        return await results.CompleteAsync();
     }
 
     /// <summary>
     /// Executes one operation of a batch, and stores its result in the batch's results. The result is not returned, because the completed
     /// task would then keep values in memory that were dropped for not fitting in the response.
     /// </summary>
-    private async Task ExecuteAsync(
-        KeyOperation operation, int index, BatchResults results, RequestBundler bundler, Deadline deadline, CancellationToken aborted)
+    private async Task ExecuteAsync(int index, BatchResults results, RequestBundler bundler, Deadline deadline, CancellationToken aborted)
     {
-        var slot = operation is ReadKey ? results.CreateResponseSlot(index) : null;
-        if (GetStatusIfSkipped(slot, deadline) is { } status)
+        if (GetStatusIfSkipped(results, index, deadline) is { } status)
         {
-            results.Set(index, new OperationResult(status, node.SelfId) { HadNoEffect = true });
+            results.Set(index, OperationResult.NotExecuted(status, node.SelfId));
             return;
         }
 
         try
         {
-            results.Set(index, await router.ExecuteInBatchAsync(operation, bundler, slot, deadline, aborted));
+            results.Set(index, await router.ExecuteInBatchAsync(results, index, bundler, deadline, aborted));
         }
         catch (OperationCanceledException)
         {
@@ -63,15 +62,15 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
         }
         catch (Exception failure)
         {
-            node.Logger.LogError(failure, "An operation of a batch failed, on key {KeyHash}", operation.Key.HashText);
+            node.Logger.LogError(failure, "An operation of a batch failed, on key {KeyHash}", results.Operations[index].Key.HashText);
             results.Set(index, new OperationResult(OperationStatus.Failed, node.SelfId));
         }
     }
 
     /// <summary>Returns the status with which an operation of a batch ends without being started; null if it should run.</summary>
-    private OperationStatus? GetStatusIfSkipped(IResponseSlot? slot, Deadline deadline)
+    private OperationStatus? GetStatusIfSkipped(BatchResults results, int index, Deadline deadline)
     {
-        if (slot is { IsBeyondResponseLimit: true })
+        if (results.IsLeftOut(index))
         {
             return OperationStatus.LeftOut;
         }

@@ -1,41 +1,70 @@
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>
 /// Collects the results of a batch. As each result arrives, drops the values that exceed the response's size limit; earlier operations take
-/// precedence. Unless a strict limit is set, the first result that has values always keeps them, so that a client that resends the
-/// remaining operations makes progress. Thread-safe.
+/// precedence. The first result that has values always keeps them, so that a client that resends the remaining operations makes progress.
+/// Thread-safe.
 /// </summary>
-internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, BatchLimits limits)
+/// <param name="operations">The batch.</param>
+/// <param name="maxSizeBytes">The size limit of the response's values.</param>
+/// <param name="response">The memory for the response; null if the caller has reserved it already.</param>
+/// <param name="deadline">When the client stops waiting.</param>
+internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long maxSizeBytes, MemoryLease? response, Deadline deadline)
 {
     private readonly Lock _lock = new();
     private readonly OperationResult[] _results = new OperationResult[operations.Count];
-    private readonly long _maxSizeBytes = limits.HardLimitSizeBytes ?? limits.MaxSizeBytes;
     private long _sizeBytes;
     private long[]? _expectedSizesBytes;
+    private Task<bool>? _reservation;
 
     // The index of the first operation whose values do not fit, or are not expected to fit, in the batch's response. Read operations with a
     // higher index are skipped.
     private volatile int _firstOverflowingIndex = int.MaxValue;
 
-    /// <summary>The results, in the order of the operations. Complete only after every operation has ended.</summary>
-    internal IReadOnlyList<OperationResult> All => _results;
+    internal IReadOnlyList<KeyOperation> Operations => operations;
 
-    internal IResponseSlot CreateResponseSlot(int index) => new Slot(this, index);
+    /// <summary>Whether an operation is a read whose result would be dropped, because earlier ones already fill the response.</summary>
+    internal bool IsLeftOut(int index) => index > _firstOverflowingIndex && operations[index] is ReadKey;
+
+    /// <summary>
+    /// Reserves memory for the response before an operation loads a large record. The batch reserves only once, and for its largest
+    /// possible response, because it must not wait for more memory while it holds values.
+    /// </summary>
+    /// <returns>False if there is no memory, or if the operation is left out.</returns>
+    internal ValueTask<bool> ReserveForAsync(int index, long recordSizeBytes)
+    {
+        lock (_lock)
+        {
+            var expectedSizeBytes = RecordExpectedSize(index, recordSizeBytes);
+            var largestSizeBytes = Math.Min(maxSizeBytes, (long)operations.Count * LocalCoordinator.AssumedRecordSizeBytes);
+            return IsLeftOut(index) ? new(false) : ReserveOnceAsync(expectedSizeBytes, largestSizeBytes);
+        }
+    }
+
+    /// <summary>
+    /// Returns the results, in the order of the operations, after all have ended. Many small records can also add up to a large response.
+    /// If there is no memory for it, the values are dropped, so that slow clients cannot hold them.
+    /// </summary>
+    internal async ValueTask<IReadOnlyList<OperationResult>> CompleteAsync()
+    {
+        var isReserved = await ReserveOnceAsync(_sizeBytes, _sizeBytes);
+        return isReserved ? _results : [.. operations.Zip(_results, WithoutMemory)];
+    }
 
     internal void Set(int index, OperationResult result)
     {
         // To save memory, drop the values from the result of a successful put or create if they exceed this operation's share of the
         // batch's size limit. Nothing is lost, because the response to such a write does not include its values.
-        var isOversizedWrite = IsSuccessfulPutOrCreate(result) && result.Versions.ValuesSizeBytes > _maxSizeBytes / _results.Length;
+        var isOversizedWrite = IsSuccessfulPutOrCreate(result) && result.Versions.ValuesSizeBytes > maxSizeBytes / _results.Length;
         lock (_lock)
         {
             _results[index] = isOversizedWrite ? result with { Versions = result.Versions.WithoutValues() } : result;
             _sizeBytes += ResponseValuesSizeBytes(result);
-            if (_sizeBytes > _maxSizeBytes)
+            if (_sizeBytes > maxSizeBytes)
             {
                 OmitExcessValues();
             }
@@ -56,10 +85,29 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, Batch
         ? result with { Status = OperationStatus.LeftOut, Versions = DottedVersionVectorSet.Empty }
         : result with { Versions = result.Versions.WithoutValues(), AreValuesOmitted = true };
 
-    private bool FitsInResponse(
-        OperationResult result, long sizeBytes) => limits.HardLimitSizeBytes is { } strictSizeBytes && !result.HasWritten
-        ? _sizeBytes + sizeBytes <= strictSizeBytes
-        : _sizeBytes == 0 || _sizeBytes + sizeBytes <= limits.MaxSizeBytes;
+    /// <summary>Reports a read as overloaded unless it may have extended an expiry, because that status promises no effect.</summary>
+    private static OperationResult WithoutMemory(KeyOperation operation, OperationResult result)
+    {
+        if (ResponseValuesSizeBytes(result) == 0)
+        {
+            return result;
+        }
+
+        return operation.IsRead
+            ? OperationResult.NotExecuted(OperationStatus.Overloaded, result.Coordinator)
+            : WithoutValues(operation, result);
+    }
+
+    private ValueTask<bool> ReserveOnceAsync(long expectedSizeBytes, long sizeBytesToReserve)
+    {
+        if (response is null || response.Budget.IsExempt(expectedSizeBytes))
+        {
+            return new(true);
+        }
+
+        _reservation ??= response.GrowToAsync(sizeBytesToReserve, deadline).AsTask();
+        return new(_reservation);
+    }
 
     private void OmitExcessValues()
     {
@@ -67,7 +115,7 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, Batch
         for (var i = 0; i < _results.Length; i++)
         {
             var sizeBytes = ResponseValuesSizeBytes(_results[i]);
-            if (sizeBytes == 0 || FitsInResponse(_results[i], sizeBytes))
+            if (sizeBytes == 0 || _sizeBytes == 0 || _sizeBytes + sizeBytes <= maxSizeBytes)
             {
                 _sizeBytes += sizeBytes;
                 continue;
@@ -78,28 +126,26 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, Batch
         }
     }
 
-    private void RecordExpectedSize(int index, long sizeBytes)
+    /// <returns>The total size of the values that have arrived or are expected so far.</returns>
+    private long RecordExpectedSize(int index, long sizeBytes)
     {
-        lock (_lock)
+        _expectedSizesBytes ??= new long[_results.Length];
+        _expectedSizesBytes[index] = sizeBytes;
+        var totalBytes = 0L;
+        var readBytes = 0L;
+        for (var i = 0; i < _results.Length; i++)
         {
-            _expectedSizesBytes ??= new long[_results.Length];
-            _expectedSizesBytes[index] = sizeBytes;
-            var totalBytes = 0L;
-            for (var i = 0; i < _results.Length && i < _firstOverflowingIndex; i++)
+            var expectedBytes = _results[i] is null ? _expectedSizesBytes[i] : ResponseValuesSizeBytes(_results[i]);
+            totalBytes += expectedBytes;
+
+            // A pending write must not displace reads, because it returns no values if it succeeds.
+            readBytes += _results[i] is null && operations[i] is WriteKey ? 0 : expectedBytes;
+            if (readBytes > maxSizeBytes)
             {
-                totalBytes += _results[i] is null ? _expectedSizesBytes[i] : ResponseValuesSizeBytes(_results[i]);
-                if (totalBytes > _maxSizeBytes)
-                {
-                    _firstOverflowingIndex = i;
-                }
+                _firstOverflowingIndex = Math.Min(_firstOverflowingIndex, i);
             }
         }
-    }
 
-    private sealed class Slot(BatchResults results, int index) : IResponseSlot
-    {
-        public bool IsBeyondResponseLimit => index > results._firstOverflowingIndex;
-
-        public void ReportExpectedSize(long sizeBytes) => results.RecordExpectedSize(index, sizeBytes);
+        return totalBytes;
     }
 }

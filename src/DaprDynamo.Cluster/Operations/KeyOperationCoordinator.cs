@@ -27,7 +27,12 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
 
     private async Task<OperationResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        var read = await reads.ReadAsync(operation, cancellationToken);
+        var (read, sizeBytesToReserve) = await reads.ReadAsync(operation, cancellationToken);
+        if (sizeBytesToReserve > 0)
+        {
+            return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
+        }
+
         var now = node.ClusterTime.Read();
         if (read.Verdict == QuorumVerdict.Reached && !now.CanDetermineExpiry(read.MergedRecord))
         {
@@ -99,7 +104,16 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
     private async Task<OperationResult> WriteAsync(RunningOperation operation, WriteKey write, CancellationToken cancellationToken)
     {
         // 1. If the write has a condition, check it against a quorum read.
-        var read = write.Expected == Condition.None ? null : await reads.ReadAsync(operation, cancellationToken);
+        ReadProgress? read = null;
+        if (write.Expected != Condition.None)
+        {
+            (read, var sizeBytesToReserve) = await reads.ReadAsync(operation, cancellationToken);
+            if (sizeBytesToReserve > 0)
+            {
+                return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
+            }
+        }
+
         var now = node.ClusterTime.Read();
         var known = read?.MergedRecord ?? DottedVersionVectorSet.Empty;
         var found = now.WithoutExpired(known);

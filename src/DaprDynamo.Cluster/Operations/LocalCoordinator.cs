@@ -1,15 +1,34 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Operations;
 
-/// <summary>Coordinates an operation on this node. Operations of bulk requests run within the node's memory budget.</summary>
-internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator operations, BulkOperationExecutor bulkOperations)
+/// <summary>
+/// Coordinates an operation on this node, and loads a large record only with a reservation in <see cref="RecordMemory.Operations"/>. The
+/// first attempt assumes a small record, and stops with <see cref="OperationResult.SizeBytesToReserve"/> before it changes anything if that
+/// is wrong. An operation that begins with a quorum read learns the size from the replicas. Any other one looks up the local record.
+/// </summary>
+internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator operations, IRecordStore store, RecordMemory memory)
 {
-    internal Task<OperationResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken) => operation.IsBulk
-        ? bulkOperations.ExecuteAsync(operation, cancellationToken)
-        : operations.ExecuteAsync(operation, cancellationToken);
+    /// <summary>The size that is assumed if the disk is too slow to report the real one: that of the largest value.</summary>
+    internal const int AssumedRecordSizeBytes = 1024 * 1024;
+
+    internal Task<OperationResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        if (operation.RecordSizeBytes > 0)
+        {
+            return ReserveAndExecuteAsync(operation, cancellationToken);
+        }
+
+        return BeginsWithQuorumRead(operation.Operation)
+            ? operations.ExecuteAsync(operation, cancellationToken)
+            : ExecuteIfSmallAsync(operation, cancellationToken);
+    }
 
     /// <summary>Creates the result of an operation that failed, with this node as its coordinator.</summary>
     internal OperationResult CreateFailureResult(RunningOperation operation, OperationStatus status) => new(status, node.SelfId)
@@ -17,4 +36,71 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
         RequiredResponses = operation.WriteQuorum,
         ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
     };
+
+    private static bool BeginsWithQuorumRead(KeyOperation operation) =>
+        !operation.IsLinearizable && (operation is not WriteKey write || write.Expected != Condition.None);
+
+    private async Task<OperationResult> ReserveAndExecuteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        using var lease = memory.Operations.CreateLease();
+        var sizeBytes = (long)operation.RecordSizeBytes * operation.PreferenceList.ReplicaIds.Length;
+        var isReserved = await lease.GrowToAsync(sizeBytes, operation.Deadline);
+        return isReserved
+            ? await operations.ExecuteAsync(operation, cancellationToken)
+            : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
+    }
+
+    private async Task<OperationResult> ExecuteIfSmallAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        Task<OperationResult> result;
+
+        // Keep the batch's outgoing peer requests buffered during the lookup, so that this operation's requests can join the same messages.
+        using (operation.Bundler?.BeginBuffering())
+        {
+            var sizeBytes = await EstimateSizeAsync(operation);
+            if (sizeBytes > memory.SmallSizeBytes)
+            {
+                return OperationResult.NeedsMemory(sizeBytes, node.SelfId);
+            }
+
+            result = operations.ExecuteAsync(operation, cancellationToken);
+        }
+
+        return await result;
+    }
+
+    private async ValueTask<int> EstimateSizeAsync(RunningOperation operation)
+    {
+        var measuring = ReadSizeAsync(operation);
+        if (measuring.IsCompleted)
+        {
+            return await measuring;
+        }
+
+        var size = measuring.AsTask();
+        var measured = new ResponseSignal(node.TimeoutTimer);
+        measured.RaiseOnCompletion(size);
+        if (!size.IsCompleted)
+        {
+            var timeout = TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs);
+            await measured.WaitAsync(operation.Deadline.Min(Deadline.After(timeout, node.Time)));
+        }
+
+        return size.IsCompleted ? await size : AssumedRecordSizeBytes;
+    }
+
+    private async ValueTask<int> ReadSizeAsync(RunningOperation operation)
+    {
+        try
+        {
+            // Load a small record too, so that the cache can serve it to the operation.
+            var stored = await store.ReadUpToAsync(operation.Key, memory.SmallSizeBytes, CancellationToken.None);
+            return stored.SizeBytes;
+        }
+        catch (StoreException)
+        {
+            // The operation hits the same error when it runs, and then repairs the record or reports the failure.
+            return 0;
+        }
+    }
 }

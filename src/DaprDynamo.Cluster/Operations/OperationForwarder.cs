@@ -11,7 +11,8 @@ namespace DaprDynamo.Cluster.Operations;
 /// Tries the possible coordinators of an operation one after another, which may include this node. A write fails over to the next
 /// coordinator only if it certainly had no effect.
 /// </summary>
-internal sealed class OperationForwarder(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, ReplicaClient replicas)
+internal sealed class OperationForwarder(
+    NodeContext node, CoordinatorSelector selector, LocalCoordinator local, ReplicaClient replicas, RecordMemory memory)
 {
     /// <summary>
     /// The minimum time that must remain until the deadline to try another coordinator. With less, the attempt would probably time out, and
@@ -168,8 +169,9 @@ internal sealed class OperationForwarder(NodeContext node, CoordinatorSelector s
     private Task<PeerResponse> SendToCoordinatorAsync(RunningOperation operation, string nodeId, CancellationToken cancellationToken)
     {
         var call = operation.Trace?.BeginCall(nodeId, CallKind.Coordinate);
+        var maxSizeBytes = operation.Operation.MayReturnValues ? memory.LimitFor(operation.RecordSizeBytes) : 0;
         var response = replicas.CoordinateAsync(
-            operation.View, nodeId, operation.Operation, operation.Deadline, cancellationToken, operation.Bundler);
+            operation.View, nodeId, operation.Operation, maxSizeBytes, operation.Deadline, cancellationToken, operation.Bundler);
         return call?.AwaitAndRecordAsync(response) ?? response;
     }
 

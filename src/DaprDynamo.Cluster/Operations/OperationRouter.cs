@@ -32,6 +32,10 @@ namespace DaprDynamo.Cluster.Operations;
 /// <para>
 /// A GET uses <see cref="ReadCoordinator"/> and <see cref="QuorumRead"/> instead of steps 3 and 4.
 /// </para>
+/// <para>
+/// An operation first assumes that the key's record is small. If it is not, the operation stops before it loads or changes anything, and
+/// <see cref="ExecuteOnLargeRecordAsync"/> starts it again with memory reserved; see <see cref="RecordMemory"/>.
+/// </para>
 /// </summary>
 internal sealed class OperationRouter(
     NodeContext node,
@@ -44,20 +48,21 @@ internal sealed class OperationRouter(
 {
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
 
-    /// <summary>Executes a client's request for a single key.</summary>
+    /// <summary>Executes an operation whose caller needs no memory for the result, or has reserved it already.</summary>
     internal Task<OperationResult> ExecuteAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
-        ExecuteAsync(epochs.AcquireViewLease(), operation, default, deadline, cancellationToken);
+        ExecuteAsync(operation, response: null, deadline, cancellationToken);
 
-    /// <summary>Executes one operation within the node's memory budget for bulk requests, without bundling its messages.</summary>
-    internal Task<OperationResult> ExecuteWithinMemoryBudgetAsync(
-        KeyOperation operation, Deadline deadline, CancellationToken cancellationToken) =>
-        ExecuteAsync(epochs.AcquireViewLease(), operation, new Origin { IsBulk = true }, deadline, cancellationToken);
+    /// <summary>Executes a client's request for a single key.</summary>
+    internal Task<OperationResult> ExecuteAsync(
+        KeyOperation operation, MemoryLease? response, Deadline deadline, CancellationToken cancellationToken) =>
+        ExecuteAsync(epochs.AcquireViewLease(), operation, new Origin { Response = response }, deadline, cancellationToken);
 
-    /// <summary>Executes an operation of a batch, within the node's memory budget.</summary>
     internal Task<OperationResult> ExecuteInBatchAsync(
-        KeyOperation operation, RequestBundler bundler, IResponseSlot? slot, Deadline deadline, CancellationToken cancellationToken) =>
-        ExecuteAsync(
-            epochs.AcquireViewLease(), operation, new(IsForwarded: false, IsBulk: true, bundler, slot), deadline, cancellationToken);
+        BatchResults batch, int index, RequestBundler bundler, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var origin = new Origin { Bundler = bundler, Batch = batch, IndexInBatch = index };
+        return ExecuteAsync(epochs.AcquireViewLease(), batch.Operations[index], origin, deadline, cancellationToken);
+    }
 
     /// <summary>
     /// Coordinates an operation that another node forwarded. It is never forwarded again, because nodes with different ring views could
@@ -77,7 +82,7 @@ internal sealed class OperationRouter(
                 return new PeerFailure(PeerFailureKind.Refused, denial.Reason);
             }
 
-            var origin = new Origin(IsForwarded: true, IsBulk: bundler is not null, bundler, Slot: null);
+            var origin = new Origin { Bundler = bundler, SenderLimitBytes = request.EffectiveMaxRecordSizeBytes };
             return new OperationCoordinated(await ExecuteAsync(viewLease, request.Operation, origin, deadline, cancellationToken));
         }
     }
@@ -117,17 +122,22 @@ internal sealed class OperationRouter(
         using var _ = viewLease;
         var trace =
             OperationTrace.Begin(observer, requested, origin.IsForwarded, origin.Bundler?.TryBecomeTracedOperation() != false, node.Time);
-        var operation = new RunningOperation(viewLease.View, requested, deadline, trace)
-        {
-            Bundler = origin.Bundler,
-            IsBulk = origin.IsBulk,
-            BatchResponseSlot = origin.Slot,
-        };
+        var operation = new RunningOperation(viewLease.View, requested, deadline, trace) { Bundler = origin.Bundler };
         try
         {
-            var result = origin.IsForwarded
-                ? await CoordinateForPeerAsync(operation, cancellationToken)
-                : await RouteAsync(operation, cancellationToken);
+            var result = await AttemptAsync(operation, origin, cancellationToken);
+            while (result.SizeBytesToReserve > 0)
+            {
+                if (origin.IsForwarded && result.SizeBytesToReserve > origin.SenderLimitBytes)
+                {
+                    // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
+                    return result;
+                }
+
+                operation = operation with { RecordSizeBytes = result.SizeBytesToReserve };
+                result = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
+            }
+
             trace?.Complete(result);
             return result;
         }
@@ -137,6 +147,32 @@ internal sealed class OperationRouter(
             throw;
         }
     }
+
+    private async Task<OperationResult> ExecuteOnLargeRecordAsync(
+        RunningOperation operation, Origin origin, CancellationToken cancellationToken)
+    {
+        var isReserved = await ReserveResponseAsync(operation, origin);
+        if (origin.Batch?.IsLeftOut(origin.IndexInBatch) == true)
+        {
+            return OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId);
+        }
+
+        // The deadline also ends the attempts on a record that keeps growing.
+        return isReserved && !operation.Deadline.HasPassed(node.Time)
+            ? await AttemptAsync(operation, origin, cancellationToken)
+            : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
+    }
+
+    private static ValueTask<bool> ReserveResponseAsync(RunningOperation operation, Origin origin) => origin switch
+    {
+        _ when !operation.Operation.MayReturnValues => new(true),
+        { Batch: { } batch } => batch.ReserveForAsync(origin.IndexInBatch, operation.RecordSizeBytes),
+        { Response: { } response } => response.GrowToAsync(operation.RecordSizeBytes, operation.Deadline),
+        _ => new(true),
+    };
+
+    private Task<OperationResult> AttemptAsync(RunningOperation operation, Origin origin, CancellationToken cancellationToken) =>
+        origin.IsForwarded ? CoordinateForPeerAsync(operation, cancellationToken) : RouteAsync(operation, cancellationToken);
 
     private Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
@@ -170,9 +206,15 @@ internal sealed class OperationRouter(
 
     private MemberState? GetOwnMemberState(ClusterView view) => view.Members.GetValueOrDefault(node.SelfId)?.State;
 
-    /// <summary>
-    /// How an operation reached this node: whether a peer forwarded it, and whether it is part of a bulk request. The default value
-    /// describes a client's direct request for a single key.
-    /// </summary>
-    private readonly record struct Origin(bool IsForwarded, bool IsBulk, RequestBundler? Bundler, IResponseSlot? Slot);
+    /// <summary>How an operation reached this node, and where its result goes.</summary>
+    /// <param name="Bundler">Shared by the operations of a batch or a bundle; null for a single operation.</param>
+    /// <param name="Response">The memory for the response to a client's single operation.</param>
+    /// <param name="Batch">The client's batch to which the operation belongs.</param>
+    /// <param name="IndexInBatch">The operation's position in that batch.</param>
+    /// <param name="SenderLimitBytes">The largest record that the forwarding peer accepts; 0 if the operation was not forwarded.</param>
+    private readonly record struct Origin(
+        RequestBundler? Bundler, MemoryLease? Response, BatchResults? Batch, int IndexInBatch, int SenderLimitBytes)
+    {
+        internal bool IsForwarded => SenderLimitBytes > 0;
+    }
 }

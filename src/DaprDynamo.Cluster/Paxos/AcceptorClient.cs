@@ -26,7 +26,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
         StartRound(context, request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare, nodeId => nodeId == node.SelfId
             ? acceptor.PrepareAsync(request, allocateEpoch)
-            : replicas.RequestAsync(context.View, nodeId, request, context.Deadline, CancellationToken.None));
+            : replicas.RequestAsync(context.View, nodeId, WithRecordSize(context, request), context.Deadline, CancellationToken.None));
 
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
@@ -65,7 +65,11 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     }
 
     private Task<PeerResponse> SendAsync(RoundContext context, string nodeId, ExpiringRequest request) =>
-        replicas.SendExpiringRequestAsync(context.View, nodeId, request, context.StartedAt, context.Deadline, CancellationToken.None);
+        replicas.SendExpiringRequestAsync(
+            context.View, nodeId, WithRecordSize(context, request), context.StartedAt, context.Deadline, CancellationToken.None);
+
+    private static T WithRecordSize<T>(RoundContext context, T request)
+        where T : PeerRequest => context.RecordSizeBytes == 0 ? request : request with { MaxRecordSizeBytes = context.RecordSizeBytes };
 
     private AcceptorRound StartRound(RoundContext context, PaxosPhase phase, Func<string, Task<PeerResponse>> send)
     {
@@ -127,4 +131,8 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
 /// <param name="StartedAt">A timestamp from before the attempt read anything; see <see cref="ClockEcho"/>.</param>
 /// <param name="Deadline">When to stop waiting.</param>
 /// <param name="Traces">The traces of those operations of the batch whose calls are recorded.</param>
-internal sealed record RoundContext(ClusterView View, Key Key, long StartedAt, Deadline Deadline, ImmutableArray<TracedCalls> Traces);
+internal sealed record RoundContext(ClusterView View, Key Key, long StartedAt, Deadline Deadline, ImmutableArray<TracedCalls> Traces)
+{
+    /// <summary>The size of the proposer's record if it is large, otherwise 0. Acceptors reserve memory for loading their copies.</summary>
+    internal int RecordSizeBytes { get; init; }
+}

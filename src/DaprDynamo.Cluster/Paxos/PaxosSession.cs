@@ -75,6 +75,10 @@ internal sealed class PaxosSession(
         HasReadFromMajority = false;
         var stored = await records.ReadAsync(key, CancellationToken.None);
         MergedRecord = (stored?.Versions ?? DottedVersionVectorSet.Empty).Merge(_reapedTombstone);
+        if (MergedRecord.ValuesSizeBytes > node.Options.Capacity.MaxSmallRecordSizeBytes)
+        {
+            Context = Context with { RecordSizeBytes = (int)MergedRecord.ValuesSizeBytes };
+        }
     }
 
     internal void CountReadOrPrepareFailure() => ReadOrPrepareFailures++;

@@ -9,10 +9,10 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>
 /// Handles a <see cref="RequestBundle"/>, a peer message that combines several requests. The requests run concurrently, each as if it had
-/// arrived alone. The response omits results that take too long or exceed its size limit, and the sender requests those again. The records
-/// that are read count against the <see cref="BulkMemory"/> budget until they are sent.
+/// arrived alone. The response omits results that take too long or exceed its size limit, and the sender requests those again. The results
+/// of forwarded operations count against <see cref="RecordMemory.Operations"/> until they are sent.
 /// </summary>
-internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, BulkMemory memory)
+internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, RecordMemory memory)
 {
     /// <summary>
     /// How long the response to a bundle (several requests in one message) waits for slow requests. It is then sent without their results.
@@ -22,14 +22,6 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
     // The results of forwarded operations that were left out of a combined response (a bundle). They are kept until the sender asks again,
     // so that no operation is executed twice. ForwardDeduplicator cannot do this, because it does not retain large results.
     private readonly ConcurrentDictionary<OperationId, Call> _resultsOmittedFromBundles = new();
-
-    /// <summary>
-    /// The maximum number of disk reads that run concurrently for one <see cref="RequestBundle"/> (a message with several requests). It is
-    /// low enough that the reads of several such messages fit in the node's memory budget at the same time.
-    /// </summary>
-    private readonly int _maxConcurrentReads = (int)Math.Clamp(
-        node.Options.Capacity.BulkReadMemoryBudgetBytes / 4 / BulkMemory.AssumedRecordSizeBytes, 1,
-        node.Options.Capacity.ConcurrentBundleReads);
 
     /// <summary>
     /// Removes and returns the saved response of a forwarded operation; null if there is none. A response is saved if it was too large or
@@ -59,26 +51,26 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
         {
             for (var i = 0; i < calls.Length; i++)
             {
-                if (bundle.Requests[i] is ReadReplica)
+                var request = bundle.Requests[i];
+                if (request is ReadReplica)
                 {
                     reads.Add(i);
+                    calls[i] = new(Start(i, Math.Min(request.EffectiveMaxRecordSizeBytes, memory.SmallSizeBytes)), Lease: null);
                     continue;
                 }
 
-                calls[i] =
-                    new(
-                        Start(i),
-                        bundle.Requests[i] is CoordinateOperation ? memory.CoordinatorMemoryBudget.ReserveWithoutWaiting(0) : null);
+                var lease = request is CoordinateOperation ? memory.Operations.CreateLease() : null;
+                calls[i] = new(Start(i, request.MaxRecordSizeBytes), lease);
                 _ = TrackResponseSizeAsync(calls[i], progress);
             }
         }
 
-        using var readLease = reads.Count > 0 ? await ReadAsync(reads, calls, Start, deadline) : null;
+        await ReadLargeRecordsAsync(bundle, reads, calls, Start);
         await progress.WaitAsync(node.TimeoutTimer, Deadline.After(MaxResponseDelay, node.Time));
         return await BuildResponseAsync(bundle, calls, deadline);
 
-        Task<PeerResponse> Start(int index) =>
-            CatchFailureAsync(handle(bundle.Requests[index] with { SenderId = bundle.SenderId }, bundler));
+        Task<PeerResponse> Start(int index, int maxRecordSizeBytes) => CatchFailureAsync(
+            handle(bundle.Requests[index] with { SenderId = bundle.SenderId, MaxRecordSizeBytes = maxRecordSizeBytes }, bundler));
     }
 
     private static long SizeBytesOf(PeerResponse response) => response switch
@@ -88,52 +80,37 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
         _ => 0,
     };
 
-    private async Task TrackResponseSizeAsync(Call call, BundleProgress progress)
+    private static async Task TrackResponseSizeAsync(Call call, BundleProgress progress)
     {
         progress.OnRequestStarted();
         var sizeBytes = SizeBytesOf(await call.Response!);
-        if (!memory.IsTooSmallToReserve(sizeBytes))
-        {
-            call.Lease?.Resize(sizeBytes);
-        }
-
+        call.Lease?.Resize(sizeBytes);
         progress.OnRequestCompleted(sizeBytes);
     }
 
     /// <summary>
-    /// Executes the reads of a <see cref="RequestBundle"/> in order, until their records fill a response. The number of concurrent reads
-    /// starts at one and then doubles, so that little is read in vain if the records turn out to be large.
+    /// Completes the reads of a <see cref="RequestBundle"/>, which have so far loaded only small records. Of the large records that the
+    /// sender accepts, it loads as many as fill a response, and omits the others.
     /// </summary>
-    /// <returns>The memory reservation for the records; null if no memory became available, and all reads were rejected.</returns>
-    private async ValueTask<ByteBudget.Lease?> ReadAsync(
-        List<int> reads, Call[] calls, Func<int, Task<PeerResponse>> start, Deadline deadline)
+    private async ValueTask ReadLargeRecordsAsync(
+        RequestBundle bundle, List<int> reads, Call[] calls, Func<int, int, Task<PeerResponse>> start)
     {
-        var reservedBytes = Math.Min(reads.Count, _maxConcurrentReads) * BulkMemory.AssumedRecordSizeBytes;
-        var lease = await memory.ReadsBudget.ReserveAsync(reservedBytes, deadline);
-        if (lease is null)
-        {
-            reads.ForEach(index => calls[index] = new(Task.FromResult<PeerResponse>(BulkMemory.NoMemoryFailure), Lease: null));
-            return null;
-        }
-
         var sizeBytes = 0L;
-        var next = 0;
-        while (next < reads.Count && sizeBytes < node.Options.Capacity.MaxRequestBundleSizeBytes)
+        foreach (var i in reads)
         {
-            var end = Math.Min(reads.Count, next + Math.Min(next + 1, _maxConcurrentReads));
-            for (var i = next; i < end; i++)
+            var response = await calls[i].Response!;
+            if (response is RecordTooLarge large && large.SizeBytes <= bundle.Requests[i].EffectiveMaxRecordSizeBytes)
             {
-                calls[reads[i]] = new(start(reads[i]), Lease: null);
-            }
-
-            for (; next < end; next++)
-            {
-                sizeBytes += SizeBytesOf(await calls[reads[next]].Response!);
+                var isFull = sizeBytes >= node.Options.Capacity.MaxRequestBundleSizeBytes;
+                calls[i] = new(isFull ? null : start(i, bundle.Requests[i].MaxRecordSizeBytes), Lease: null);
+                sizeBytes += large.SizeBytes;
             }
         }
 
-        lease.Resize(sizeBytes);
-        return lease;
+        foreach (var i in reads)
+        {
+            await (calls[i].Response ?? Task.CompletedTask);
+        }
     }
 
     private async ValueTask<PeerResponse> BuildResponseAsync(RequestBundle bundle, Call[] calls, Deadline deadline)
@@ -214,9 +191,9 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
     }
 
     /// <summary>The state of one of the requests that arrived together in a <see cref="RequestBundle"/>.</summary>
-    /// <param name="Response">The request's response; null for a read that was not started.</param>
+    /// <param name="Response">The request's response; null for a read whose large record was not loaded.</param>
     /// <param name="Lease">The memory reserved for the result of a forwarded client operation; null for other requests.</param>
-    private readonly record struct Call(Task<PeerResponse>? Response, ByteBudget.Lease? Lease);
+    private readonly record struct Call(Task<PeerResponse>? Response, MemoryLease? Lease);
 
     /// <summary>
     /// Signals when the response to a bundle of requests should be sent: when all requests are complete, or as soon as the completed

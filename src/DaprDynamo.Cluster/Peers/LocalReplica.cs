@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -8,12 +9,19 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>Reads and merges this node's replica of each key, for local coordinators and for peers alike.</summary>
 internal sealed class LocalReplica(
-    NodeContext node, TransferLedger ledger, LocalRecords records, HintStore hints, TombstoneFences fences, LostRecordLedger losses)
+    NodeContext node,
+    TransferLedger ledger,
+    IRecordStore store,
+    LocalRecords records,
+    HintStore hints,
+    TombstoneFences fences,
+    LostRecordLedger losses,
+    RecordMemory memory)
 {
     private int _backgroundMergesInFlight;
 
     /// <summary>Handles a peer's read request.</summary>
-    internal Task<PeerResponse> HandleReadAsync(ReadReplica read, CancellationToken cancellationToken)
+    internal Task<PeerResponse> HandleReadAsync(ReadReplica read, Deadline deadline, CancellationToken cancellationToken)
     {
         if (read.FailsIfLost && losses.Current.MayInclude(read.Key))
         {
@@ -21,9 +29,30 @@ internal sealed class LocalReplica(
         }
 
         var view = node.Members.Current;
-        return RejectIfStillCopyingPartitions(view, read.RingEpoch, view.Settings.Space.PartitionOf(read.Key)) is { } rejection
-            ? Task.FromResult<PeerResponse>(rejection)
-            : ReadAsync(view, read.Key, cancellationToken);
+        if (RejectIfStillCopyingPartitions(view, read.RingEpoch, view.Settings.Space.PartitionOf(read.Key)) is { } rejection)
+        {
+            return Task.FromResult<PeerResponse>(rejection);
+        }
+
+        return read.EffectiveMaxRecordSizeBytes <= memory.SmallSizeBytes
+            ? ReadAsync(view, read.Key, read.MaxRecordSizeBytes, cancellationToken)
+            : ReserveAndReadAsync(view, read, deadline, cancellationToken);
+    }
+
+    private async Task<PeerResponse> ReserveAndReadAsync(
+        ClusterView view, ReadReplica read, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var response = await ReadAsync(view, read.Key, memory.SmallSizeBytes, cancellationToken);
+        if (response is not RecordTooLarge large || large.SizeBytes > read.EffectiveMaxRecordSizeBytes)
+        {
+            return response;
+        }
+
+        using var lease = memory.PeerRequests.CreateLease();
+        var isReserved = await lease.GrowToAsync(large.SizeBytes, deadline);
+        return isReserved
+            ? await ReadAsync(view, read.Key, read.EffectiveMaxRecordSizeBytes, cancellationToken)
+            : RecordMemory.ExhaustedFailure;
     }
 
     /// <summary>Checks that a peer's listing request includes no partition that this node is still copying for a ring change.</summary>
@@ -64,27 +93,50 @@ internal sealed class LocalReplica(
 
     /// <summary>
     /// Reads this node's stored record of a key. If this node is not a replica of the key, the result also includes the writes to the key
-    /// that it holds as hints for other nodes.
+    /// that it holds as hints for other nodes. If the values exceed <paramref name="maxSizeBytes"/>, only their size is returned.
     /// </summary>
-    internal async Task<PeerResponse> ReadAsync(ClusterView view, Key key, CancellationToken cancellationToken)
+    internal async Task<PeerResponse> ReadAsync(ClusterView view, Key key, int maxSizeBytes, CancellationToken cancellationToken)
     {
         if (ledger.NeedsRefillAfterDataLoss(view.Settings.Space.PartitionOf(key)))
         {
             return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying this partition.");
         }
 
+        SizedRecord stored;
         try
         {
             var started = node.Time.GetTimestamp();
-            var stored = await records.ReadAsync(key, cancellationToken);
+            stored = await store.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
             node.ClientLatency.AddRead(node.Time.GetElapsedTime(started));
-            var versions = stored?.Versions ?? DottedVersionVectorSet.Empty;
-            if (!view.IsReplica(node.SelfId, key))
+        }
+        catch (StoreException failure)
+        {
+            if (failure is StoreCorruptException { Key: not null })
             {
-                versions = versions.Merge(await hints.ReadAsync(key, cancellationToken));
+                records.CorruptKeys.Add(key);
             }
 
-            return new ReplicaRead(versions);
+            return FailureOf(failure);
+        }
+
+        if (stored.SizeBytes > maxSizeBytes)
+        {
+            return new RecordTooLarge(stored.SizeBytes);
+        }
+
+        var versions = stored.Record?.Versions ?? DottedVersionVectorSet.Empty;
+        return view.IsReplica(node.SelfId, key)
+            ? new ReplicaRead(versions)
+            : await AddHintsAsync(key, versions, maxSizeBytes, cancellationToken);
+    }
+
+    private async Task<PeerResponse> AddHintsAsync(
+        Key key, DottedVersionVectorSet stored, int maxSizeBytes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var versions = stored.Merge(await hints.ReadAsync(key, cancellationToken));
+            return versions.ValuesSizeBytes > maxSizeBytes ? new RecordTooLarge((int)versions.ValuesSizeBytes) : new ReplicaRead(versions);
         }
         catch (StoreException failure)
         {

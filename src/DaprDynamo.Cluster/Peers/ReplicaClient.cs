@@ -12,12 +12,7 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>Sends requests to replicas, calling the local one directly, and reports each peer's response to the failure detector.</summary>
 internal sealed class ReplicaClient(
-    NodeContext node,
-    LocalReplica local,
-    IReplicaTransport transport,
-    FailureDetector detector,
-    PeerStatusTable statuses,
-    BulkMemory memory)
+    NodeContext node, LocalReplica local, IReplicaTransport transport, FailureDetector detector, PeerStatusTable statuses)
 {
     /// <summary>The delay before a request to an overloaded replica is retried.</summary>
     internal static readonly TimeSpan OverloadRetryDelay = TimeSpan.FromMilliseconds(100);
@@ -47,31 +42,19 @@ internal sealed class ReplicaClient(
 
     internal Task<PeerResponse> ReadAsync(
         ClusterView view, string nodeId, Key key, Deadline deadline, CancellationToken cancellationToken) => nodeId == node.SelfId
-        ? local.ReadAsync(view, key, cancellationToken)
+        ? local.ReadAsync(view, key, int.MaxValue, cancellationToken)
         : RequestAsync(view, nodeId, new ReadReplica(key), deadline, cancellationToken);
 
     /// <summary>
-    /// Reads a replica's record for one operation of a batch or listing, within the node's memory budget. A read that has to wait is
-    /// skipped if the operation no longer needs its result when the wait ends.
+    /// Reads a replica's record, or only its size if that exceeds the limit. A release before 0.4.0 returns the record regardless. The read
+    /// cannot be cancelled, because a response that arrives after the client has disconnected is still useful for read repair.
     /// </summary>
-    internal Task<PeerResponse> ReadForBulkOperationAsync(
-        ClusterView view, string nodeId, Key key, Deadline deadline, RequestBundler? bundler, RecordReservation reservation) =>
+    internal Task<PeerResponse> ReadUpToAsync(
+        ClusterView view, string nodeId, Key key, int maxSizeBytes, Deadline deadline, RequestBundler? bundler = null) =>
         nodeId == node.SelfId
-            ? ReadLocalInBulkAsync(view, key, deadline, reservation)
-            : RequestAsync(view, nodeId, new ReadReplica(key), deadline, CancellationToken.None, bundler, reservation);
-
-    private async Task<PeerResponse> ReadLocalInBulkAsync(ClusterView view, Key key, Deadline deadline, RecordReservation reservation)
-    {
-        using var lease = await memory.ReadsBudget.ReserveAsync(BulkMemory.AssumedRecordSizeBytes, deadline);
-        if (lease is null)
-        {
-            return BulkMemory.NoMemoryFailure;
-        }
-
-        return reservation.IsRecordNoLongerNeeded
-            ? RecordReservation.SkippedReadFailure
-            : await local.ReadAsync(view, key, CancellationToken.None);
-    }
+            ? local.ReadAsync(view, key, maxSizeBytes, CancellationToken.None)
+            : RequestAsync(
+                view, nodeId, new ReadReplica(key) { MaxRecordSizeBytes = maxSizeBytes }, deadline, CancellationToken.None, bundler);
 
     /// <summary>Sends a record to a replica.</summary>
     /// <param name="view">The cluster.</param>
@@ -82,6 +65,7 @@ internal sealed class ReplicaClient(
     /// <param name="readStartedAt">A timestamp from before the record was read; see <see cref="ClockEcho"/>.</param>
     /// <param name="deadline">When to stop waiting.</param>
     /// <param name="bundler">Combines the request with others; null to send it alone.</param>
+    /// <param name="storedSizeBytes">The size of the record that the replica probably has to load for the merge; 0 if it is small.</param>
     internal Task<PeerResponse> MergeAsync(
         ClusterView view,
         string nodeId,
@@ -90,10 +74,12 @@ internal sealed class ReplicaClient(
         MergeCause cause,
         long readStartedAt,
         Deadline deadline,
-        RequestBundler? bundler = null) => nodeId == node.SelfId
+        RequestBundler? bundler = null,
+        int storedSizeBytes = 0) => nodeId == node.SelfId
         ? local.MergeAsync(key, versions, node.Clock.ReadingAt(readStartedAt), cause)
         : SendExpiringRequestAsync(
-            view, nodeId, new MergeReplica(key, versions, cause, default), readStartedAt, deadline, CancellationToken.None, bundler);
+            view, nodeId, new MergeReplica(key, versions, cause, default) { MaxRecordSizeBytes = storedSizeBytes }, readStartedAt, deadline,
+            CancellationToken.None, bundler);
 
     /// <summary>Stores a hint on a fallback node. See <see cref="MergeAsync"/> for the parameters.</summary>
     internal Task<PeerResponse> StoreHintAsync(
@@ -114,12 +100,14 @@ internal sealed class ReplicaClient(
         ClusterView view,
         string nodeId,
         KeyOperation operation,
+        int maxRecordSizeBytes,
         Deadline deadline,
         CancellationToken cancellationToken,
         RequestBundler? bundler = null)
     {
         var id = new OperationId(node.Clock.ProcessRunId, Interlocked.Increment(ref _lastOperationNumber));
-        var request = new CoordinateOperation(operation, id, ReceiverClockReading: default);
+        var request =
+            new CoordinateOperation(operation, id, ReceiverClockReading: default) { MaxRecordSizeBytes = maxRecordSizeBytes };
         return SendExpiringRequestAsync(view, nodeId, request, node.Time.GetTimestamp(), deadline, cancellationToken, bundler);
     }
 
@@ -187,10 +175,9 @@ internal sealed class ReplicaClient(
         PeerRequest request,
         Deadline deadline,
         CancellationToken cancellationToken,
-        RequestBundler? bundler = null,
-        RecordReservation? reservation = null) => request.ExchangesRecords && RejectRecordExchange(nodeId, request) is { } rejection
+        RequestBundler? bundler = null) => request.ExchangesRecords && RejectRecordExchange(nodeId, request) is { } rejection
         ? Task.FromResult<PeerResponse>(rejection)
-        : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler, reservation);
+        : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler);
 
     private PeerFailure? RejectRecordExchange(string nodeId, PeerRequest request)
     {
@@ -215,8 +202,7 @@ internal sealed class ReplicaClient(
         PeerRequest request,
         Deadline deadline,
         CancellationToken cancellationToken,
-        RequestBundler? bundler = null,
-        RecordReservation? reservation = null)
+        RequestBundler? bundler = null)
     {
         var target = view.Members[nodeId];
         var sent = request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
@@ -224,7 +210,7 @@ internal sealed class ReplicaClient(
         PeerResponse response;
         if (bundler is not null && target.NewestSupportedFeature >= Feature.ManyKeys)
         {
-            response = await bundler.SendAsync(target, sent, deadline, reservation);
+            response = await bundler.SendAsync(target, sent, deadline);
         }
         else
         {

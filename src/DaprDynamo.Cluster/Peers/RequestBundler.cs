@@ -50,14 +50,9 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     /// Sends a request. While a <see cref="BeginBuffering"/> scope is open, the request is buffered, and shares one message with the others
     /// for the same peer.
     /// </summary>
-    internal Task<PeerResponse> SendAsync(MemberRecord target, PeerRequest request, Deadline deadline, RecordReservation? reservation)
+    internal Task<PeerResponse> SendAsync(MemberRecord target, PeerRequest request, Deadline deadline)
     {
-        if (reservation is { IsRecordNoLongerNeeded: true })
-        {
-            return Task.FromResult<PeerResponse>(RecordReservation.SkippedReadFailure);
-        }
-
-        var call = new Call(target, request, deadline, reservation);
+        var call = new Call(target, request, deadline);
         BufferOrSend(call);
         return call.Completion.Task;
     }
@@ -75,10 +70,10 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     {
         lock (_lock)
         {
-            // Send the request immediately, unless a Hold scope is open or the request is a read without reserved memory. Such reads are
-            // always buffered and bundled with other requests, because a replica limits the memory that a bundle uses. If each hedged read
-            // of a batch were sent alone, the replica would load all their records concurrently, outside its memory budget.
-            if (_openBufferingScopeCount == 0 && call.Reservation is not { HasReservedMemory: false })
+            // Always buffer a read of a small record, or a batch with a slow replica would send each hedged read in a message of its own.
+            var isSmallRead =
+                call.Request is ReadReplica && call.Request.MaxRecordSizeBytes <= node.Options.Capacity.MaxSmallRecordSizeBytes;
+            if (_openBufferingScopeCount == 0 && !isSmallRead)
             {
                 return false;
             }
@@ -217,12 +212,6 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
 
     private void Resend(Call call, bool mayBundle)
     {
-        if (call.Reservation is { IsRecordNoLongerNeeded: true })
-        {
-            call.Complete(RecordReservation.SkippedReadFailure);
-            return;
-        }
-
         call.MayHaveExecuted = true;
         if (mayBundle)
         {
@@ -271,7 +260,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
         public void Dispose() => bundler.CloseBufferingScope();
     }
 
-    private sealed record Call(MemberRecord Target, PeerRequest Request, Deadline Deadline, RecordReservation? Reservation)
+    private sealed record Call(MemberRecord Target, PeerRequest Request, Deadline Deadline)
     {
         public TaskCompletionSource<PeerResponse> Completion { get; } = new();
 

@@ -8,6 +8,11 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Replication;
 
+/// <summary>The result of a quorum read.</summary>
+/// <param name="Progress">The responses when the read ended. Late responses do not change it.</param>
+/// <param name="SizeBytesToReserve">The size of a record that exceeded the read's limit, and so stopped the read; 0 if none did.</param>
+internal readonly record struct QuorumReadOutcome(ReadProgress Progress, int SizeBytesToReserve);
+
 /// <summary>
 /// Runs one quorum read. It contacts only as many replicas as the quorum needs, and one more whenever a replica fails or is slow.
 /// <see cref="ReadProgress"/> decides when the responses suffice.
@@ -28,16 +33,18 @@ internal sealed class QuorumRead
     private readonly List<(string NodeId, Task<PeerResponse> Response, long SentAt)> _pending = [];
     private readonly List<(string NodeId, Task<PeerResponse> Response, long SentAt)> _abandonedRequests = [];
     private readonly ResponseSignal _responseSignal;
+    private readonly int _maxSizeBytes;
     private FallbackReplicas? _fallbacks;
     private string _lastContactedId = "";
     private long _lastSentAt;
 
-    internal QuorumRead(NodeContext node, ReplicaClient replicas, FailureDetector detector, RunningOperation operation)
+    internal QuorumRead(NodeContext node, ReplicaClient replicas, FailureDetector detector, RunningOperation operation, int maxSizeBytes)
     {
         _node = node;
         _replicas = replicas;
         _detector = detector;
         _operation = operation;
+        _maxSizeBytes = maxSizeBytes;
         _preferenceList = operation.PreferenceList;
         StartedAt = node.Time.GetTimestamp();
         _candidates = replicas.OrderForRead(_preferenceList.ReplicaIds);
@@ -63,19 +70,12 @@ internal sealed class QuorumRead
     /// <summary>Whether responses are outstanding, or a replica needs read repair.</summary>
     private bool HasBackgroundWork => _pending.Count > 0 || _abandonedRequests.Count > 0 || Progress.HasStaleReplicas;
 
-    /// <summary>
-    /// Whether this read, as part of a bulk operation such as a batch, stopped before reaching its quorum. That happens if no memory could
-    /// be reserved for the record, or if the result is no longer needed; see <see cref="RecordReservation"/>.
-    /// </summary>
-    private bool IsStoppedByMemoryReservation => _operation.Reservation?.SizeBytesToReserveOnRetry is not null;
-
     private FallbackReplicas Fallbacks => _fallbacks ??= new(_preferenceList, _detector, _node.SelfId, _node.Options.SloppyQuorum);
 
-    /// <summary>Completes when the quorum is reached or out of reach, the deadline has passed, or the read is interrupted.</summary>
+    /// <summary>Completes when the quorum is reached or out of reach, the deadline has passed, or a record is too large.</summary>
     /// <param name="startRepair">Called before completion if responses are outstanding, or a replica needs read repair.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
-    /// <returns>The state at completion, which late responses do not change.</returns>
-    internal async Task<ReadProgress> RunAsync(Action<QuorumRead, RunningOperation> startRepair, CancellationToken cancellationToken)
+    internal async Task<QuorumReadOutcome> RunAsync(Action<QuorumRead, RunningOperation> startRepair, CancellationToken cancellationToken)
     {
         // 1. Contact as many replicas as the quorum needs.
         for (var i = 0; i < Progress.RequiredResponses; i++)
@@ -99,10 +99,9 @@ internal sealed class QuorumRead
             if (ended is var (nodeId, completed))
             {
                 var response = await completed;
-                _operation.Reservation?.GrowOrInterruptAttempt((response as ReplicaRead)?.Versions.ValuesSizeBytes ?? 0);
-                if (IsStoppedByMemoryReservation)
+                if (RecordMemory.SizeBytesOf(response) > _maxSizeBytes)
                 {
-                    break;
+                    return new(Progress, RecordMemory.SizeBytesOf(response));
                 }
 
                 RecordResponse(nodeId, response);
@@ -127,12 +126,12 @@ internal sealed class QuorumRead
         }
 
         var result = Progress;
-        if (HasBackgroundWork && !IsStoppedByMemoryReservation)
+        if (HasBackgroundWork)
         {
             startRepair(this, _operation);
         }
 
-        return result;
+        return new(result, SizeBytesToReserve: 0);
     }
 
     /// <summary>Collects the outstanding responses, for read repair. Each arrives or fails by the deadline.</summary>
@@ -230,11 +229,8 @@ internal sealed class QuorumRead
     private Task<PeerResponse> SendAsync(string nodeId, bool isHedge)
     {
         var call = _operation.Trace?.BeginCall(nodeId, CallKind.Read, isHedge: isHedge);
-        // Do not pass the client's cancellation token: a response that arrives after a disconnect is still useful for read repair.
-        var response = _operation.Reservation is { } reservation
-            ? _replicas.ReadForBulkOperationAsync(
-                _operation.View, nodeId, _operation.Key, _operation.Deadline, _operation.Bundler, reservation)
-            : _replicas.ReadAsync(_operation.View, nodeId, _operation.Key, _operation.Deadline, CancellationToken.None);
+        var response =
+            _replicas.ReadUpToAsync(_operation.View, nodeId, _operation.Key, _maxSizeBytes, _operation.Deadline, _operation.Bundler);
         return call?.AwaitAndRecordAsync(response) ?? response;
     }
 

@@ -121,11 +121,10 @@ internal sealed class QuorumWrite
 
     /// <summary>
     /// Continues the write after the client has its response, until each replica has stored the record, a fallback has stored a hint for
-    /// it, or no attempt for it is left.
+    /// it, or no attempt for it is left. The record needs no reservation, because it counts against the links' limits.
     /// </summary>
     internal async Task FinishReplicationAsync()
     {
-        using var lease = _operation.Reservation?.ReserveForBackgroundWork(_versions.ValuesSizeBytes);
         while (_pendingAttempts.Count > 0)
         {
             while (!HasUnprocessedResponse)
@@ -165,7 +164,7 @@ internal sealed class QuorumWrite
         var call = _operation.Trace?.BeginCall(replicaId, CallKind.Write);
         var response = _replicas.MergeAsync(
             _operation.View, replicaId, _operation.Key, _versions, MergeCause.Write, _readStartedAt, _operation.Deadline,
-            _operation.Bundler);
+            _operation.Bundler, _operation.RecordSizeBytes);
         return call?.AwaitAndRecordAsync(response) ?? response;
     }
 

@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Quorum;
 
 namespace DaprDynamo.Cluster.Replication;
 
@@ -11,15 +10,17 @@ namespace DaprDynamo.Cluster.Replication;
 /// Coordinates quorum reads. It returns as soon as the quorum is reached, and then sends the merged record to stale replicas in the
 /// background (read repair; Dynamo, section 5).
 /// </summary>
-internal sealed class ReadCoordinator(NodeContext node, ReplicaClient replicas, FailureDetector detector, BackgroundWork background)
+internal sealed class ReadCoordinator(
+    NodeContext node, ReplicaClient replicas, FailureDetector detector, RecordMemory memory, BackgroundWork background)
 {
     /// <summary>The timeout of a read repair, which is independent of the client's deadline.</summary>
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
 
     private Action<QuorumRead, RunningOperation>? _startRepair;
 
-    internal Task<ReadProgress> ReadAsync(RunningOperation operation, CancellationToken cancellationToken) =>
-        new QuorumRead(node, replicas, detector, operation).RunAsync(_startRepair ??= StartRepair, cancellationToken);
+    internal Task<QuorumReadOutcome> ReadAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+        new QuorumRead(node, replicas, detector, operation, memory.LimitFor(operation.RecordSizeBytes))
+            .RunAsync(_startRepair ??= StartRepair, cancellationToken);
 
     private void StartRepair(QuorumRead read, RunningOperation operation)
     {
@@ -33,7 +34,9 @@ internal sealed class ReadCoordinator(NodeContext node, ReplicaClient replicas, 
     /// <summary>Waits for the outstanding responses, and repairs the stale replicas.</summary>
     private async Task FinishAsync(QuorumRead read, RunningOperation operation)
     {
-        using var lease = operation.Reservation?.ReserveForBackgroundWork(read.Progress.MergedRecord.ValuesSizeBytes);
+        // The operation releases its reservation now, but the record stays in memory until a slow replica has responded.
+        using var lease = memory.Operations.CreateLease();
+        lease.Resize(read.Progress.MergedRecord.ValuesSizeBytes);
         await read.CollectLateResponsesAsync();
         var deadline = Deadline.After(RepairTimeout, node.Time);
         await Task.WhenAll(read.Progress.StaleReplicaIds.Select(nodeId => RepairAsync(nodeId, read, operation, deadline)));

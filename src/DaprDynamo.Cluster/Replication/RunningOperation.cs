@@ -20,19 +20,8 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// </summary>
     internal RequestBundler? Bundler { get; init; }
 
-    /// <summary>Whether the operation is part of a bulk request, and so must stay within <see cref="BulkMemory"/>.</summary>
-    internal bool IsBulk { get; init; }
-
-    /// <summary>
-    /// The slot that this read's result occupies in the size-limited batch response; null unless the operation is a read in a batch.
-    /// </summary>
-    internal IResponseSlot? BatchResponseSlot { get; init; }
-
-    /// <summary>
-    /// The memory that the current attempt has reserved for the key's record; null unless the operation is part of a batch, listing or
-    /// prefix delete.
-    /// </summary>
-    internal RecordReservation? Reservation { get; init; }
+    /// <summary>The size of the key's record, once it has turned out to be large; 0 while the record is assumed to be small.</summary>
+    internal int RecordSizeBytes { get; init; }
 
     internal Key Key => Operation.Key;
 

@@ -13,7 +13,8 @@ namespace DaprDynamo.Cluster.Watches;
 /// Reads a changed key from all its replicas, because the change may have reached only one so far. Fallbacks replace unreachable
 /// replicas. The result is written back until a majority stores it, so a client that reads the key after the event sees no older state.
 /// </summary>
-internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, ReplicaClient replicas, FailureDetector detector)
+internal sealed class KeyStateReader(
+    NodeContext node, RingEpochTracker epochs, ReplicaClient replicas, FailureDetector detector, RecordMemory memory)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -34,17 +35,8 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
         var deadline = Deadline.After(Timeout, node.Time);
         var primaries = view.PreferenceListOf(key).ReplicaIds;
         var majority = Majority.Of(primaries.Length);
-
-        // Wait briefly for all replicas, and then as long as necessary for a majority.
-        var candidates = node.Options.SloppyQuorum ? view.PreferenceListOf(key).AllMemberIds : primaries;
-        var reads = candidates.Where(nodeId => nodeId == node.SelfId || !detector.IsSuspect(nodeId)).Take(primaries.Length)
-            .ToDictionary(static nodeId => nodeId, nodeId => replicas.ReadAsync(view, nodeId, key, deadline, CancellationToken.None));
-        var responses = await CollectResponsesAsync(reads, Deadline.After(MaxWaitForAllReplicas, node.Time), _ => false);
-        if (!HasMajority(responses))
-        {
-            responses = await CollectResponsesAsync(reads, deadline, HasMajority);
-        }
-
+        using var reservation = memory.Operations.CreateLease();
+        var responses = await ReadReplicasAsync(view, key, reservation, deadline);
         var records = responses.Where(static response => response.Value is ReplicaRead)
             .ToDictionary(static response => response.Key, static response => ((ReplicaRead)response.Value).Versions);
         var merged = records.Values.Aggregate(DottedVersionVectorSet.Empty, static (all, record) => all.Merge(record));
@@ -80,13 +72,50 @@ internal sealed class KeyStateReader(NodeContext node, RingEpochTracker epochs, 
         };
         return new(merged.WithoutValues(), RecordDigest.Of(key, merged), [.. records.Keys], coverage, time);
 
-        bool HasMajority(Dictionary<string, PeerResponse> soFar) =>
-            primaries.Count(nodeId => soFar.GetValueOrDefault(nodeId) is ReplicaRead) >= majority;
-
         // Returns whether enough replicas have stored the written-back record. A replica with a full disk counts as if it had: a retry
         // would not help, and the watch event must not wait for an operator to free space.
         bool IsWrittenBack(Dictionary<string, PeerResponse> soFar) =>
             soFar.Values.Count(static response => response is ReplicaMerged or PeerFailure { Kind: PeerFailureKind.StoreFull }) >= missing;
+    }
+
+    /// <summary>
+    /// Waits briefly for all replicas, and then as long as necessary for a majority. If a record turns out to be large, it reserves memory
+    /// and reads again.
+    /// </summary>
+    /// <returns>The responses; none if there is no memory.</returns>
+    private async Task<Dictionary<string, PeerResponse>> ReadReplicasAsync(
+        ClusterView view, Key key, MemoryLease reservation, Deadline deadline)
+    {
+        var primaries = view.PreferenceListOf(key).ReplicaIds;
+        var candidates = node.Options.SloppyQuorum ? view.PreferenceListOf(key).AllMemberIds : primaries;
+        var maxSizeBytes = memory.SmallSizeBytes;
+        var isReserved = true;
+        while (isReserved && !deadline.HasPassed(node.Time))
+        {
+            var reads = candidates.Where(nodeId => nodeId == node.SelfId || !detector.IsSuspect(nodeId)).Take(primaries.Length)
+                .ToDictionary(static nodeId => nodeId, nodeId => replicas.ReadUpToAsync(view, nodeId, key, maxSizeBytes, deadline));
+            var responses = await CollectResponsesAsync(reads, Deadline.After(MaxWaitForAllReplicas, node.Time), IsTooLarge);
+            if (!IsDecided(responses))
+            {
+                responses = await CollectResponsesAsync(reads, deadline, IsDecided);
+            }
+
+            if (!IsTooLarge(responses))
+            {
+                return responses;
+            }
+
+            var sizeBytes = responses.Values.Max(RecordMemory.SizeBytesOf);
+            maxSizeBytes = memory.LimitFor(sizeBytes);
+            isReserved = await reservation.GrowToAsync((long)sizeBytes * primaries.Length, deadline);
+        }
+
+        return [];
+
+        static bool IsTooLarge(Dictionary<string, PeerResponse> soFar) => soFar.Values.Any(static response => response is RecordTooLarge);
+
+        bool IsDecided(Dictionary<string, PeerResponse> soFar) =>
+            IsTooLarge(soFar) || primaries.Count(nodeId => soFar.GetValueOrDefault(nodeId) is ReplicaRead) >= Majority.Of(primaries.Length);
     }
 
     /// <summary>

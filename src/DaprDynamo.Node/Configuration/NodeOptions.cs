@@ -2,7 +2,6 @@ using System.ComponentModel.DataAnnotations;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Quorum;
-using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Node.Configuration;
@@ -271,16 +270,8 @@ public sealed record NodeOptions : IValidatableObject
         Paxos = new() { ReceiptRetentionMs = IdempotencyWindowSeconds * 1000L },
         DownAfterMs = DownAfterSeconds * 1000,
         MaxTransfers = MaxTransfers,
-        Capacity = new()
-        {
-            BulkOperationMemoryBudgetBytes = ProcessLimits.ShareOfMemory(1 / 10.0, EngineDefaults.Capacity.BulkOperationMemoryBudgetBytes),
-            BulkReadMemoryBudgetBytes = ProcessLimits.ShareOfMemory(1 / 16.0, EngineDefaults.Capacity.BulkReadMemoryBudgetBytes),
-
-            // Limit the size of a peer message that combines several replica operations (a bundle) to a small share of the process's
-            // memory, because each such message is copied several times, and every connection to a peer may have some in flight.
-            MaxRequestBundleSizeBytes = ProcessLimits.ShareOfMemory(1 / 512.0, EngineDefaults.Capacity.MaxRequestBundleSizeBytes),
-            MaxBundleResponseSizeBytes = ProcessLimits.ShareOfMemory(1 / 128.0, EngineDefaults.Capacity.MaxBundleResponseSizeBytes),
-        },
+        Capacity = MemoryPlan.OfProcess.CreateCapacityLimits(MaxConcurrentRequests),
+        Watches = MemoryPlan.OfProcess.CreateWatchLimits(),
     };
 
     /// <summary>The configured data directory, or its default.</summary>

@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Dapr;
 using DaprDynamo.Node.Configuration;
-using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Transport.Carriers;
 using DaprDynamo.Transport.Configuration;
@@ -71,16 +70,11 @@ internal static class PeerTransport
             _ => new([]),
         };
 
-    /// <summary>Returns the default buffer limits per link, reduced if the process has little memory.</summary>
-    private static TransportOptions CreateTransportOptions()
+    private static TransportOptions CreateTransportOptions() => new()
     {
-        var defaults = new TransportOptions();
-        return defaults with
-        {
-            MaxSizeBytesInFlight = (int)ProcessLimits.ShareOfMemory(1 / 16.0, defaults.MaxSizeBytesInFlight),
-            MaxUnsentResponsesSizeBytes = (int)ProcessLimits.ShareOfMemory(1 / 64.0, defaults.MaxUnsentResponsesSizeBytes),
-        };
-    }
+        MaxSizeBytesInFlight = (int)MemoryPlan.OfProcess[MemoryUse.LinkRequests],
+        MaxUnsentResponsesSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.LinkResponses],
+    };
 
     private static LinkIdentity CreateIdentity(IServiceProvider provider)
     {

@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Node.Configuration;
-using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 
@@ -11,18 +10,16 @@ namespace DaprDynamo.Node.Hosting;
 internal class RecordStoreFactory(
     NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
 {
-    private const double CacheMemoryFraction = 1 / 8.0;
-    private const double RecordsMemoryFraction = 1 / 2.0;
-
     internal virtual async Task<IRecordStore> OpenAsync(CancellationToken cancellationToken) =>
         options.Storage == StorageKind.Memory
-            ? new MemoryRecordStore(
-                settings.Space, maxSizeBytes: ProcessLimits.ShareOfMemory(RecordsMemoryFraction, MemoryRecordStore.DefaultMaxSizeBytes))
+            ? new MemoryRecordStore(settings.Space, maxSizeBytes: MemoryPlan.OfProcess[MemoryUse.InMemoryStore])
             : await SqliteRecordStore.OpenAsync(CreateSqliteOptions(), settings.Space, time, logger, cancellationToken);
 
-    protected SqliteStoreOptions CreateSqliteOptions()
+    protected SqliteStoreOptions CreateSqliteOptions() => new()
     {
-        var defaults = new SqliteStoreOptions { Folder = options.EffectiveDataDirectory };
-        return defaults with { MaxCacheSizeBytes = ProcessLimits.ShareOfMemory(CacheMemoryFraction, defaults.MaxCacheSizeBytes) };
-    }
+        Folder = options.EffectiveDataDirectory,
+        MaxCacheSizeBytes = MemoryPlan.OfProcess[MemoryUse.RecordCache],
+        MaxLogSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.MemTables],
+        MaxFiltersSizeBytes = MemoryPlan.OfProcess[MemoryUse.BloomFilters],
+    };
 }

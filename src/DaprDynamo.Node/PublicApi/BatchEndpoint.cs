@@ -14,17 +14,13 @@ namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>
 /// Handles <c>POST /v1</c>, which executes many operations in one request. Each behaves as in <see cref="KeyEndpoints"/>.
-/// <para>
-/// The size of the response is unknown in advance. If <see cref="ResponseMemory"/> cannot reserve the largest possible size immediately,
-/// the batch runs anyway and collects only small values. Only the operations whose values were dropped wait for memory, and run again.
-/// </para>
 /// </summary>
 internal sealed class BatchEndpoint(
     NodeOptions options,
     RunningNode running,
     BatchRequestParser request,
     RequestLimit limit,
-    ResponseMemory memory,
+    MemoryBudget responses,
     BatchResponseWriter writer,
     KeyRequestLog log,
     TimeToLive timeToLive,
@@ -70,7 +66,7 @@ internal sealed class BatchEndpoint(
         }
 
         var deadline = Deadline.After(_timeout, time);
-        using var permit = TryAcquireConcurrencyPermits(operations.Count);
+        using var permit = limit.TryEnter(1 + (operations.Count / OperationsPerPermit));
         if (permit is null)
         {
             log.RecordOverloadRejection(context);
@@ -81,110 +77,41 @@ internal sealed class BatchEndpoint(
         RequestTallyObserver.MarkAlreadyCounted(context);
         log.RecordInvalidBatchOperations(parts.Count - operations.Count);
         var started = time.GetTimestamp();
-        var reservation = memory.TryReserve(MaxResponseSizeBytes(operations.Count));
+        using var response = responses.CreateLease();
+        IReadOnlyList<OperationResult> results;
         try
         {
-            IReadOnlyList<OperationResult> results;
-            try
-            {
-                results = await ExecuteAsync(parsed, isReserved: reservation is not null, deadline, context.RequestAborted);
-
-                // Release the concurrency permit now, so that other requests can use it while this batch waits for memory or for its
-                // client.
-                permit.Dispose();
-                var dropped = reservation is null ? FindOperationsWithOmittedValues(results) : [];
-                if (dropped.Count > 0)
-                {
-                    reservation = await memory.ReserveAsync(MaxResponseSizeBytes(dropped.Count), deadline, context.RequestAborted);
-                    results =
-                        await RepeatOperationsAsync(parsed, results, dropped, reservation is not null, deadline, context.RequestAborted);
-                }
-            }
-            catch (Exception failure)
-            {
-                operations.ForEach(operation => log.RecordException(operation, failure, time.GetElapsedTime(started)));
-                throw;
-            }
-
-            // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from
-            // another node, which must not be blocked.
-            await Task.Yield();
-            log.RecordCompletion(operations, results, time.GetElapsedTime(started));
-            if (!BatchResponseWriter.NeedsMemoryReservation(results))
-            {
-                reservation?.Dispose();
-            }
-
-            await writer.WriteAsync(context, parts, results);
+            results = await ExecuteAsync(operations, response, deadline, context.RequestAborted);
+            results = await ExtendExpiriesAsync(parsed, results, response, deadline, context.RequestAborted);
         }
-        finally
+        catch (Exception failure)
         {
-            reservation?.Dispose();
-        }
-    }
-
-    private static long MaxResponseSizeBytes(int operations) => (long)operations * KeyApi.MaxValueSizeBytes;
-
-    /// <summary>
-    /// Returns the indexes of the reads and rejected writes whose values were left out of the results for lack of memory. Repeating them is
-    /// safe, because none has written a value.
-    /// </summary>
-    private static List<int> FindOperationsWithOmittedValues(IReadOnlyList<OperationResult> results) =>
-    [
-        .. Enumerable.Range(0, results.Count).Where(index => results[index] is { Status: OperationStatus.LeftOut }
-            or { Status: OperationStatus.AlreadyExists or OperationStatus.ConditionFailed, AreValuesOmitted: true }),
-    ];
-
-    private IDisposable? TryAcquireConcurrencyPermits(int operations) => limit.TryEnter(1 + (operations / OperationsPerPermit));
-
-    private async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
-        List<ParsedOperation> parsed, bool isReserved, Deadline deadline, CancellationToken cancellationToken)
-    {
-        List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
-        var limits = new BatchLimits(KeyApi.MaxBatchSizeBytes, isReserved ? null : ResponseMemory.MaxSizeBytesWithoutReservation);
-        var results = await running.Node.Keys.ExecuteAllAsync(operations, limits, deadline, cancellationToken);
-        return await ExtendExpiriesAsync(parsed, results, deadline, cancellationToken);
-    }
-
-    /// <summary>
-    /// Executes the operations at the given indexes again, and replaces their results. They fail as overloaded if no memory was reserved or
-    /// no concurrency permit is free.
-    /// </summary>
-    private async Task<IReadOnlyList<OperationResult>> RepeatOperationsAsync(
-        List<ParsedOperation> parsed,
-        IReadOnlyList<OperationResult> results,
-        List<int> indexes,
-        bool isReserved,
-        Deadline deadline,
-        CancellationToken cancellationToken)
-    {
-        using var permit = isReserved ? TryAcquireConcurrencyPermits(indexes.Count) : null;
-        var repeated = permit is null
-            ? null
-            : await ExecuteAsync([.. indexes.Select(index => parsed[index])], isReserved, deadline, cancellationToken);
-        var overloaded = new OperationResult(OperationStatus.Overloaded, options.NodeId) { HadNoEffect = true };
-        OperationResult[] all = [.. results];
-        for (var i = 0; i < indexes.Count; i++)
-        {
-            // This operation had to be executed again, because its values did not fit in the response. Use the second result, with one
-            // exception: if the operation is a read that extends a TTL and was rejected this time, keep the first result. The rejection
-            // (503) would claim that nothing has changed, although the first execution may have extended the TTL.
-            var result = repeated?[i] ?? overloaded;
-            var mayHaveRenewed = parsed[indexes[i]].Operation is ReadKey { IsRead: false };
-            var isRejected = result.Status is OperationStatus.Overloaded or OperationStatus.NotServing
-                or OperationStatus.QuorumNotReached;
-            all[indexes[i]] = mayHaveRenewed && isRejected ? results[indexes[i]] : result;
+            operations.ForEach(operation => log.RecordException(operation, failure, time.GetElapsedTime(started)));
+            throw;
         }
 
-        return all;
+        // Release the permit and the unused memory now, so that other requests can use them while this batch waits for its client.
+        permit.Dispose();
+        response.Resize(BatchResponseWriter.ValuesSizeBytesOf(results));
+
+        // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from another
+        // node, which must not be blocked.
+        await Task.Yield();
+        log.RecordCompletion(operations, results, time.GetElapsedTime(started));
+        await writer.WriteAsync(context, parts, results);
     }
+
+    private Task<IReadOnlyList<OperationResult>> ExecuteAsync(
+        List<KeyOperation> operations, MemoryLease response, Deadline deadline, CancellationToken cancellationToken) =>
+        running.Node.Keys.ExecuteAllAsync(operations, KeyApi.MaxBatchSizeBytes, response, deadline, cancellationToken);
 
     /// <summary>
     /// Extends the expiry of values that store their own TTL. For each read whose <c>ttl</c> option is a JSON Pointer, this method takes
     /// the number of seconds from that location in the value that was read, and applies it with a second batch of reads.
     /// </summary>
     private async Task<IReadOnlyList<OperationResult>> ExtendExpiriesAsync(
-        List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, Deadline deadline, CancellationToken cancellationToken)
+        List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, MemoryLease response, Deadline deadline,
+        CancellationToken cancellationToken)
     {
         var plans = parsed.Select((each, i) => timeToLive.PlanRenewal(each, results[i])).ToList();
         OperationResult[] all = [.. plans.Select(static plan => plan.Result)];
@@ -195,7 +122,7 @@ internal sealed class BatchEndpoint(
         }
 
         List<KeyOperation> renewals = [.. pending.Select(static each => each.Read!)];
-        var renewed = await running.Node.Keys.ExecuteAllAsync(renewals, KeyApi.MaxBatchSizeBytes, deadline, cancellationToken);
+        var renewed = await ExecuteAsync(renewals, response, deadline, cancellationToken);
         for (var i = 0; i < pending.Count; i++)
         {
             all[pending[i].Index] = TimeToLive.SelectResultAfterRenewal(all[pending[i].Index], pending[i].Read!, renewed[i]);

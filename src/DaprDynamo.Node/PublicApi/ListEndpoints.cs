@@ -1,10 +1,12 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Listing;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.Node.PublicApi.Watches;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Watches;
@@ -14,7 +16,7 @@ namespace DaprDynamo.Node.PublicApi;
 /// <summary>Handles the requests for a range of keys: <c>GET /v1</c> lists or watches them, and <c>DELETE /v1</c> deletes them.</summary>
 internal sealed class ListEndpoints(
     NodeOptions options, KeyListBuilder list, PrefixDeleter deletion, ChangeStreamEndpoint changes, RequestLimit limit, KeyRequestLog log,
-    RequestBodyReader bodies, ResponseMemory memory)
+    RequestBodyReader bodies, MemoryBudget responses, LargeResponseSender sender)
 {
     /// <summary>Maps the routes in the group <c>/v1</c>.</summary>
     internal void Map(RouteGroupBuilder api)
@@ -45,37 +47,24 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        // Scan the keys while holding the concurrency permit. The code below releases the permit before it waits for memory or writes to
-        // the client, so that other requests can use it.
         (var page, problem) = await list.ScanAsync(request, context.RequestAborted);
-        if (page is null || !request.IncludesValues || page.ValuesSizeBytes <= ResponseMemory.MaxSizeBytesWithoutReservation)
-        {
-            var small = page is null ? (default, problem) : await list.BuildAsync(request, page, context.RequestAborted);
-            permit.Dispose();
-            await RespondAsync(context, small, isReserved: false);
-            return;
-        }
-
-        permit.Dispose();
-        await ListLargeValuesAsync(context, request, page);
-    }
-
-    private async Task ListLargeValuesAsync(HttpContext context, ListRequest request, ScannedPage page)
-    {
-        using var reservation = await memory.ReserveAsync(page.ValuesSizeBytes, page.Deadline, context.RequestAborted);
-        using var permit = reservation is null ? null : limit.TryEnter();
-        if (permit is null)
+        var sizeBytes = page is not null && request.IncludesValues ? Math.Min(page.ValuesSizeBytes, KeyApi.MaxPageSizeBytes) : 0;
+        using var reservation = responses.CreateLease();
+        var isReserved = page is null || await reservation.GrowToAsync(sizeBytes, page.Deadline);
+        if (!isReserved)
         {
             await RejectAsOverloadedAsync(context);
             return;
         }
 
-        var response = await list.BuildAsync(request, page, context.RequestAborted);
+        var response = page is null ? (default, problem) : await list.BuildAsync(request, page, context.RequestAborted);
+
+        // Release the permit before writing to a possibly slow client, so that other requests can use it.
         permit.Dispose();
-        await RespondAsync(context, response, isReserved: true);
+        await RespondAsync(context, response, isLarge: sizeBytes > MemoryPlan.MaxSmallResponseSizeBytes);
     }
 
-    private Task RespondAsync(HttpContext context, (ReadOnlyMemory<byte> Body, Problem? Problem) response, bool isReserved)
+    private Task RespondAsync(HttpContext context, (ReadOnlyMemory<byte> Body, Problem? Problem) response, bool isLarge)
     {
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         if (response.Problem is { } problem)
@@ -85,8 +74,8 @@ internal sealed class ListEndpoints(
 
         context.Response.ContentType = "application/json";
         context.Response.ContentLength = response.Body.Length;
-        return isReserved
-            ? memory.SendAsync(context, response.Body)
+        return isLarge
+            ? sender.SendAsync(context, response.Body)
             : context.Response.Body.WriteAsync(response.Body, context.RequestAborted).AsTask();
     }
 

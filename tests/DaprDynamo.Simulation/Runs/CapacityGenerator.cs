@@ -44,7 +44,6 @@ internal static class CapacityGenerator
             ConcurrentBatchOperations = Pick(limits.ConcurrentBatchOperations, 1, 4),
             MaxRequestBundleSizeBytes = PickLong(limits.MaxRequestBundleSizeBytes, 1, 12),
             MaxBundleResponseSizeBytes = PickLong(limits.MaxBundleResponseSizeBytes, 1, 12),
-            ConcurrentBundleReads = Pick(limits.ConcurrentBundleReads, 1, 3),
             ForwardedResultRetentionMs = PickLong(limits.ForwardedResultRetentionMs, 2_000, 6_000),
             MaxForwardedResultsSizeBytes = PickLong(limits.MaxForwardedResultsSizeBytes, 1_000, 10_000),
             MaxDeduplicationValuesSizeBytes = Pick(limits.MaxDeduplicationValuesSizeBytes, 0, 4),
@@ -74,9 +73,9 @@ internal static class CapacityGenerator
         picked = picked with
         {
             MaxReapingWaitMs = hasRollbacks ? limits.MaxReapingWaitMs : 0,
-            BulkOperationMemoryBudgetBytes = PickLong(limits.BulkOperationMemoryBudgetBytes, 1, 200),
-            BulkReadMemoryBudgetBytes = PickLong(limits.BulkReadMemoryBudgetBytes, 1, 8 * 1024 * 1024),
-            MaxRecordBytesWithoutReservation = PickLong(limits.MaxRecordBytesWithoutReservation, 0, 3),
+            OperationMemorySizeBytes = PickLong(limits.OperationMemorySizeBytes, 1, 200),
+            PeerRequestMemorySizeBytes = PickLong(limits.PeerRequestMemorySizeBytes, 1, 100),
+            MaxSmallRecordSizeBytes = Pick(limits.MaxSmallRecordSizeBytes, 1, 4),
         };
         return run with { Engine = run.Engine with { Capacity = picked, Watches = watches } };
 

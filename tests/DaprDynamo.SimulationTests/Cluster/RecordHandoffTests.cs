@@ -41,7 +41,7 @@ public class RecordHandoffTests
         await store.ChangeAsync(key, Write("v"), CancellationToken.None);
 
         // Pass no local replica: the partition's owner is another node, so the local one is never used.
-        var peers = PeerServices.Create(node, local: null!, new EmptyOwner(mergeResponses), new BulkMemory(node));
+        var peers = PeerServices.Create(node, local: null!, new EmptyOwner(mergeResponses));
         var pushed = await new RecordHandoff(node, records, peers.Client).PushAsync(
             node.Members.Current, node.Space.PartitionOf(key), ["node-2"], _ => Task.FromResult(0), new BackgroundThrottle(node.Time),
             CancellationToken.None);

@@ -219,9 +219,16 @@ public class ConsensusEdgeTests
         };
         scenario.Cluster.Network.Conditions.AddLatency(c.NodeId, TimeSpan.FromMilliseconds(10));
         KeyOperation Write(string value) => WriteKey.Linearizable(TheKey, null, Encoding.UTF8.GetBytes(value), IfMatch(old));
-        var results = scenario.Invoke(a, node => Task.WhenAll(
-            new[] { new ReadKey(TheKey, null) { IsLinearizable = true }, Write("x"), Write("y") }.Select(operation =>
-                node.Engine!.Keys.ExecuteAsync(operation, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default))));
+        var results = scenario.Invoke(a, async node =>
+        {
+            Task<OperationResult> ExecuteAsync(KeyOperation operation) =>
+                node.Engine!.Keys.ExecuteAsync(operation, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default);
+
+            // The writes queue up behind a read that waits for c.
+            var read = ExecuteAsync(new ReadKey(TheKey, null) { IsLinearizable = true });
+            await Task.Delay(TimeSpan.FromMilliseconds(5), node.Clock!);
+            return await Task.WhenAll(read, ExecuteAsync(Write("x")), ExecuteAsync(Write("y")));
+        });
         var shown = Scenario.ValuesOf(results.Single(result => result.Status == OperationStatus.ConditionFailed).Versions);
         scenario.Cluster.Network.OnResponseSending = null;
         scenario.Cluster.Network.Conditions.Heal();

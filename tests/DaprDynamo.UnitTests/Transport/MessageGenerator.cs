@@ -150,6 +150,9 @@ internal sealed class MessageGenerator(ulong seed)
                 with { FurtherSiblings = ListOf(() => new FurtherSibling(Value(), Small())) },
             Id(),
             Echo()),
+        new ReadReplica(Key()) { MaxRecordSizeBytes = Small() },
+        new RecordTooLarge(Small()),
+        new OperationCoordinated(OperationResult.NeedsMemory(Small(), NodeId())),
         new CountHints(),
         new HintsCounted(Small()) { LostRecords = Small() },
     ];

@@ -19,9 +19,6 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     private readonly Lock _lock = new();
     private int _inFlightPermitCount;
 
-    /// <summary>How many permits are in use.</summary>
-    internal int InFlight => Volatile.Read(ref _inFlightPermitCount);
-
     /// <summary>Whether the limit on concurrent requests is reached, so that a new request would be rejected.</summary>
     internal bool IsFull
     {

@@ -4,7 +4,6 @@ using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
-using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.Telemetry;
@@ -13,16 +12,12 @@ using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 namespace DaprDynamo.Node.PublicApi.Responses;
 
 /// <summary>Writes the response to a batch. Each result has the status and body that its operation would get as a single request.</summary>
-internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper outcomes, ResponseMemory memory, RequestCounters counters)
+internal sealed class BatchResponseWriter(
+    NodeOptions options, KeyOutcomeMapper outcomes, LargeResponseSender sender, RequestCounters counters)
 {
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>
-    /// Returns whether the response is large enough to need a memory reservation. Such a response is streamed, because buffering it would
-    /// triple its memory use.
-    /// </summary>
-    internal static bool NeedsMemoryReservation(IReadOnlyList<OperationResult> results) =>
-        results.Sum(ReturnedValuesSizeBytes) > ResponseMemory.MaxSizeBytesWithoutReservation;
+    internal static long ValuesSizeBytesOf(IReadOnlyList<OperationResult> results) => results.Sum(ReturnedValuesSizeBytes);
 
     /// <summary>Writes the response to a batch, with one result for each operation.</summary>
     /// <param name="context">The request.</param>
@@ -32,8 +27,9 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     {
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         var entries = EntriesOf(parts, results);
-        if (NeedsMemoryReservation(results))
+        if (ValuesSizeBytesOf(results) > MemoryPlan.MaxSmallResponseSizeBytes)
         {
+            // Buffering a large response would triple its memory use.
             return StreamAsync(context, entries);
         }
 
@@ -61,7 +57,7 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
         foreach (var (outcome, withValues) in entries)
         {
             Write(writer, outcome, withValues);
-            if (buffer.WrittenCount + writer.BytesPending >= ResponseMemory.MaxSizeBytesWithoutReservation)
+            if (buffer.WrittenCount + writer.BytesPending >= MemoryPlan.MaxSmallResponseSizeBytes)
             {
                 await SendAsync();
             }
@@ -73,15 +69,15 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
         async Task SendAsync()
         {
             await writer.FlushAsync(context.RequestAborted);
-            await memory.SendAsync(context, buffer.WrittenMemory);
+            await sender.SendAsync(context, buffer.WrittenMemory);
             buffer.ResetWrittenCount();
         }
     }
 
     /// <summary>
     /// Returns each operation's outcome, and whether its values fit within the response's size limit. The engine has already applied that
-    /// limit, but it is checked again here: a read that extends an expiry may have been executed twice, and the values may have grown in
-    /// between.
+    /// limit, but it is checked again here: a read whose TTL comes from the value is followed by a renewal, and the values may have grown
+    /// in between.
     /// </summary>
     private IEnumerable<(KeyOutcome Outcome, bool WithValues)> EntriesOf(
         IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results)

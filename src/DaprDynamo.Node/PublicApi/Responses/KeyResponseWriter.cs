@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Node.PublicApi.Admission;
+using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.ServiceDefaults.Problems;
 using Microsoft.Extensions.ObjectPool;
@@ -11,19 +11,17 @@ using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 namespace DaprDynamo.Node.PublicApi.Responses;
 
 /// <summary>Writes the status, headers and body of the response to a single-key request.</summary>
-internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemory memory)
+internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, LargeResponseSender sender)
 {
     /// <summary>A generous estimate of a body's size without its values.</summary>
     private const int MetadataSizeBytes = 16 * 1024;
 
     private static readonly ObjectPool<PooledJsonBuffer> BodyBufferPool = ObjectPool.Create<PooledJsonBuffer>();
 
-    /// <summary>
-    /// Returns whether the response's values are so large that the request must reserve memory from <see cref="ResponseMemory"/>.
-    /// </summary>
+    /// <summary>Returns whether the response contains so many bytes of values that it needs a memory reservation.</summary>
     internal static bool NeedsMemoryReservation(ParsedOperation parsed, OperationResult result)
     {
-        if (result.Versions.ValuesSizeBytes <= ResponseMemory.MaxSizeBytesWithoutReservation)
+        if (result.Versions.ValuesSizeBytes <= MemoryPlan.MaxSmallResponseSizeBytes)
         {
             return false;
         }
@@ -114,7 +112,7 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, ResponseMemor
         context.Response.StatusCode = status;
         context.Response.ContentType = contentType;
         context.Response.ContentLength = body.Length;
-        return memory.SendAsync(context, body);
+        return sender.SendAsync(context, body);
     }
 
     /// <summary>

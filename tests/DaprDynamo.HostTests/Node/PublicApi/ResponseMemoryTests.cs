@@ -3,9 +3,10 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
-using DaprDynamo.Node.PublicApi.Admission;
+using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,13 +21,13 @@ public sealed class ResponseMemoryTests
     private const int LongTimeoutMs = 120_000;
     private const int SocketBufferSizeBytes = 4096;
 
-    private static readonly string Large = new('v', 2 * ResponseMemory.MaxSizeBytesWithoutReservation);
+    private static readonly string Large = new('v', 2 * MemoryPlan.MaxSmallResponseSizeBytes);
 
     [Fact]
     public async Task Exhausted_response_memory_rejects_only_operations_that_return_large_values()
     {
         await using var node = await StartAsync(ShortTimeoutMs);
-        using var all = MemoryOf(node).TryReserve(KeyApi.MaxBatchSizeBytes);
+        using var all = ReserveAll(MemoryOf(node));
 
         var results = await BatchAsync(
             node,
@@ -38,7 +39,7 @@ public sealed class ResponseMemoryTests
         using var smallList = await node.Http.GetAsync(new Uri("/v1?prefix=small&values=true", UriKind.Relative));
         using var largeList = await node.Http.GetAsync(new Uri("/v1?prefix=large&values=true", UriKind.Relative));
 
-        Assert.Equal([200, 201, 503, 503, 413], results.Select(StatusOf));
+        Assert.Equal([200, 201, 503, 503, 503], results.Select(StatusOf));
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (smallList.StatusCode, largeList.StatusCode));
     }
 
@@ -49,7 +50,7 @@ public sealed class ResponseMemoryTests
         var clock = (await BatchAsync(node, new { create = "siblings", value = 1 }))[0].GetProperty("clock").GetString();
         await BatchAsync(node, new { put = "siblings", value = Large, clock });
         var memory = MemoryOf(node);
-        using var all = memory.TryReserve(KeyApi.MaxBatchSizeBytes);
+        using var all = ReserveAll(memory);
 
         var running = BatchAsync(
             node,
@@ -60,7 +61,7 @@ public sealed class ResponseMemoryTests
             new { create = "new", value = 1 },
             new { get = "missing" });
         await Poll.UntilAsync(() => memory.HasWaiters, () => "The batch does not wait for memory.");
-        all!.Dispose();
+        all.Dispose();
 
         var results = await running;
         Assert.Equal([200, 409, 412, 200, 201, 404], results.Select(StatusOf));
@@ -69,44 +70,53 @@ public sealed class ResponseMemoryTests
     }
 
     [Fact]
-    public async Task Exhausted_response_memory_rejects_only_requests_that_return_large_values()
+    public async Task Exhausted_response_memory_rejects_only_requests_that_may_return_large_values()
     {
         await using var node = await StartAsync(ShortTimeoutMs);
         var large = new Uri("/v1/large", UriKind.Relative);
-
-        // Read only the headers. With the short timeout, the node would abort a large response if a busy machine delayed the client.
-        using var head = new HttpRequestMessage(HttpMethod.Head, large);
-        using var before = await node.Http.SendAsync(head);
-        await Poll.UntilAsync(() => IsAllAvailable(MemoryOf(node)), () => "The reservation was not released.");
-        using var all = MemoryOf(node).TryReserve(KeyApi.MaxBatchSizeBytes);
-        using var ifChanged = new HttpRequestMessage(HttpMethod.Get, large) { Headers = { IfNoneMatch = { before.Headers.ETag! } } };
+        using var all = ReserveAll(MemoryOf(node));
 
         using var read = await node.Http.GetAsync(large);
         using var conflict = await node.Http.PostAsJsonAsync(large, new { value = 1 });
-        using var unchanged = await node.Http.SendAsync(ifChanged);
+        using var renewed = await node.Http.GetAsync(new Uri("/v1/large?ttl=600", UriKind.Relative));
+        using var deleted = await node.Http.DeleteAsync(large);
         using var small = await node.Http.GetAsync(new Uri("/v1/small", UriKind.Relative));
         using var created = await node.Http.PostAsJsonAsync(new Uri("/v1/new", UriKind.Relative), new { value = Large });
-        using var renewed = await node.Http.GetAsync(new Uri("/v1/large?ttl=600", UriKind.Relative));
+        using var overwritten = await node.Http.PutAsJsonAsync(new Uri("/v1/large?overwrite=true", UriKind.Relative), new { value = 1 });
 
-        HttpResponseMessage[] responses = [read, conflict, unchanged, small, created, renewed];
-        Assert.Equal([503, 503, 304, 200, 201, 200], responses.Select(response => (int)response.StatusCode));
+        HttpResponseMessage[] responses = [read, conflict, renewed, deleted, small, created, overwritten];
+        Assert.Equal([503, 503, 503, 503, 200, 201, 200], responses.Select(response => (int)response.StatusCode));
         Assert.NotNull(read.Headers.RetryAfter);
+    }
+
+    [Fact]
+    public async Task Many_small_values_in_one_batch_need_response_memory_too()
+    {
+        await using var node = await StartAsync(ShortTimeoutMs);
+        var keys = Enumerable.Range(0, 100).Select(number => $"key-{number}").ToList();
+        await BatchAsync(node, [.. keys.Select(key => new { create = key, value = new string('v', 2000) })]);
+        using var all = ReserveAll(MemoryOf(node));
+
+        var results = await BatchAsync(node, [new { create = "new", value = 1 }, .. keys.Select(key => new { get = key })]);
+
+        Assert.Equal([201, .. keys.Select(_ => 503)], results.Select(StatusOf));
     }
 
     [Theory]
     [InlineData("GET", HttpStatusCode.OK, "application/json")]
     [InlineData("POST", HttpStatusCode.Conflict, "application/problem+json")]
-    public async Task Request_blocked_by_the_response_memory_limit_completes_once_memory_is_released(string method, HttpStatusCode status, string mediaType)
+    public async Task Request_blocked_by_the_response_memory_limit_completes_once_memory_is_released(
+        string method, HttpStatusCode status, string mediaType)
     {
         await using var node = await StartAsync(LongTimeoutMs);
         var memory = MemoryOf(node);
-        using var all = memory.TryReserve(KeyApi.MaxBatchSizeBytes);
+        using var all = ReserveAll(memory);
         using var request = new HttpRequestMessage(new HttpMethod(method), "/v1/large");
         request.Content = method == "POST" ? JsonContent.Create(new { value = 1 }) : null;
 
         var running = node.Http.SendAsync(request);
         await Poll.UntilAsync(() => memory.HasWaiters, () => "The request does not wait for memory.");
-        all!.Dispose();
+        all.Dispose();
 
         using var response = await running;
         Assert.Equal((status, mediaType), (response.StatusCode, response.Content.Headers.ContentType?.MediaType));
@@ -115,18 +125,18 @@ public sealed class ResponseMemoryTests
     }
 
     [Fact]
-    public async Task Long_poll_blocked_by_the_memory_limit_returns_its_value_despite_a_later_delete()
+    public async Task Long_poll_blocked_by_the_memory_limit_completes_once_memory_is_released()
     {
         await using var node = await StartAsync(LongTimeoutMs);
         var memory = MemoryOf(node);
-        using var all = memory.TryReserve(KeyApi.MaxBatchSizeBytes);
+        var uri = new Uri("/v1/new?overwrite=true", UriKind.Relative);
+        using var all = ReserveAll(memory);
 
-        var polling = node.Http.GetFromJsonAsync<JsonElement>(new Uri("/v1/large?wait=50", UriKind.Relative));
+        var polling = node.Http.GetFromJsonAsync<JsonElement>(new Uri("/v1/new?wait=50", UriKind.Relative));
+        using var created = await node.Http.PutAsJsonAsync(uri, new { value = Large });
         await Poll.UntilAsync(() => memory.HasWaiters, () => "The long poll does not wait for memory.");
-        using var deleted = await node.Http.DeleteAsync(new Uri("/v1/large", UriKind.Relative));
-        all!.Dispose();
+        all.Dispose();
 
-        Assert.Equal(HttpStatusCode.OK, deleted.StatusCode);
         Assert.Equal(Large, (await polling).GetProperty("value")[0].GetString());
     }
 
@@ -150,14 +160,17 @@ public sealed class ResponseMemoryTests
         await Poll.UntilAsync(() => IsAllAvailable(MemoryOf(node)), () => "The stalled client still has its reservation.");
     }
 
-    private static ResponseMemory MemoryOf(TestNode node) => node.Host.Services.GetRequiredService<ResponseMemory>();
+    private static MemoryBudget MemoryOf(TestNode node) => node.Host.Services.GetRequiredService<MemoryBudget>();
 
     private static int StatusOf(JsonElement result) => result.GetProperty("status").GetInt32();
 
-    private static bool IsAllAvailable(ResponseMemory memory)
+    private static bool IsAllAvailable(MemoryBudget memory) => memory.AvailableSizeBytes == KeyApi.MaxBatchSizeBytes;
+
+    private static MemoryLease ReserveAll(MemoryBudget memory)
     {
-        using var all = memory.TryReserve(KeyApi.MaxBatchSizeBytes);
-        return all is not null;
+        var all = memory.CreateLease();
+        all.Resize(KeyApi.MaxBatchSizeBytes);
+        return all;
     }
 
     private static async Task<JsonElement[]> BatchAsync(TestNode node, params object[] operations)
@@ -173,12 +186,12 @@ public sealed class ResponseMemoryTests
     {
         var node = await TestNode.StartAsync(configure: services =>
         {
-            services.AddSingleton(_ => new ResponseMemory(
-                new NodeOptions { RequestTimeoutMs = timeoutMs }, TimeProvider.System, KeyApi.MaxBatchSizeBytes));
-
-            // Allow no operations outside the engine's memory budget, so that even one single-key request must reserve memory, as it would
-            // under heavy load.
-            services.AddSingleton(new LargeValueRisk(TimeProvider.System, maxSafeOperations: 0));
+            var responses = new MemoryBudget(KeyApi.MaxBatchSizeBytes, MemoryPlan.MaxSmallResponseSizeBytes, TimeProvider.System)
+            {
+                MaxWait = TimeSpan.FromMilliseconds(timeoutMs),
+            };
+            services.AddSingleton(responses);
+            services.AddSingleton(new LargeResponseSender(new() { RequestTimeoutMs = timeoutMs }, responses, TimeProvider.System));
 
             // Shrink the socket's send buffer, because the operating system would otherwise buffer the whole response for a stalled client.
             services.Configure<SocketTransportOptions>(transport => transport.CreateBoundListenSocket = endpoint =>

@@ -1,7 +1,5 @@
-using System.Reflection;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -10,8 +8,8 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
-/// <summary>Small batches on keys that hold large values stay within the memory budgets of each node.</summary>
-public class BatchMemoryTests
+/// <summary>Small requests for keys that hold large values stay within the memory budgets of each node.</summary>
+public class RecordMemoryTests
 {
     private const int ValueSizeBytes = 50_000;
     private const int BudgetSizeBytes = 10 * ValueSizeBytes;
@@ -26,8 +24,9 @@ public class BatchMemoryTests
     {
         Capacity = new()
         {
-            BulkOperationMemoryBudgetBytes = BudgetSizeBytes,
-            BulkReadMemoryBudgetBytes = ConcurrentReads * 1024 * 1024,
+            MaxSmallRecordSizeBytes = 4096,
+            OperationMemorySizeBytes = BudgetSizeBytes,
+            PeerRequestMemorySizeBytes = ConcurrentReads * ValueSizeBytes,
             MaxRequestBundleSizeBytes = ValueSizeBytes,
             MaxBundleResponseSizeBytes = ResponseSizeBytes,
         },
@@ -36,7 +35,7 @@ public class BatchMemoryTests
     public static TheoryData<string, int> KindsAndNodes()
     {
         var data = new TheoryData<string, int>();
-        foreach (var kind in (string[])["get", "strong get", "create", "put", "conditional put", "delete"])
+        foreach (var kind in (string[])["get", "strong get", "create", "put", "conditional put", "overwrite", "delete"])
         {
             data.Add(kind, 1);
             data.Add(kind, 5);
@@ -49,7 +48,7 @@ public class BatchMemoryTests
     [MemberData(nameof(KindsAndNodes))]
     public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
-        var meter = new Meter();
+        var meter = new LoadedRecordMeter();
         await using var cluster = await StartAsync(nodes, meter);
         var (operations, expected) = CreateTestCase(kind);
 
@@ -67,10 +66,28 @@ public class BatchMemoryTests
         Assert.Equal([expected], statuses);
     }
 
+    [Theory]
+    [MemberData(nameof(KindsAndNodes))]
+    public async Task Memory_use_of_concurrent_single_operations_is_bounded(string kind, int nodes)
+    {
+        var meter = new LoadedRecordMeter();
+        await using var cluster = await StartAsync(nodes, meter);
+        var (operations, expected) = CreateTestCase(kind);
+        var deadline = Deadline.After(TestTimeout.Max, TimeProvider.System);
+
+        meter.Pause();
+        var running = operations.Select(operation => cluster["node-1"].Keys.ExecuteAsync(operation, deadline, default)).ToList();
+        meter.Resume();
+        var results = await Task.WhenAll(running);
+
+        Assert.InRange(meter.PeakSizeBytes, ValueSizeBytes, nodes * (BudgetSizeBytes + (ConcurrentReads * ValueSizeBytes)));
+        Assert.All(results, result => Assert.Equal(expected, result.Status));
+    }
+
     [Fact]
     public async Task Rejected_writes_return_only_the_ETag_once_the_response_size_limit_is_reached()
     {
-        await using var cluster = await StartAsync(nodes: 1, new Meter());
+        await using var cluster = await StartAsync(nodes: 1, new LoadedRecordMeter());
 
         var results = await ExecuteAsync(cluster, CreateTestCase("create").Operations, TestTimeout.Max);
 
@@ -83,7 +100,7 @@ public class BatchMemoryTests
     [Fact]
     public async Task Exhausted_memory_budget_rejects_a_large_write_but_serves_a_small_read()
     {
-        var meter = new Meter();
+        var meter = new LoadedRecordMeter();
         await using var cluster = await StartAsync(nodes: 1, meter);
         var puts = CreateTestCase("put").Operations;
         meter.Pause(onlyChanges: true);
@@ -102,6 +119,58 @@ public class BatchMemoryTests
         Assert.Single(stored.Versions.Siblings);
     }
 
+    [Theory]
+    [InlineData("overwrite")]
+    [InlineData("put")]
+    public async Task Replica_that_lags_behind_the_quorum_loads_only_what_its_budget_allows(string kind)
+    {
+        var lagging = new LoadedRecordMeter();
+        await using var cluster = await StartAsync(nodes: 3, nodeId => nodeId == "node-3" ? lagging : new LoadedRecordMeter());
+        var view = cluster["node-1"].Membership.Current;
+        var operations = CreateTestCase(kind).Operations.Where(write => view.PreferenceListOf(write.Key).ReplicaIds[0] != "node-3");
+
+        lagging.Pause(onlyChanges: true);
+        var results = await ExecuteAsync(cluster, [.. operations], TestTimeout.Max);
+        lagging.Resume();
+
+        Assert.All(results, result => Assert.Equal(OperationStatus.Written, result.Status));
+        Assert.InRange(lagging.PeakSizeBytes, ValueSizeBytes, ConcurrentReads * ValueSizeBytes);
+    }
+
+    [Fact]
+    public async Task Replica_returns_a_size_only_to_a_sender_that_states_a_limit()
+    {
+        await using var cluster = await StartAsync(nodes: 3, new LoadedRecordMeter());
+        var node = cluster["node-1"];
+        var deadline = Deadline.After(TestTimeout.Max, TimeProvider.System);
+        var read = new ReadReplica(Keys[0]) { SenderId = "node-2", RingEpoch = node.Membership.Current.RingEpoch };
+        var create = await cluster.CreateForwardRequestAsync("node-1", WriteKey.Create(Keys[0], null, Small), number: 1);
+        var limitedCreate = create with { Id = new(77, 2), MaxRecordSizeBytes = ValueSizeBytes - 1 };
+
+        var limitedRead = await node.HandleAsync(read with { MaxRecordSizeBytes = ValueSizeBytes - 1 }, deadline, default);
+        var oldRead = await node.HandleAsync(read, deadline, default);
+        var limitedResult = ((OperationCoordinated)await node.HandleAsync(limitedCreate, deadline, default)).Result;
+        var oldResult = ((OperationCoordinated)await node.HandleAsync(create, deadline, default)).Result;
+
+        Assert.Equal(new RecordTooLarge(ValueSizeBytes), limitedRead);
+        Assert.Equal(ValueSizeBytes, Assert.IsType<ReplicaRead>(oldRead).Versions.ValuesSizeBytes);
+        Assert.Equal(OperationResult.NeedsMemory(ValueSizeBytes, "node-1"), limitedResult);
+        Assert.Equal((OperationStatus.AlreadyExists, ValueSizeBytes), (oldResult.Status, oldResult.Versions.ValuesSizeBytes));
+    }
+
+    [Fact]
+    public async Task Read_succeeds_if_replicas_of_an_older_release_ignore_the_limit()
+    {
+        await using var cluster = await StartAsync(nodes: 5, new LoadedRecordMeter());
+        await cluster.CreateAsync(cluster.Walk[0], new string('1', ValueSizeBytes), quorum: 3);
+        var record = new ReplicaRead(await cluster.StoredAtAsync(cluster.Walk[0]));
+        cluster.InterceptResponse = response => response is RecordTooLarge ? record : response;
+
+        var read = await cluster.GetAsync(cluster.Walk[4]);
+
+        Assert.Equal((OperationStatus.Found, record.Versions), (read.Status, read.Versions));
+    }
+
     /// <returns>
     /// One operation per key, and the status that at least one of them must return. Other statuses are possible: if several batches delete
     /// a key concurrently, the later deletes find no value.
@@ -114,15 +183,18 @@ public class BatchMemoryTests
         "put" => (ForEachKey(key => WriteKey.Put(key, null, Small, VersionVector.Empty)), OperationStatus.Written),
         "conditional put" =>
             (ForEachKey(key => WriteKey.Linearizable(key, null, Small, Condition.NoValue)), OperationStatus.ConditionFailed),
+        "overwrite" => (ForEachKey(key => WriteKey.Linearizable(key, null, Small, Condition.None)), OperationStatus.Written),
         _ => (ForEachKey(key => WriteKey.Delete(key, null, seen: null)), OperationStatus.Deleted),
     };
 
     private static KeyOperation[] ForEachKey(Func<Key, KeyOperation> operation) => [.. Keys.Select(operation)];
 
-    private static async Task<LinkedCluster> StartAsync(int nodes, Meter meter)
+    private static Task<LinkedCluster> StartAsync(int nodes, LoadedRecordMeter meter) => StartAsync(nodes, _ => meter);
+
+    private static async Task<LinkedCluster> StartAsync(int nodes, Func<string, LoadedRecordMeter> meterOf)
     {
         var cluster = await LinkedCluster.StartAsync(
-            nodes, _ => MeteredStore.Create(new MemoryRecordStore(new PartitionSpace(16)), meter), Options);
+            nodes, nodeId => meterOf(nodeId).Wrap(new MemoryRecordStore(new PartitionSpace(16))), Options);
         var large = new byte[ValueSizeBytes];
         var created = await ExecuteAsync(cluster, ForEachKey(key => WriteKey.Create(key, quorum: 3, large)), TestTimeout.Max);
         Assert.All(created, result => Assert.Equal(OperationStatus.Created, result.Status));
@@ -132,70 +204,4 @@ public class BatchMemoryTests
     private static Task<IReadOnlyList<OperationResult>> ExecuteAsync(LinkedCluster cluster, KeyOperation[] operations, TimeSpan timeout) =>
         cluster["node-1"].Keys.ExecuteAllAsync(
             operations, ResponseSizeBytes, Deadline.After(timeout, TimeProvider.System), CancellationToken.None);
-
-    /// <summary>Tracks the total size of the records that the stores are reading or changing, and can pause those calls.</summary>
-    private sealed class Meter
-    {
-        private readonly Lock _lock = new();
-        private TaskCompletionSource? _resumed;
-        private bool _pausesOnlyChanges;
-        private long _sizeBytes;
-
-        internal long PeakSizeBytes { get; private set; }
-
-        internal int PausedChanges { get; private set; }
-
-        internal void Pause(bool onlyChanges = false)
-        {
-            _pausesOnlyChanges = onlyChanges;
-            _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
-
-        internal void Resume() => _resumed!.SetResult();
-
-        internal async ValueTask<StoredRecord?> MeasureAsync(IRecordStore store, Key key, RecordChange? change)
-        {
-            var before = await store.ReadAsync(key, CancellationToken.None);
-            var sizeBytes = before?.Versions.ValuesSizeBytes ?? 0;
-            var pause = change is null && _pausesOnlyChanges ? null : _resumed?.Task;
-            lock (_lock)
-            {
-                _sizeBytes += sizeBytes;
-                PeakSizeBytes = Math.Max(PeakSizeBytes, _sizeBytes);
-                PausedChanges += change is not null && pause is not null ? 1 : 0;
-            }
-
-            await (pause ?? Task.CompletedTask);
-            await Task.Yield();
-            lock (_lock)
-            {
-                _sizeBytes -= sizeBytes;
-            }
-
-            return change is null ? before : await store.ChangeAsync(key, change, CancellationToken.None);
-        }
-    }
-
-    /// <summary>A store whose reads and changes of records go through a <see cref="Meter"/>.</summary>
-    [System.Diagnostics.CodeAnalysis.SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
-    private class MeteredStore : DispatchProxy
-    {
-        private IRecordStore _store = null!;
-        private Meter _meter = null!;
-
-        internal static IRecordStore Create(IRecordStore store, Meter meter)
-        {
-            var proxy = Create<IRecordStore, MeteredStore>();
-            ((MeteredStore)proxy)._store = store;
-            ((MeteredStore)proxy)._meter = meter;
-            return proxy;
-        }
-
-        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
-        {
-            nameof(IRecordStore.ReadAsync) or nameof(IRecordStore.ChangeAsync) =>
-                new ValueTask<StoredRecord?>(_meter.MeasureAsync(_store, (Key)args![0]!, args[1] as RecordChange).AsTask()),
-            _ => targetMethod.Invoke(_store, args),
-        };
-    }
 }

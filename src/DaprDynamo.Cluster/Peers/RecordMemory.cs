@@ -1,0 +1,38 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+
+namespace DaprDynamo.Cluster.Peers;
+
+/// <summary>
+/// The engine's memory budgets for large records. A request reserves memory in this order: for its response on the node that received it,
+/// in <see cref="Operations"/> on its coordinator, and in <see cref="PeerRequests"/> on each replica. The holder of a later budget never
+/// waits for an earlier one, so nodes cannot deadlock.
+/// </summary>
+internal sealed class RecordMemory(CapacityLimits limits, TimeProvider time)
+{
+    internal static readonly PeerFailure ExhaustedFailure = new(PeerFailureKind.Overloaded, "The node has no memory for a large record.");
+
+    /// <summary>The size of the largest record that is loaded without a reservation.</summary>
+    internal int SmallSizeBytes => limits.MaxSmallRecordSizeBytes;
+
+    /// <summary>Counts one copy per replica of each record on which this node coordinates an operation.</summary>
+    internal MemoryBudget Operations { get; } = new(limits.OperationMemorySizeBytes, limits.MaxSmallRecordSizeBytes, time);
+
+    /// <summary>Counts the records that this node loads for other coordinators, which do not wait for a replica that lags.</summary>
+    internal MemoryBudget PeerRequests { get; } = new(limits.PeerRequestMemorySizeBytes, limits.MaxSmallRecordSizeBytes, time);
+
+    /// <summary>Returns the size of the values that a response contains or announces.</summary>
+    internal static int SizeBytesOf(PeerResponse response) => response switch
+    {
+        ReplicaRead read => (int)read.Versions.ValuesSizeBytes,
+        RecordTooLarge tooLarge => tooLarge.SizeBytes,
+        _ => 0,
+    };
+
+    /// <summary>
+    /// Returns the size limit for reading a record of the expected size, which is 0 if it is unknown. The limit is an eighth higher, so
+    /// that a read cannot start over forever while other clients append to the value.
+    /// </summary>
+    internal int LimitFor(int expectedSizeBytes) => (int)Math.Clamp(expectedSizeBytes * 9L / 8, SmallSizeBytes, int.MaxValue);
+}

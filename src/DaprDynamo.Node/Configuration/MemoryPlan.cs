@@ -1,0 +1,120 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.ServiceDefaults.Guard;
+
+namespace DaprDynamo.Node.Configuration;
+
+/// <summary>
+/// Divides the managed heap among everything in a node that grows with the load, so that a node in a small container rejects work instead
+/// of running out of memory. The manual's section on memory repeats the table.
+/// </summary>
+/// <param name="heapSizeBytes">The limit of the managed heap.</param>
+internal sealed class MemoryPlan(long heapSizeBytes)
+{
+    /// <summary>A response with at most this many bytes of values needs no reservation.</summary>
+    internal const int MaxSmallResponseSizeBytes = 128 * 1024;
+
+    private const long MiB = 1024 * 1024;
+
+    // The heap of the smallest supported node has 128 MiB, so a part is one MiB there.
+    private const int PartsOfHeap = 128;
+
+    private const int MinSmallRecordSizeBytes = 4 * 1024;
+    private const int DeduplicatedKeySizeBytes = 600;
+
+    internal static MemoryPlan OfProcess { get; } = new(ProcessLimits.MemorySizeBytes);
+
+    internal long this[MemoryUse use] => Math.Min(heapSizeBytes * ShareOf(use).Parts / PartsOfHeap, ShareOf(use).MaxMiB * MiB);
+
+    private static (int Parts, int MaxMiB) ShareOf(MemoryUse use) => use switch
+    {
+        MemoryUse.RequestBodies => (6, 256),
+        MemoryUse.SmallRecords => (8, 64),
+        MemoryUse.Operations => (12, 256),
+        MemoryUse.PeerRequests => (4, 256),
+        MemoryUse.Responses => (8, 1024),
+        MemoryUse.LinkRequests => (8, 64),
+        MemoryUse.LinkResponses => (2, 4),
+        MemoryUse.ForwardedResults => (4, 32),
+        MemoryUse.ChangeLog => (8, 64),
+        MemoryUse.WatchStreams => (2, 19),
+        MemoryUse.LogQueues => (8, 64),
+        MemoryUse.RecordCache => (16, 64),
+        MemoryUse.MemTables => (16, 16),
+        MemoryUse.BloomFilters => (8, 128),
+        MemoryUse.InMemoryStore => (56, 1024),
+        _ => throw new ArgumentOutOfRangeException(nameof(use)),
+    };
+
+    internal CapacityLimits CreateCapacityLimits(int maxConcurrentRequests)
+    {
+        var defaults = new CapacityLimits();
+
+        // A bundle gets only a part of its link's share, because it is copied several times, and others may be in flight.
+        var bundleSizeBytes = Math.Min(this[MemoryUse.LinkRequests] / 8, defaults.MaxBundleResponseSizeBytes);
+        return defaults with
+        {
+            MaxSmallRecordSizeBytes = (int)Math.Clamp(
+                this[MemoryUse.SmallRecords] / maxConcurrentRequests, MinSmallRecordSizeBytes, defaults.MaxSmallRecordSizeBytes),
+            OperationMemorySizeBytes = this[MemoryUse.Operations],
+            PeerRequestMemorySizeBytes = this[MemoryUse.PeerRequests],
+            MaxForwardedResultsSizeBytes = this[MemoryUse.ForwardedResults],
+            MaxBundleResponseSizeBytes = bundleSizeBytes,
+            MaxRequestBundleSizeBytes = bundleSizeBytes / 4,
+        };
+    }
+
+    internal WatchLimits CreateWatchLimits() => new()
+    {
+        LogSizeBytes = this[MemoryUse.ChangeLog],
+        MaxKeysForEventDeduplication = (int)(this[MemoryUse.WatchStreams] / DeduplicatedKeySizeBytes),
+    };
+}
+
+/// <summary>The rows of the <see cref="MemoryPlan"/>.</summary>
+internal enum MemoryUse
+{
+    /// <summary>The bodies of the client requests in progress.</summary>
+    RequestBodies,
+
+    /// <summary>One record for each admitted request. It determines up to which size a record needs no reservation.</summary>
+    SmallRecords,
+
+    /// <summary>The large records of the operations that the node coordinates.</summary>
+    Operations,
+
+    /// <summary>The large records that the node loads for other coordinators.</summary>
+    PeerRequests,
+
+    /// <summary>Large responses, from before their values are loaded until the client has received them.</summary>
+    Responses,
+
+    /// <summary>The requests in flight on one link. Each link has this limit, and reaches it only while a node lags.</summary>
+    LinkRequests,
+
+    /// <summary>The unsent responses on one link.</summary>
+    LinkResponses,
+
+    /// <summary>The results that are retained to answer duplicates of forwarded operations.</summary>
+    ForwardedResults,
+
+    /// <summary>The recent changes, from which watches resume.</summary>
+    ChangeLog,
+
+    /// <summary>The keys that watch streams remember to suppress duplicate events.</summary>
+    WatchStreams,
+
+    /// <summary>The queues for the console and Seq. <c>LogBudget</c> applies this share itself, in every kind of host.</summary>
+    LogQueues,
+
+    /// <summary>The durable store's recently used records.</summary>
+    RecordCache,
+
+    /// <summary>The durable store's records that are only in its write-ahead log so far.</summary>
+    MemTables,
+
+    /// <summary>The durable store's filters that prove a key absent.</summary>
+    BloomFilters,
+
+    /// <summary>All records, if the node stores them in memory. The three rows of the durable store are then unused.</summary>
+    InMemoryStore,
+}

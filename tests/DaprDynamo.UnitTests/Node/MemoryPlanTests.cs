@@ -1,0 +1,53 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.Configuration;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Node;
+
+public sealed class MemoryPlanTests
+{
+    private const long MiB = 1024 * 1024;
+
+    [Theory]
+    [InlineData(64)]
+    [InlineData(128)]
+    [InlineData(512)]
+    [InlineData(16 * 1024)]
+    public void Shares_add_up_to_less_than_the_heap_with_either_store(long heapMiB)
+    {
+        var plan = new MemoryPlan(heapMiB * MiB);
+        var all = Enum.GetValues<MemoryUse>();
+        var withDurableStore = all.Except([MemoryUse.InMemoryStore]);
+        var withMemoryStore = all.Except([MemoryUse.RecordCache, MemoryUse.MemTables, MemoryUse.BloomFilters]);
+
+        Assert.InRange(withDurableStore.Sum(use => plan[use]), 1, heapMiB * MiB * 7 / 8);
+        Assert.InRange(withMemoryStore.Sum(use => plan[use]), 1, (heapMiB * MiB) - 1);
+    }
+
+    [Fact]
+    public void Smallest_node_has_memory_for_a_full_batch_and_two_full_responses()
+    {
+        var plan = new MemoryPlan(128 * MiB);
+
+        Assert.True(plan[MemoryUse.RequestBodies] >= KeyApi.MaxBatchSizeBytes);
+        Assert.True(plan[MemoryUse.Responses] >= 2 * KeyApi.MaxBatchSizeBytes);
+    }
+
+    [Theory]
+    [InlineData(128, 8, 4)]
+    [InlineData(512, 32, 16)]
+    [InlineData(16 * 1024, 64, 32)]
+    public void Change_log_and_small_records_follow_the_heap(long heapMiB, long changeLogMiB, int smallRecordKiB)
+    {
+        var plan = new MemoryPlan(heapMiB * MiB);
+
+        Assert.Equal(changeLogMiB * MiB, plan.CreateWatchLimits().LogSizeBytes);
+        Assert.Equal(smallRecordKiB * 1024, plan.CreateCapacityLimits(new NodeOptions().MaxConcurrentRequests).MaxSmallRecordSizeBytes);
+    }
+
+    /// <summary>The simulator tests the engine's defaults, so a large node must run with them.</summary>
+    [Fact]
+    public void Large_heap_gets_the_default_capacities_of_the_engine() =>
+        Assert.Equal(new CapacityLimits(), new MemoryPlan(16 * 1024 * MiB).CreateCapacityLimits(new NodeOptions().MaxConcurrentRequests));
+}
