@@ -70,7 +70,7 @@ internal sealed class TombstoneReaper(
             var isPaused = !CanReap(view);
             try
             {
-                if (!view.Ring.IsChanging && (isPaused != wasPaused || nextSweep.HasPassed(node.Time)))
+                if (IsRingStable(view) && (isPaused != wasPaused || nextSweep.HasPassed(node.Time)))
                 {
                     wasPaused = isPaused;
                     nextSweep = Deadline.After(_sweepInterval, node.Time);
@@ -99,14 +99,21 @@ internal sealed class TombstoneReaper(
         .Where(partition => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds is [var first, ..] && first == node.SelfId);
 
     // During a ring change, old versions may be in transit to new owners that a reaping round would not ask.
-    private bool CanReap(ClusterView view) => node.Members.Current is { Ring.IsChanging: false } current
-        && current.RingEpoch == view.RingEpoch && !view.MemberIds.Any(detector.IsSuspect);
+    private bool IsRingStable(ClusterView view) =>
+        node.Members.Current is { Ring.IsChanging: false } current && current.RingEpoch == view.RingEpoch;
+
+    private bool CanReap(ClusterView view) => IsRingStable(view) && !view.MemberIds.Any(detector.IsSuspect);
 
     private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {
         var delayed = ImmutableDictionary<ReapDelayReason, int>.Empty;
         await foreach (var keys in FindDueKeysAsync(view, stopping).Chunk(node.Options.Capacity.MaxTombstonesPerMessage))
         {
+            if (!IsRingStable(view))
+            {
+                break;
+            }
+
             var reasons = CanReap(view)
                 ? await ReapAsync(view, keys, stopping)
                 : Enumerable.Repeat(ReapDelayReason.MemberUnreachable, keys.Length);

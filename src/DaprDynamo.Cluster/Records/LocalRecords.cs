@@ -197,17 +197,11 @@ internal sealed class LocalRecords(
     private static async IAsyncEnumerable<DuePage> ReadDueKeysAsync(
         IRecordStore store, DueQuery query, CapacityLimits limits, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        query = query with { Limit = limits.MaxRecordsPerPage };
-        while (true)
+        for (var next = query with { Limit = limits.MaxRecordsPerPage }; next is not null;)
         {
-            var page = await store.Index.ReadDueKeysAsync(query, cancellationToken);
+            var page = await store.Index.ReadDueKeysAsync(next, cancellationToken);
             yield return page;
-            if (page.Keys.Count < query.Limit)
-            {
-                yield break;
-            }
-
-            query = query with { FromMs = page.Keys[^1].AtMs, After = page.Keys[^1].Key };
+            next = next.Following(page);
         }
     }
 

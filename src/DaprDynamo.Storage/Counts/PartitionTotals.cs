@@ -7,6 +7,8 @@ namespace DaprDynamo.Storage.Counts;
 /// <summary>Maintains a <see cref="PartitionSummary"/> as records change. One thread changes it, and any thread may read it.</summary>
 internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
 {
+    private const int KeysPerPage = 4096;
+
     private readonly Lock _lock = new();
     private long _reapableCount = reapableCount;
     private long _expiredCount;
@@ -48,12 +50,25 @@ internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
     public void CountExpired(int partition, long upToMs, Func<DueQuery, DuePage> read)
     {
         var query = new DueQuery(partition, DueKind.Expiry, Math.Min(upToMs, _expiredUpToMs) + 1, Math.Max(upToMs, _expiredUpToMs));
-        var count = _reapableCount == 0 ? 0 : read(query).Keys.Count(static due => due.EndsRecord);
+        var count = _reapableCount == 0 ? 0 : CountEnds(query with { Limit = KeysPerPage }, read);
         lock (_lock)
         {
             _expiredCount += Math.Sign(upToMs - _expiredUpToMs) * count;
             Volatile.Write(ref _expiredUpToMs, upToMs);
         }
+    }
+
+    private static long CountEnds(DueQuery query, Func<DueQuery, DuePage> read)
+    {
+        var count = 0L;
+        for (var next = query; next is not null;)
+        {
+            var page = read(next);
+            count += page.Keys.Count(static due => due.EndsRecord);
+            next = next.Following(page);
+        }
+
+        return count;
     }
 
     private int OneIfExpired(RecordSummary record) => record.End is { Kind: DueKind.Expiry } end && end.AtMs <= _expiredUpToMs ? 1 : 0;
