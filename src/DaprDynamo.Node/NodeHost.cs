@@ -1,7 +1,6 @@
 using System.Reflection;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
@@ -199,8 +198,7 @@ public static class NodeHost
         services.AddSingleton<RejectedRequestRecorder>();
         services.AddHostedService(provider => provider.GetRequiredService<RejectedRequestRecorder>());
         services.AddSingleton<RequestLimit>();
-        services.AddSingleton(provider => new MemoryBudget(
-            MemoryPlan.OfProcess[MemoryUse.Responses], MemoryPlan.MaxSmallResponseSizeBytes, provider.GetRequiredService<TimeProvider>()));
+        services.AddSingleton(provider => MemoryPlan.OfProcess.CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<LargeResponseSender>();
         services.AddSingleton<AnonymousAccess>();
         services.AddNetworkExposureCheck(

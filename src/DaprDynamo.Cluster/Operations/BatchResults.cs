@@ -105,6 +105,12 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
             return new(true);
         }
 
+        if (!response.Budget.IsExempt(_sizeBytes))
+        {
+            // Only the permit bounds how many batches wait with values that no reservation covers.
+            response.PermitToReleaseOnWait = null;
+        }
+
         _reservation ??= response.GrowToAsync(sizeBytesToReserve, deadline).AsTask();
         return new(_reservation);
     }

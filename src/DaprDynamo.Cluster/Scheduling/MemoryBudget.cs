@@ -3,7 +3,6 @@ namespace DaprDynamo.Cluster.Scheduling;
 /// <summary>
 /// A first-come, first-served semaphore that counts bytes of memory. A request for more than the capacity is granted when nothing else is
 /// reserved. Thread-safe. The rate limiters of .NET are not used, because they use the thread pool, which the simulator cannot replay.
-/// Each waiter belongs to a request that a client's or a link's limit has admitted, which bounds their number.
 /// </summary>
 /// <param name="capacityBytes">The total size of all reservations.</param>
 /// <param name="exemptSizeBytes">Sizes up to this one are not counted, so that small requests never wait behind large ones.</param>
@@ -20,6 +19,9 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
 
     /// <summary>The longest wait for memory, however far away the deadline is.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>How many requests may wait. The default suits callers that hold a permit of a client's or a link's limit.</summary>
+    public int MaxWaiters { get; init; } = 64 * 1024;
 
     /// <summary>Whether a request is waiting for memory.</summary>
     public bool HasWaiters => _waiters.Count > 0;
@@ -44,6 +46,12 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
 
             // Give up the bytes held so far. Two leases that each waited for the other's bytes would deadlock.
             SetSize(lease, 0);
+            GrantWaiters();
+            if (_waiters.Count >= MaxWaiters)
+            {
+                return new(false);
+            }
+
             queued = _waiters.AddLast(new Waiter(lease, sizeBytes));
             GrantWaiters();
         }
@@ -62,6 +70,7 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
 
     private async ValueTask<bool> WaitAsync(LinkedListNode<Waiter> queued, Deadline deadline)
     {
+        queued.Value.Lease.PermitToReleaseOnWait?.Dispose();
         var wait = deadline.Remaining(time) * MaxWaitFractionOfRemainingTime;
         _timer.CompleteAt(Deadline.After(wait < MaxWait ? wait : MaxWait, time), queued.Value.Signal);
         await queued.Value.Signal.Task;
@@ -109,6 +118,12 @@ public sealed class MemoryLease : IDisposable
 {
     internal MemoryLease(MemoryBudget budget) => Budget = budget;
 
+    /// <summary>
+    /// The request's concurrency permit, which it gives up if it has to wait, so that waiting requests do not crowd out small ones. The
+    /// budget's limits bound the request from then on.
+    /// </summary>
+    public IDisposable? PermitToReleaseOnWait { get; set; }
+
     internal MemoryBudget Budget { get; }
 
     internal long SizeBytes { get; set; }
@@ -118,7 +133,7 @@ public sealed class MemoryLease : IDisposable
     /// <summary>
     /// Waits until the lease holds at least this many bytes. Call it before loading the data, and not concurrently for one lease.
     /// </summary>
-    /// <returns>False if half of the time until the deadline has passed. The lease then holds nothing.</returns>
+    /// <returns>False if half of the remaining time has passed, or too many are waiting. The lease then holds nothing.</returns>
     public ValueTask<bool> GrowToAsync(long sizeBytes, Deadline deadline) =>
         Budget.IsExempt(sizeBytes) ? new(true) : Budget.GrowAsync(this, sizeBytes, deadline);
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Node.Configuration;
@@ -18,6 +19,7 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     // The heap of the smallest supported node has 128 MiB, so a part is one MiB there.
     private const int PartsOfHeap = 128;
 
+    private const int MaxWaitingResponses = 1024;
     private const int MinSmallRecordSizeBytes = 4 * 1024;
     private const int DeduplicatedKeySizeBytes = 600;
 
@@ -62,6 +64,9 @@ internal sealed class MemoryPlan(long heapSizeBytes)
             MaxRequestBundleSizeBytes = bundleSizeBytes / 4,
         };
     }
+
+    internal MemoryBudget CreateResponseBudget(TimeProvider time) =>
+        new(this[MemoryUse.Responses], MaxSmallResponseSizeBytes, time) { MaxWaiters = MaxWaitingResponses };
 
     internal WatchLimits CreateWatchLimits() => new()
     {

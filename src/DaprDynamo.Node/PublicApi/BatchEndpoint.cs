@@ -78,6 +78,7 @@ internal sealed class BatchEndpoint(
         log.RecordInvalidBatchOperations(parts.Count - operations.Count);
         var started = time.GetTimestamp();
         using var response = responses.CreateLease();
+        response.PermitToReleaseOnWait = permit;
         IReadOnlyList<OperationResult> results;
         try
         {

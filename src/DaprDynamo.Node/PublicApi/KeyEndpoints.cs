@@ -112,6 +112,7 @@ internal sealed class KeyEndpoints(
             return null;
         }
 
+        response.PermitToReleaseOnWait = permit;
         RequestTallyObserver.MarkAlreadyCounted(context);
         var operation = parsed.Operation;
         var started = time.GetTimestamp();

@@ -50,6 +50,7 @@ internal sealed class ListEndpoints(
         (var page, problem) = await list.ScanAsync(request, context.RequestAborted);
         var sizeBytes = page is not null && request.IncludesValues ? Math.Min(page.ValuesSizeBytes, KeyApi.MaxPageSizeBytes) : 0;
         using var reservation = responses.CreateLease();
+        reservation.PermitToReleaseOnWait = permit;
         var isReserved = page is null || await reservation.GrowToAsync(sizeBytes, page.Deadline);
         if (!isReserved)
         {

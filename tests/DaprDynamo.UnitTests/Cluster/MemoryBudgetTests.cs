@@ -12,7 +12,7 @@ public sealed class MemoryBudgetTests
     private readonly FakeTimeProvider _time = new();
     private readonly MemoryBudget _budget;
 
-    public MemoryBudgetTests() => _budget = new(CapacityBytes, ExemptSizeBytes, _time);
+    public MemoryBudgetTests() => _budget = new(CapacityBytes, ExemptSizeBytes, _time) { MaxWaiters = 2 };
 
     [Fact]
     public async Task Waiters_are_served_in_order_and_small_requests_do_not_wait()
@@ -23,6 +23,8 @@ public sealed class MemoryBudgetTests
         var firstWait = first.GrowToAsync(80, Deadline.Never).AsTask();
         var secondWait = second.GrowToAsync(30, Deadline.Never).AsTask();
 
+        using var third = _budget.CreateLease();
+        Assert.False(await third.GrowToAsync(20, Deadline.Never));
         using var small = await ReserveAsync(ExemptSizeBytes);
         holder.Dispose();
 

@@ -6,6 +6,7 @@ using System.Text.Json;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -87,6 +88,28 @@ public sealed class ResponseMemoryTests
         HttpResponseMessage[] responses = [read, conflict, renewed, deleted, small, created, overwritten];
         Assert.Equal([503, 503, 503, 503, 200, 201, 200], responses.Select(response => (int)response.StatusCode));
         Assert.NotNull(read.Headers.RetryAfter);
+    }
+
+    [Theory]
+    [InlineData("/v1/large", null)]
+    [InlineData("/v1?prefix=large&values=true", null)]
+    [InlineData("/v1", """{"operations":[{"get":"large"}]}""")]
+    public async Task Request_that_waits_for_response_memory_does_not_crowd_out_small_ones(string path, string? batch)
+    {
+        await using var node = await StartAsync(LongTimeoutMs, new() { ["Dynamo:MaxConcurrentRequests"] = "1" });
+        var memory = MemoryOf(node);
+        using var all = ReserveAll(memory);
+        using var request = new HttpRequestMessage(batch is null ? HttpMethod.Get : HttpMethod.Post, path);
+        request.Content = batch is null ? null : new StringContent(batch, Encoding.UTF8, "application/json");
+        var limit = node.Host.Services.GetRequiredService<RequestLimit>();
+
+        var waiting = node.Http.SendAsync(request);
+        await Poll.UntilAsync(() => memory.HasWaiters && !limit.IsFull, () => "The request does not wait without its permit.");
+        using var small = await node.Http.GetAsync(new Uri("/v1/small", UriKind.Relative));
+        all.Dispose();
+
+        using var large = await waiting;
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (small.StatusCode, large.StatusCode));
     }
 
     [Fact]
@@ -182,9 +205,10 @@ public sealed class ResponseMemoryTests
 
     /// <summary>Starts a node that has memory for only one full-size response.</summary>
     /// <param name="timeoutMs">The timeout for waiting for memory and for stalled clients. Operations keep their long timeout.</param>
-    private static async Task<TestNode> StartAsync(int timeoutMs)
+    /// <param name="settings">Further settings of the node.</param>
+    private static async Task<TestNode> StartAsync(int timeoutMs, Dictionary<string, string?>? settings = null)
     {
-        var node = await TestNode.StartAsync(configure: services =>
+        var node = await TestNode.StartAsync(settings, configure: services =>
         {
             var responses = new MemoryBudget(KeyApi.MaxBatchSizeBytes, MemoryPlan.MaxSmallResponseSizeBytes, TimeProvider.System)
             {
