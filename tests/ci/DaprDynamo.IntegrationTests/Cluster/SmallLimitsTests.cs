@@ -107,7 +107,8 @@ public sealed class SmallLimitsTests
             Assert.Equal(HttpStatusCode.Created, created.StatusCode);
         }
 
-        Assert.Equal([200, 413], await SendBatchesAsync(clients: 8, key => new { get = key }));
+        // A sixth concurrent batch would exceed the node's initial concurrency limit.
+        Assert.Equal([200, 413], await SendBatchesAsync(clients: 5, key => new { get = key }));
         Assert.Equal([200, 413], await SendBatchesAsync(clients: 4, key => new { get = key, consistency = "strong" }));
         Assert.Equal([409], await SendBatchesAsync(clients: 4, key => new { create = key, value = 1 }));
         Assert.Equal([412], await SendBatchesAsync(clients: 4, key => new { put = key, value = 1, ifMatch = "\"other\"" }));
