@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
 

@@ -115,7 +115,8 @@ internal sealed class ReplicaClient(
         PingAsync(view, nodeId, Deadline.After(_heartbeatTimeout, node.Time), cancellationToken);
 
     internal Task<PeerResponse> PingAsync(ClusterView view, string nodeId, Deadline deadline, CancellationToken cancellationToken) =>
-        RequestAsync(view, nodeId, new Ping { Remembered = node.Members.DiskWatermarks.GetRemembered(nodeId) }, deadline, cancellationToken);
+        RequestAsync(
+            view, nodeId, new Ping { Remembered = node.Members.DiskWatermarks.GetRemembered(nodeId) }, deadline, cancellationToken);
 
     /// <summary>
     /// Pings a peer unless a recent reading of its clock is known. A <see cref="ExpiringRequest"/> cannot be sent without one.

@@ -17,7 +17,7 @@ public interface IRecordIndex
     /// <summary>Returns a partition's current totals from memory; null while the index is being built.</summary>
     PartitionSummary? SummaryOf(int partition);
 
-    /// <summary>Sets the time by which a record must have expired in order to count in <see cref="PartitionSummary.ExpiredCount"/>.</summary>
+    /// <summary>Sets the time by which a record must have expired to count in <see cref="PartitionSummary.ExpiredCount"/>.</summary>
     /// <param name="upToMs">The cluster time, in milliseconds since 1970.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask CountExpiredAsync(long upToMs, CancellationToken cancellationToken);
@@ -48,7 +48,7 @@ public interface IRecordIndex
 /// <summary>The totals of one partition's records.</summary>
 /// <param name="Tree">The hash tree.</param>
 /// <param name="ReapableCount">The number of records for which <see cref="StoredRecord.NeedsReaping"/> holds.</param>
-/// <param name="ExpiredCount">The number of records whose values have all expired; see <see cref="IRecordIndex.CountExpiredAsync"/>.</param>
+/// <param name="ExpiredCount">The number of records that have expired; see <see cref="IRecordIndex.CountExpiredAsync"/>.</param>
 public readonly record struct PartitionSummary(HashTree Tree, long ReapableCount, long ExpiredCount);
 
 /// <summary>The result of checking one page of stored data.</summary>

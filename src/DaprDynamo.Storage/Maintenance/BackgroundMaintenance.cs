@@ -1,7 +1,8 @@
 namespace DaprDynamo.Storage.Maintenance;
 
 /// <summary>Runs a store's background tasks from its opening until its closing.</summary>
-internal sealed class BackgroundMaintenance(LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters) : IAsyncDisposable
+internal sealed class BackgroundMaintenance(
+    LayoutMigration migration, SpaceReclaimer reclaimer, RowFilterBuilder filters) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _closing = new();
     private Task _running = Task.CompletedTask;

@@ -1,9 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using DaprDynamo.Benchmarks.Load;
-using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
-using DaprDynamo.TestKit.Waiting;
 using static System.FormattableString;
 
 namespace DaprDynamo.Benchmarks.Growth;
