@@ -234,6 +234,21 @@ public class EventKindTests
     }
 
     [Fact]
+    public void Resumed_watch_catches_up_promptly_with_a_small_background_budget()
+    {
+        using var scenario = Scenario.Start(Engine with { MaxBackgroundTasks = 4 }, nodes: 3);
+        var node = scenario.Cluster.Nodes[0];
+        var position = scenario.PositionAt(node);
+        var keys = ManyKeys.Of(100);
+        scenario.WriteAll(node, keys);
+
+        var reader = scenario.Watch(node, from: position);
+        scenario.RunSeconds(3);
+
+        Assert.Equal(keys.Count, reader.Events.Count);
+    }
+
+    [Fact]
     public void Resumed_watch_reports_a_value_that_expired_while_the_only_node_was_stopped()
     {
         using var scenario = Scenario.Start(Engine, nodes: 1);
