@@ -17,7 +17,7 @@ internal sealed class ClusterBootstrapper(
     NodeContext node, TransferLedger ledger, LocalRecords records, PeerStatusTable statuses, IReplicaTransport transport, Random random)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan UnresponsiveSeedContactTimeout = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SeedContactTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly BootstrapElection _election = new(node.Members, node.Clock.ProcessRunId, node.Time);
 
@@ -25,8 +25,8 @@ internal sealed class ClusterBootstrapper(
     private readonly Dictionary<Seed, (string NodeId, long QueriedAt)> _unjoinedSeeds = [];
     private long? _searchingSince;
 
-    // The seeds that had not responded when this node joined or created its cluster. The node keeps trying to contact them.
-    private List<Seed> _unresponsiveSeeds = [];
+    // The seeds that had not joined any cluster, as far as this node knows, when it joined or created its own. It keeps contacting them.
+    private List<Seed> _seedsToContact = [];
 
     /// <summary>Runs one round of the search: contacts the seeds, then joins a cluster, creates one, or keeps waiting.</summary>
     /// <param name="round">The number of this round, starting at 1.</param>
@@ -40,9 +40,8 @@ internal sealed class ClusterBootstrapper(
         var others =
             _election.KnownNodes.Where(met => !_unjoinedSeeds.Values.Any(unjoined => unjoined.NodeId == met.NodeId)).Select(SeedOf);
         var responses = await QueryAsync([.. discovered.Seeds, .. others], stopping);
-        // Remember the seeds that have not responded, to contact them again later. Include the seeds that were never asked, because
-        // querying stops as soon as a cluster is found.
-        _unresponsiveSeeds = [.. SelectUnresponsive(responses), .. discovered.Seeds.Skip(responses.Count)];
+        // Include the seeds that were never asked, because querying stops as soon as a cluster is found.
+        _seedsToContact = [.. SelectWithoutCluster(responses), .. discovered.Seeds.Skip(responses.Count)];
         if (responses.Select(pair => pair.Response).OfType<MembersSynced>().FirstOrDefault() is { } found)
         {
             return await JoinAsync(found);
@@ -114,20 +113,20 @@ internal sealed class ClusterBootstrapper(
     }
 
     /// <summary>
-    /// Contacts the seeds that have not responded yet, so that they learn this node's address. A seed that starts late may know no member,
-    /// and could otherwise create a second cluster with other late nodes.
+    /// Contacts the seeds that may have no cluster yet, so that they learn this node's address. A seed that starts late, or restarts after
+    /// its vote, may know no member, and could otherwise create a second cluster with other late nodes.
     /// </summary>
-    internal async Task ContactUnresponsiveSeedsAsync(CancellationToken stopping)
+    internal async Task ContactSeedsWithoutClusterAsync(CancellationToken stopping)
     {
-        if (_unresponsiveSeeds.Count > 0)
+        if (_seedsToContact.Count > 0)
         {
-            var responses = await Task.WhenAll(_unresponsiveSeeds.Take(node.Options.Capacity.MaxConcurrentSeedRequests).Select(async seed =>
+            var responses = await Task.WhenAll(_seedsToContact.Take(node.Options.Capacity.MaxConcurrentSeedRequests).Select(async seed =>
                 (seed, await QueryAsync(
-                    seed, _election.FindClusterRequest, Deadline.After(UnresponsiveSeedContactTimeout, node.Time), stopping))));
+                    seed, _election.FindClusterRequest, Deadline.After(SeedContactTimeout, node.Time), stopping))));
 
-            // Seeds that are still unresponsive move to the end of the queue.
-            _unresponsiveSeeds =
-                [.. _unresponsiveSeeds.Skip(node.Options.Capacity.MaxConcurrentSeedRequests), .. SelectUnresponsive(responses)];
+            // Seeds that still have no cluster move to the end of the queue.
+            _seedsToContact =
+                [.. _seedsToContact.Skip(node.Options.Capacity.MaxConcurrentSeedRequests), .. SelectWithoutCluster(responses)];
         }
     }
 
@@ -170,8 +169,9 @@ internal sealed class ClusterBootstrapper(
         return responses;
     }
 
-    private static IEnumerable<Seed> SelectUnresponsive(IEnumerable<(Seed Seed, PeerResponse Response)> responses) =>
-        responses.Where(pair => pair.Response is PeerFailure { Kind: not PeerFailureKind.Refused }).Select(pair => pair.Seed);
+    private static IEnumerable<Seed> SelectWithoutCluster(IEnumerable<(Seed Seed, PeerResponse Response)> responses) =>
+        responses.Where(pair => pair.Response is ClusterNotFound or PeerFailure { Kind: not PeerFailureKind.Refused })
+            .Select(pair => pair.Seed);
 
     /// <summary>Tries to become the bootstrap node: through the registry if there is one, otherwise by election.</summary>
     private async Task<Approval> ElectSelfAsync(bool hasUnresponsiveSeeds, CancellationToken stopping)

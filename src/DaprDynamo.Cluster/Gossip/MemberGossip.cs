@@ -113,7 +113,7 @@ internal sealed class MemberGossip(
                 await backupCheck.HandleRollbackAsync(stopping);
                 watermarks.StartUpdateIfDue();
                 await SyncWithDivergedMembersAsync(stopping);
-                await bootstrapper.ContactUnresponsiveSeedsAsync(stopping);
+                await bootstrapper.ContactSeedsWithoutClusterAsync(stopping);
                 await RejoinIfAllowedAsync();
                 await UpdateServingStateAsync();
             }

@@ -79,6 +79,24 @@ public class ClusterBootstrapTests
         RunUntilOneCluster(scenario);
     }
 
+    [Fact]
+    public void Voter_that_restarts_before_it_has_joined_creates_no_second_cluster()
+    {
+        using var scenario = Scenario.CreateWithoutBootstrap(
+            Engine, ParseSeedList("node-1 node-2", "node-1"), ParseSeedList("node-3"), ParseSeedList("node-2"));
+        var nodes = scenario.Cluster.Nodes;
+        nodes[0].Start();
+        nodes[1].Start();
+        scenario.RunUntil(() => nodes[0].Engine?.ClusterId is not null, "the first node creates the cluster");
+
+        nodes[1].Crash();
+        nodes[2].Start();
+        scenario.Run(TimeSpan.FromSeconds(3));
+        nodes[1].Start();
+
+        RunUntilOneCluster(scenario);
+    }
+
     /// <summary>The node must not create its own cluster, because the unreachable seed may be the node that holds the data.</summary>
     [Fact]
     public void Node_whose_only_seed_is_unreachable_waits_instead_of_creating_a_cluster()
