@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Storage.Counts;
 using Microsoft.Data.Sqlite;
@@ -28,24 +28,16 @@ internal sealed class PartitionTotalsTable(SqliteConnection connection) : IDispo
     {
         using var row = _find.Read(partition);
         var hasRow = IndexRows.ReadNextInGroup(row, partition);
-        if (!hasRow)
-        {
-            return null;
-        }
-
-        var leaves = row.Bytes(3).Chunk(sizeof(ulong)).Select(static leaf => BinaryPrimitives.ReadUInt64LittleEndian(leaf));
-        return new(new(HashTree.FromLeaves([.. leaves])), reapableCount: row.Integer(2));
+        return hasRow
+            ? new(new(HashTree.FromLeaves([.. MemoryMarshal.Cast<byte, ulong>(row.BorrowBytes(3))])), reapableCount: row.Integer(2))
+            : null;
     }
 
     public void Put(int partition, PartitionTotals totals)
     {
+        // The leaves have the machine's byte order, which RowChecksum already ties a store to.
         var summary = totals.Summary;
-        var leaves = new byte[HashTree.LeafCount * sizeof(ulong)];
-        for (var leaf = 0; leaf < HashTree.LeafCount; leaf++)
-        {
-            BinaryPrimitives.WriteUInt64LittleEndian(leaves.AsSpan(leaf * sizeof(ulong)), summary.Tree.Leaves[leaf]);
-        }
-
+        var leaves = MemoryMarshal.AsBytes(summary.Tree.Leaves.AsSpan()).ToArray();
         _put.Run(partition, summary.ReapableCount, leaves, IndexRows.ChecksumOf(partition, key: [], summary.ReapableCount, leaves));
     }
 

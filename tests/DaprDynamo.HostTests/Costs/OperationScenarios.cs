@@ -40,6 +40,8 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
     internal IEnumerable<CostRow> Measure()
     {
+        // Let the work that follows a start and a ring change end first: the first scrub, and a round of anti-entropy.
+        meter.Advance(TimeSpan.FromSeconds(90));
         yield return new("Idle cluster, one minute", meter.Measure(() => meter.Advance(TimeSpan.FromMinutes(1))));
 
         meter.Complete(WarmUpAsync());
