@@ -227,7 +227,13 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
 
         public async Task InitializeAsync()
         {
-            var settings = new Dictionary<string, string?> { ["Dynamo:RequestTimeoutMs"] = "120000" };
+            // Without the long hedge delay, a fallback would respond in place of a replica that is slow to send the largest record.
+            var settings = new Dictionary<string, string?>
+            {
+                ["Dynamo:RequestTimeoutMs"] = "120000",
+                ["Dynamo:MinHedgeDelayMs"] = "60000",
+                ["Dynamo:MaxHedgeDelayMs"] = "60000",
+            };
             Large = await TestCluster.StartAsync(4, settings);
             _small = await TestCluster.StartAsync(1, settings);
 

@@ -20,7 +20,7 @@ public sealed class DiskErrorTests
         await using var writer = Strace.Run(
             [
                 "-f", "-o", log, "-e", "trace=fdatasync,pwrite64,fsync", "-e", "inject=fdatasync:error=EINTR:when=5+5",
-                "-e", "inject=pwrite64:error=EDQUOT:when=60+9", "-e", "inject=fsync:signal=SIGKILL:when=40",
+                "-e", "inject=pwrite64:error=EDQUOT:when=100+9", "-e", "inject=fsync:signal=SIGKILL:when=40",
             ],
             typeof(CrashRecords),
             [folder, "1", "--until-killed"],
