@@ -57,8 +57,8 @@ internal sealed class ReplicationMetrics : IDisposable
         _meter.CreateObservableGauge("dynamo.scrub.progress", () => MeasureScrub(progress => progress.Fraction), "{pass}",
             "The completed part of the current background check for corrupt data, from 0 to 1.");
         _meter.CreateObservableGauge(
-            "dynamo.scrub.completed", () => MeasureScrub(progress => progress.LastPassEndedAt?.ToUnixTimeSeconds()), "s",
-            "When the background check for corrupt data last completed a pass, as a Unix time.");
+            "dynamo.scrub.completed", () => MeasureScrub(progress => progress.LastPassEndedAt?.ToUnixTimeSeconds() ?? 0), "s",
+            "When the background check for corrupt data last completed a pass, as a Unix time; 0 before the first.");
     }
 
     public void Dispose() => _meter.Dispose();
@@ -104,8 +104,8 @@ internal sealed class ReplicationMetrics : IDisposable
 
     private static KeyValuePair<string, object?> Tag(string name, string value) => new(name, value);
 
-    private IEnumerable<Measurement<double>> MeasureScrub(Func<ScrubProgress, double?> read) =>
-        _running.IsRunning && read(_running.Node.Admin.ScrubProgress) is { } value ? [new(value)] : [];
+    private IEnumerable<Measurement<double>> MeasureScrub(Func<ScrubProgress, double> read) =>
+        _running.IsRunning ? [new(read(_running.Node.Admin.ScrubProgress))] : [];
 
     private long CountUnacknowledgedLosses() => _running.IsRunning ? _running.Node.Admin.LostRecords.Unacknowledged : 0;
 
