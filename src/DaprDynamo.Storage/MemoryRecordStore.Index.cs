@@ -33,7 +33,8 @@ public sealed partial class MemoryRecordStore
             store.RunLocked<IReadOnlyList<KeyDigest>>(
                 () =>
                 [
-                    .. EnumerateRecords(partition, after).Where(pair => (leaves >> HashTree.LeafIndexOf(pair.Key) & 1) == 1).Take(limit)
+                    .. EnumerateRecords(partition, after).Where(pair => HashTree.Includes(leaves, HashTree.LeafIndexOf(pair.Key)))
+                        .Take(limit)
                         .Select(static pair => new KeyDigest(pair.Key, RecordDigest.Of(pair.Key, pair.Value.Versions))),
                 ],
                 cancellationToken);

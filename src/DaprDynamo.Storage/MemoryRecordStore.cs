@@ -25,10 +25,8 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private readonly OrderedTable<Key, StoredRegister>?[] _registers;
     private readonly MemoryPartitionIndex[] _indexes;
     private readonly SortedKeys _liveKeys = new();
-    private readonly Dictionary<string, MemoryHints> _hints = new(StringComparer.Ordinal);
     private readonly Dictionary<string, byte[]> _metadata = new(StringComparer.Ordinal);
     private RecordCounts _recordCounts = RecordCounts.None;
-    private HintCounts _hintCounts = HintCounts.None;
     private long _sizeBytes;
     private bool _disposed;
 
@@ -111,7 +109,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     {
         ValidatePageArguments(partition, limit);
         return RunLocked<IReadOnlyList<KeyValuePair<Key, StoredRegister>>>(
-            () => ReadPage(_registers[partition], after, limit), cancellationToken);
+            () => ReadPage(_registers[partition], after, limit).ToPage(limit), cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -120,7 +118,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     {
         ValidatePageArguments(partition, limit);
         return RunLocked<IReadOnlyList<KeyValuePair<Key, StoredRecord>>>(
-            () => ReadPage(_partitions[partition], after, limit), cancellationToken);
+            () => ReadPage(_partitions[partition], after, limit).ToPage(limit), cancellationToken);
     }
 
     /// <summary>Returns false, because records in memory are never corrupt.</summary>
@@ -135,37 +133,6 @@ public sealed partial class MemoryRecordStore : IRecordStore
             () => KeyScanner.Scan(query, _space, _liveKeys.EnumerateFrom(KeyScanner.FirstKeyOf(query)).Select(ToListedKey)),
             cancellationToken);
     }
-
-    /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(change);
-        return RunLocked(() => ChangeHint(ownerId, key, change), cancellationToken);
-    }
-
-    /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ReadHintAsync(string ownerId, Key key, CancellationToken cancellationToken)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentNullException.ThrowIfNull(key);
-        return RunLocked(() => _hints.GetValueOrDefault(ownerId)?.Find(key)?.Record, cancellationToken);
-    }
-
-    /// <inheritdoc/>
-    public ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(ownerId);
-        ArgumentOutOfRangeException.ThrowIfNegative(afterSequence);
-        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        return RunLocked<IReadOnlyList<Hint>>(
-            () => _hints.GetValueOrDefault(ownerId)?.ReadPage(afterSequence, limit) ?? [], cancellationToken);
-    }
-
-    /// <inheritdoc/>
-    public ValueTask<IReadOnlyDictionary<string, long>> CountHintsAsync(CancellationToken cancellationToken) =>
-        RunLocked<IReadOnlyDictionary<string, long>>(() => _hintCounts.CountByTargetReplica, cancellationToken);
 
     /// <inheritdoc/>
     public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken)
@@ -264,45 +231,6 @@ public sealed partial class MemoryRecordStore : IRecordStore
         {
             (table ??= new()).Put(key, after);
         }
-    }
-
-    private StoredRecord? ChangeHint(string ownerId, Key key, RecordChange change)
-    {
-        if (!_hints.TryGetValue(ownerId, out var hints))
-        {
-            hints = new();
-        }
-
-        var hint = hints.Find(key);
-        var before = hint?.Record;
-        var after = change(before);
-        if (ReferenceEquals(before, after))
-        {
-            return after;
-        }
-
-        AdjustSizeWithinLimit(SizeBytesOf(key, after) - SizeBytesOf(key, before));
-        if (hint is null)
-        {
-            _hintCounts = _hintCounts.WithHintAdded(ownerId);
-            hints.Put(new Hint(_hintCounts.LastSequence, key, after!));
-            _hints[ownerId] = hints;
-        }
-        else if (after is not null)
-        {
-            hints.Put(hint with { Record = after });
-        }
-        else
-        {
-            _hintCounts = _hintCounts.WithHintRemoved(ownerId);
-            hints.Remove(hint);
-            if (hints.IsEmpty)
-            {
-                _hints.Remove(ownerId);
-            }
-        }
-
-        return after;
     }
 
     // Estimates a record's memory use: the size of its key and values, plus a constant for the objects that hold them.

@@ -255,7 +255,7 @@ internal sealed class RecordSession(
             return logged.Record;
         }
 
-        var record = FindInDatabase(key, static (filters, database, key) => filters.FindRecord(database, key));
+        var record = FindInDatabase(key, static (filters, database, key) => filters.FindRecord(database, key).Record);
         if (record is not null)
         {
             cache.Offer(key, CachedKeyState.Of(record), writeCount);

@@ -8,18 +8,19 @@ namespace DaprDynamo.Storage;
 internal sealed class RepairingReader(ReadPool readers, GroupCommitWriter<RecordSession> writer)
 {
     public ValueTask<T> ReadAsync<T>(Func<ReadSession, T> read, CancellationToken cancellationToken) =>
-        RunAsync(readers.ReadAsync, read, cancellationToken);
+        RunAsync(readers, static (readers, read, token) => readers.ReadAsync(read, token), read, cancellationToken);
 
     /// <summary>Like <see cref="ReadAsync"/>, but for an operation that reads on any connection.</summary>
-    public async ValueTask<T> RunAsync<TSession, T>(
-        Func<Func<TSession, T>, CancellationToken, ValueTask<T>> run, Func<TSession, T> read, CancellationToken cancellationToken)
+    public async ValueTask<T> RunAsync<TRunner, TSession, T>(
+        TRunner runner, Func<TRunner, Func<TSession, T>, CancellationToken, ValueTask<T>> run, Func<TSession, T> read,
+        CancellationToken cancellationToken)
     {
         for (var attempt = 0; ; attempt++)
         {
             var repairCount = writer.Session.RepairCount;
             try
             {
-                return await run(read, cancellationToken).ConfigureAwait(false);
+                return await run(runner, read, cancellationToken).ConfigureAwait(false);
             }
             catch (CorruptKeyException corruption)
             {

@@ -22,6 +22,7 @@ public sealed class SqliteRecordStore : IRecordStore
     private readonly StoreComponents _components;
     private readonly StoredKeyScanner _keyScanner;
     private readonly RepairingReader _reader;
+    private readonly KeyReader _keyReader;
     private readonly Lazy<Task> _closeTask;
     private ulong _generation;
 
@@ -33,6 +34,7 @@ public sealed class SqliteRecordStore : IRecordStore
         _keyScanner = new(space, parts.Log, parts.Maintenance.Migration, parts.File.KeyIndexHealth, parts.Readers, parts.DatabaseWriter);
         _reader = new(parts.Readers, parts.RecordWriter);
         _closeTask = new(CloseAsync);
+        _keyReader = new(parts, _reader, isClosed: () => _closeTask.IsValueCreated);
         Receipts = new SqliteReceiptStore(parts, _reader);
         Index = new SqliteRecordIndex(space, parts, _reader);
     }
@@ -96,16 +98,18 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
-        FindInMemory(key, out var writeCount, cancellationToken) is { } known
-            ? ValueTask.FromResult(known.Record)
-            : ReadFromDiskAsync(key, writeCount, cancellationToken);
+    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _keyReader.ReadAsync(key, cancellationToken);
+    }
 
     /// <inheritdoc/>
-    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken) =>
-        FindInMemory(key, out var writeCount, cancellationToken) is { } known
-            ? ValueTask.FromResult(SizedRecord.Of(known.Record, maxSizeBytes))
-            : ReadFromDiskAsync(key, maxSizeBytes, writeCount, cancellationToken);
+    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        return _keyReader.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
+    }
 
     /// <inheritdoc/>
     public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
@@ -138,12 +142,7 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        var cached = _components.Cache.Find(key, out var writeCount);
-        var isKnown = cached.IsRegisterCached
-            || (!_components.Log.Find(key).IsRegisterCached && !_components.File.Filters.Registers.MayContain(key.RingPosition));
-        return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested
-            ? ValueTask.FromResult(cached.Register)
-            : _reader.ReadAsync(session => ReadRegisterFromDisk(session, key, writeCount), cancellationToken);
+        return _keyReader.ReadRegisterAsync(key, cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -259,65 +258,6 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <see cref="ObjectDisposedException"/>.
     /// </summary>
     public ValueTask DisposeAsync() => new(_closeTask.Value);
-
-    /// <returns>Null if the read must go to the reader threads, which also report a closed store or a cancellation.</returns>
-    private CachedKeyState? FindInMemory(Key key, out long writeCount, CancellationToken cancellationToken)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        var state = _components.Cache.Find(key, out writeCount);
-        if (!state.IsRecordCached && _components.Log.Find(key) is { IsRecordCached: true } logged)
-        {
-            state = _components.Cache.Offer(key, logged, writeCount);
-        }
-
-        var isKnown = state.IsRecordCached || !_components.File.Filters.Records.MayContain(key.RingPosition);
-        return isKnown && !_closeTask.IsValueCreated && !cancellationToken.IsCancellationRequested ? state : null;
-    }
-
-    private ValueTask<SizedRecord> ReadFromDiskAsync(Key key, int maxSizeBytes, long writeCount, CancellationToken cancellationToken) =>
-        _reader.ReadAsync(session => ReadFromDisk(session, key, maxSizeBytes, writeCount), cancellationToken);
-
-    private SizedRecord ReadFromDisk(ReadSession session, Key key, int maxSizeBytes, long writeCount)
-    {
-        if (_components.Log.Find(key).IsRecordCached)
-        {
-            return SizedRecord.Of(ReadFromDisk(session, key, writeCount), maxSizeBytes);
-        }
-
-        var found = session.Records.FindUpTo(key, maxSizeBytes);
-        if (found is { Record: null } tooLarge)
-        {
-            return tooLarge;
-        }
-
-        var stored = found?.Record;
-        if (stored is null)
-        {
-            _components.File.Filters.Records.CountFutileLookup();
-            stored = session.Records.Rows.IsAbsent(key) ? null : session.Records.Find(key, canRepair: true);
-        }
-
-        return SizedRecord.Of(_components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Record, maxSizeBytes);
-    }
-
-    private ValueTask<StoredRecord?> ReadFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
-        _reader.ReadAsync(session => ReadFromDisk(session, key, writeCount), cancellationToken);
-
-    private StoredRecord? ReadFromDisk(ReadSession session, Key key, long writeCount)
-    {
-        var stored = _components.Log.Find(key) is { IsRecordCached: true } logged
-            ? logged.Record
-            : _components.File.Filters.FindRecord(session, key);
-        return _components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Record;
-    }
-
-    private StoredRegister? ReadRegisterFromDisk(ReadSession session, Key key, long writeCount)
-    {
-        var stored = _components.Log.Find(key) is { IsRegisterCached: true } logged
-            ? logged.Register
-            : _components.File.Filters.FindRegister(session, key);
-        return _components.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Register;
-    }
 
     private void ValidatePageArguments(int partition, int limit)
     {

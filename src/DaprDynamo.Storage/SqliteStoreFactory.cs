@@ -73,7 +73,8 @@ internal static class SqliteStoreFactory
             var repairing = new RepairingReader(readPool, changes);
             var migration = new LayoutMigration(
                 migrationPosition, () => changes.Session.CommittedCounts.LiveKeys, space, file,
-                step => repairing.RunAsync((run, token) => new(database.WriteAsync(run, token)), step, CancellationToken.None),
+                step => repairing.RunAsync(
+                    database, static (writer, run, token) => new(writer.WriteAsync(run, token)), step, CancellationToken.None),
                 () => changes.WriteAsync(static writer => writer.Totals.Enable(), CancellationToken.None),
                 readPool, time, logger);
             var maintenance = new BackgroundMaintenance(

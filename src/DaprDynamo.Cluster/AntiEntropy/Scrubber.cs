@@ -95,9 +95,8 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
                 return await records.Index.VerifyRecordsAsync(partition, position.After, records.CorruptKeys.Add, stopping);
             }
 
-            var limit = node.Options.Capacity.MaxRecordsPerPage;
-            var page = await registers.ReadPageAsync(partition, position.After, limit, stopping);
-            return new(page.Count < limit ? null : page[^1].Key, page.Count * EstimatedRegisterSizeBytes);
+            var page = await registers.ReadPageAsync(partition, position.After, node.Options.Capacity.MaxRecordsPerPage, stopping);
+            return new(page.Count == 0 ? null : page[^1].Key, page.Count * EstimatedRegisterSizeBytes);
         }
         catch (StoreException failure)
         {

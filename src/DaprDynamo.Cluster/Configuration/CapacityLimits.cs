@@ -46,7 +46,7 @@ public sealed record CapacityLimits
     /// The maximum number of tombstones that a node holds in memory while they are being reaped, in order to block delayed older records of
     /// their keys. At the limit, the reaping of further tombstones is postponed.
     /// </summary>
-    public int MaxTombstoneFences { get; init; } = 500_000;
+    public int MaxTombstoneFences { get; init; } = 512 * 1024;
 
     /// <summary>
     /// How long reaping waits for anti-entropy to complete on all members, in milliseconds. After that, tombstones are reaped although a
@@ -59,13 +59,7 @@ public sealed record CapacityLimits
     /// register) but no stored value. The node keeps a remembered key's Paxos state if it changed between the scans. Beyond this limit,
     /// Paxos state is deleted without checking for recent use.
     /// </summary>
-    public int MaxTrackedUnusedRegisters { get; init; } = 1_000_000;
-
-    /// <summary>
-    /// The number of records or Paxos registers to fetch in the first read from the store when building a page of a partition transfer. The
-    /// number is small, because their size is not known yet, and one large record may fill the page.
-    /// </summary>
-    public int InitialTransferBatchRecords { get; init; } = 8;
+    public int MaxTrackedUnusedRegisters { get; init; } = 512 * 1024;
 
     /// <summary>How many records of a transferred page are merged concurrently. The others wait.</summary>
     public int ConcurrentTransferMerges { get; init; } = 64;

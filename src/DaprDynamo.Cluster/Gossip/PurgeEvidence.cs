@@ -5,7 +5,7 @@ using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
 
-/// <summary>What the members have reported to a restored node, and what that proves for each partition.</summary>
+/// <summary>Derives from the members' heartbeats which replicas of a partition have received a restored node's records.</summary>
 /// <param name="SelfId">The restored node.</param>
 /// <param name="View">The current membership.</param>
 /// <param name="ViewInCopy">The membership in the restored directory.</param>

@@ -90,7 +90,11 @@ internal sealed class RestoredDataPurger(
     {
         var registerPage = await registers.ReadPageAsync(_nextPartition, _lastPurgedKey, PageSize, stopping);
         var recordPage = await records.ReadPageAsync(_nextPartition, _lastPurgedKey, PageSize, stopping);
-        List<Key> keys = [.. registerPage.Select(pair => pair.Key).Union(recordPage.Select(pair => pair.Key)).Order().Take(PageSize)];
+
+        // Stop where the first of the two pages ends, because it may be followed by keys that precede the end of the other.
+        var last = registerPage.TakeLast(1).Select(pair => pair.Key).Concat(recordPage.TakeLast(1).Select(pair => pair.Key)).Min();
+        var listed = registerPage.Select(pair => pair.Key).Union(recordPage.Select(pair => pair.Key));
+        List<Key> keys = [.. listed.Where(key => key <= last).Order().Take(PageSize)];
         if (keys.Count == 0 || SelectReferences(_nextPartition) is { IsEmpty: true })
         {
             _hasUnprovenPartitions |= keys.Count > 0;

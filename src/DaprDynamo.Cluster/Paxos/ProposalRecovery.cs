@@ -24,8 +24,8 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     /// </summary>
     private static readonly TimeSpan MaxProposerSilence = AcceptorRound.VoteTimeout * 2;
 
+    private readonly SortedSet<int> _partitionsToLoad = [.. Enumerable.Range(0, node.Space.Count)];
     private Dictionary<Key, PendingProposal> _pending = [];
-    private int _loadedPartitionCount;
 
     internal async Task RunAsync(CancellationToken stopping)
     {
@@ -104,16 +104,22 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     /// </summary>
     private async Task LoadEarlierProposalsAsync(CancellationToken stopping)
     {
-        try
+        foreach (var partition in _partitionsToLoad.ToList())
         {
-            for (; _loadedPartitionCount < node.Space.Count; _loadedPartitionCount++)
+            try
             {
-                await registers.ReadUnsettledAsync(_loadedPartitionCount, stopping).CountAsync(stopping);
+                await registers.ReadUnsettledAsync(partition, stopping).CountAsync(stopping);
+                _partitionsToLoad.Remove(partition);
             }
-        }
-        catch (StoreException)
-        {
-            // The next poll continues. The disk monitor reports a fault, and the store reports the build of its index.
+            catch (StoreBusyException)
+            {
+                // The store is overloaded or is building its index, which affects all partitions.
+                return;
+            }
+            catch (StoreException)
+            {
+                // The next poll retries this partition, and the disk monitor reports the fault.
+            }
         }
     }
 

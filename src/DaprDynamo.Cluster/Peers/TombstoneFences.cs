@@ -38,12 +38,18 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
     // delayed messages from resurrecting the deleted values. A hash collision is harmless: a tombstone deletes only the write IDs (dots)
     // that it lists, and different keys never share a dot.
     private readonly ConcurrentDictionary<ulong, Fence> _fences = new();
+
+    // Maintained separately, because ConcurrentDictionary.Count takes all of the dictionary's locks.
     private int _fenceCount;
     private long _oldestAcceptedReadTimeMs;
     private long _nextSweepMs;
 
     /// <summary>The number of keys whose tombstone is held in memory to block delayed older records.</summary>
     internal int Count => Volatile.Read(ref _fenceCount);
+
+    internal bool IsFull => Count >= maxFences;
+
+    internal TimeSpan Lifetime => TimeSpan.FromMilliseconds(_fenceLifetimeMs);
 
     /// <summary>
     /// Keeps an in-memory copy of a tombstone (a fence), which filters the deleted values out of incoming records of its key. If the key
@@ -52,8 +58,7 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
     /// <returns>False if the maximum number of fences is reached.</returns>
     internal bool TryAddFence(Tombstone tombstone)
     {
-        // Check the limit against a separately maintained count, because ConcurrentDictionary.Count takes all of the dictionary's locks.
-        if (Count >= maxFences)
+        if (IsFull)
         {
             return false;
         }

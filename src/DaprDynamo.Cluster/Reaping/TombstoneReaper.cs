@@ -84,7 +84,8 @@ internal sealed class TombstoneReaper(
             }
             catch (StoreBusyException)
             {
-                // The store is overloaded or is building its index. The next sweep finds the same keys.
+                // The store is overloaded or is building its index, so repeat the sweep soon.
+                nextSweep = Deadline.After(TimeSpan.Zero, node.Time);
             }
             catch (StoreException failure)
             {
@@ -133,13 +134,28 @@ internal sealed class TombstoneReaper(
             .SelectMany(partition => Grace.SelectDueRanges(partition));
         foreach (var query in queries)
         {
-            await foreach (var page in records.ReadDueKeysAsync(query, stopping))
+            await using var pages = records.ReadDueKeysAsync(query, stopping).GetAsyncEnumerator(stopping);
+            while (await TryMoveNextAsync(pages))
             {
-                foreach (var due in page.Keys.Where(static due => due.EndsRecord))
+                foreach (var due in pages.Current.Keys.Where(static due => due.EndsRecord))
                 {
                     yield return due.Key;
                 }
             }
+        }
+    }
+
+    /// <returns>False after the last page, and for an unreadable one, which must not keep the other partitions from being reaped.</returns>
+    private async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<DuePage> pages)
+    {
+        try
+        {
+            return await pages.MoveNextAsync();
+        }
+        catch (StoreException failure) when (failure is not StoreBusyException)
+        {
+            node.Alerts.Warn("reaping", $"Failed to find the tombstones of a partition; retrying. {failure.Message}");
+            return false;
         }
     }
 
@@ -150,6 +166,7 @@ internal sealed class TombstoneReaper(
         var started = node.Time.GetTimestamp();
         var reasons = new List<ReapDelayReason>();
         var tombstones = new List<Tombstone>();
+        var sizeBytes = 0L;
         foreach (var key in keys.Distinct())
         {
             try
@@ -157,28 +174,55 @@ internal sealed class TombstoneReaper(
                 if (await records.ReadAsync(key, stopping) is { } record && Grace.HasPassedFor(record))
                 {
                     tombstones.Add(new(key, record.Versions.WithoutValues()));
+                    sizeBytes += record.Versions.ValuesSizeBytes;
                 }
             }
             catch (StoreException)
             {
                 reasons.Add(ReapDelayReason.ReplicaDiffers);
             }
+
+            // The replicas load all records of a round concurrently, including their expired values.
+            if (sizeBytes >= IRecordStore.MaxPageSizeBytes)
+            {
+                reasons.AddRange(await RunRoundAsync(view, [.. tombstones]));
+                tombstones.Clear();
+                sizeBytes = 0;
+            }
         }
 
-        _inFlightTombstoneCount = tombstones.Count;
+        reasons.AddRange(await RunRoundAsync(view, [.. tombstones]));
+        await _throttle.PauseAfterStepAsync(started, stopping);
+        await WaitForFreeFencesAsync(stopping);
+        return reasons;
+    }
+
+    private async Task<IEnumerable<ReapDelayReason>> RunRoundAsync(ClusterView view, ImmutableArray<Tombstone> tombstones)
+    {
+        _inFlightTombstoneCount = tombstones.Length;
         try
         {
-            var delayed = tombstones.Count == 0 ? [] : await _round.RunAsync(view, [.. tombstones]);
-            reasons.AddRange(delayed.Select(static tombstone => tombstone.Reason));
+            var delayed = tombstones.IsEmpty ? [] : await _round.RunAsync(view, tombstones);
+            return delayed.Select(static tombstone => tombstone.Reason);
         }
         finally
         {
             _inFlightTombstoneCount = 0;
         }
+    }
 
-        // A sweep can take longer than the fences last.
+    /// <summary>
+    /// Slows a long sweep to the rate at which fences expire. All members hold the same fences, and would otherwise reject the rest of the
+    /// sweep. After the wait, the sweep continues even if other members have taken the freed capacity.
+    /// </summary>
+    private async Task WaitForFreeFencesAsync(CancellationToken stopping)
+    {
+        var deadline = Deadline.After(fences.Lifetime, node.Time);
         fences.DropExpired();
-        await _throttle.PauseAfterStepAsync(started, stopping);
-        return reasons;
+        while (fences.IsFull && !deadline.HasPassed(node.Time))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+            fences.DropExpired();
+        }
     }
 }

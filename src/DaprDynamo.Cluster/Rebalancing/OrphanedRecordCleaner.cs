@@ -94,18 +94,11 @@ internal sealed class OrphanedRecordCleaner(
     /// <returns>The number of deleted records.</returns>
     private async Task<int> DeleteConfirmedAsync(ClusterView view, IReadOnlyList<KeyValuePair<Key, StoredRecord>> confirmed)
     {
-        var count = 0;
-        foreach (var (key, record) in confirmed)
-        {
-            var isDeleted = await records.RemoveAsync(
-                key, current => current.Versions.Equals(record.Versions) && node.Members.Current.RingEpoch == view.RingEpoch);
-            if (isDeleted)
-            {
-                count++;
-            }
-        }
-
-        return count;
+        // Delete concurrently, so that the page shares one fsync.
+        var areDeleted = await Task.WhenAll(confirmed.Select(pair => records.RemoveAsync(
+            pair.Key,
+            current => current.Versions.Equals(pair.Value.Versions) && node.Members.Current.RingEpoch == view.RingEpoch).AsTask()));
+        return areDeleted.Count(static isDeleted => isDeleted);
     }
 
     /// <summary>

@@ -26,19 +26,15 @@ internal sealed class OrphanedRegisterCleaner(
         {
             var started = node.Time.GetTimestamp();
             var page = await registers.ReadPageAsync(partition, after, limit, stopping);
-            if (page.Count > 0)
-            {
-                await registers.RaiseHighestDroppedBallotAsync(page.Max(static pair => pair.Value?.PromisedBallot.Number ?? 0));
-                await Task.WhenAll(page.Select(pair => records.RemoveWithRegisterAsync(
-                    pair.Key, held => held.Record is null && node.Members.Current.RingEpoch == view.RingEpoch).AsTask()));
-                await throttle.PauseAfterStepAsync(started, stopping);
-            }
-
-            if (page.Count < limit)
+            if (page.Count == 0)
             {
                 return;
             }
 
+            await registers.RaiseHighestDroppedBallotAsync(page.Max(static pair => pair.Value?.PromisedBallot.Number ?? 0));
+            await Task.WhenAll(page.Select(pair => records.RemoveWithRegisterAsync(
+                pair.Key, held => held.Record is null && node.Members.Current.RingEpoch == view.RingEpoch).AsTask()));
+            await throttle.PauseAfterStepAsync(started, stopping);
             after = page[^1].Key;
         }
     }

@@ -17,7 +17,6 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// </summary>
 internal sealed class RecordHandoff(NodeContext node, LocalRecords records, ReplicaClient replicas)
 {
-    private const ulong AllLeaves = ulong.MaxValue;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Pushes a partition's records to the owners that lack them, so that the local copies can be deleted.</summary>
@@ -39,7 +38,6 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         BackgroundThrottle throttle,
         CancellationToken stopping)
     {
-        var pageRecords = node.Options.Capacity.MaxRecordsPerPage;
         var areAllConfirmed = true;
         var confirmedCount = 0;
         var deletedCount = 0;
@@ -47,7 +45,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         while (true)
         {
             var started = node.Time.GetTimestamp();
-            var page = await records.ReadPageAsync(partition, after, pageRecords, stopping);
+            var page = await records.ReadPageAsync(partition, after, node.Options.Capacity.MaxRecordsPerPage, stopping);
             if (page.Count > 0)
             {
                 if (ownerIds.IsEmpty)
@@ -62,7 +60,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
                 await throttle.PauseAfterStepAsync(started, stopping);
             }
 
-            if (page.Count < pageRecords || node.Members.Current.RingEpoch != view.RingEpoch)
+            if (page.Count == 0 || node.Members.Current.RingEpoch != view.RingEpoch)
             {
                 return new(IsComplete: areAllConfirmed && node.Members.Current.RingEpoch == view.RingEpoch, confirmedCount, deletedCount);
             }
@@ -95,7 +93,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         CancellationToken stopping)
     {
         var digests = page.Select(pair => new KeyDigest(pair.Key, RecordDigest.Of(pair.Key, pair.Value))).ToImmutableArray();
-        var request = new CompareKeys(partition, AllLeaves, after, UpTo: page[^1].Key, digests);
+        var request = new CompareKeys(partition, HashTree.AllLeaves, after, UpTo: page[^1].Key, digests);
         var response = await replicas.RequestAsync(view, ownerId, request, Deadline.After(RequestTimeout, node.Time), stopping);
         if (response is not KeysCompared compared)
         {

@@ -105,8 +105,7 @@ internal sealed class TransferSource(
     private async Task<RecordsPulled> ReadPageAsync(PullRecords request, CancellationToken cancellationToken)
     {
         var page = ImmutableArray.CreateBuilder<KeyValuePair<Key, DottedVersionVectorSet>>();
-        var maxRecords = node.Options.Capacity.MaxRecordsPerPage;
-        var limit = Math.Min(node.Options.Capacity.InitialTransferBatchRecords, maxRecords);
+        var limit = node.Options.Capacity.MaxRecordsPerPage;
         var after = request.After;
         var sizeBytes = 0L;
 
@@ -114,9 +113,8 @@ internal sealed class TransferSource(
         // second, so that a proposal that is committed in between is found in the record. Read HighestDroppedBallotNumber (the highest
         // ballot of any deleted Paxos state) last, so that it covers the promises of state that is deleted in between.
         var (pageRegisters, upTo, hasCorrupt) = await ReadRegistersAsync(request, cancellationToken);
-        while (sizeBytes < node.Options.TransferPageSizeBytes)
+        while (await ReadAsync(after) is { Count: > 0 } batch)
         {
-            var batch = await ReadAsync(after, limit);
             foreach (var (key, record) in batch)
             {
                 if (upTo is not null && key > upTo)
@@ -132,20 +130,13 @@ internal sealed class TransferSource(
                     return PageUpTo(key);
                 }
             }
-
-            if (batch.Count < limit)
-            {
-                return Page(isLast: upTo is null);
-            }
-
-            limit = Math.Min(maxRecords, limit * 2);
         }
 
-        return PageUpTo(after);
+        return Page(isLast: upTo is null);
 
-        RecordsPulled PageUpTo(Key? last)
+        RecordsPulled PageUpTo(Key last)
         {
-            pageRegisters.RemoveAll(pair => pair.Key > last!);
+            pageRegisters.RemoveAll(pair => pair.Key > last);
             return Page(isLast: false);
         }
 
@@ -156,7 +147,7 @@ internal sealed class TransferSource(
             HighestDroppedBallotNumber = registers.HighestDroppedBallotNumber,
         };
 
-        async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadAsync(Key? after, int limit)
+        async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadAsync(Key? after)
         {
             try
             {
@@ -184,11 +175,9 @@ internal sealed class TransferSource(
         var after = request.After;
         var sizeBytes = 0L;
         var hasCorrupt = false;
-        while (true)
+        var limit = node.Options.Capacity.MaxRecordsPerPage;
+        while (await registers.ReadPageAsync(request.Partition, after, limit, cancellationToken) is { Count: > 0 } batch)
         {
-            var batch =
-                await registers.ReadPageAsync(
-                    request.Partition, after, node.Options.Capacity.InitialTransferBatchRecords, cancellationToken);
             foreach (var (key, register) in batch)
             {
                 after = key;
@@ -205,16 +194,13 @@ internal sealed class TransferSource(
 
                 found.Add(new(key, register));
                 sizeBytes += OwnershipTransfer.SizeBytesOf(key, register);
-                if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= node.Options.Capacity.MaxRecordsPerPage)
+                if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= limit)
                 {
                     return (found, key, hasCorrupt);
                 }
             }
-
-            if (batch.Count < node.Options.Capacity.InitialTransferBatchRecords)
-            {
-                return (found, null, hasCorrupt);
-            }
         }
+
+        return (found, null, hasCorrupt);
     }
 }

@@ -27,6 +27,12 @@ public delegate StoredKey RegisterChange(StoredKey current);
 public interface IRecordStore : IAsyncDisposable
 {
     /// <summary>
+    /// A page of records, registers or hints ends with the entry that brings its size to this many bytes, so that background work needs no
+    /// memory reservation. Only an empty page therefore proves that there are no further entries.
+    /// </summary>
+    const int MaxPageSizeBytes = 1024 * 1024;
+
+    /// <summary>
     /// The storage generation: a random number that is part of every dot that this node issues, so that a node that lost its data never
     /// reuses a dot. It is chosen when the data directory is created, and replaced by <see cref="SetStorageGenerationAsync"/>.
     /// </summary>
@@ -101,7 +107,7 @@ public interface IRecordStore : IAsyncDisposable
     /// <summary>Reads one page of a partition's records, in the order of their keys' bytes.</summary>
     /// <param name="partition">The partition, 0 to Q - 1.</param>
     /// <param name="after">The last key of the previous page; null for the first page.</param>
-    /// <param name="limit">The page size, 1 or more. Only the partition's last page is shorter.</param>
+    /// <param name="limit">The maximum number of records, 1 or more; see also <see cref="MaxPageSizeBytes"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <param name="onCorrupt">
     /// Receives the key of each corrupt record, which is then left out of the page. If null, a corrupt record fails the call.
@@ -140,7 +146,7 @@ public interface IRecordStore : IAsyncDisposable
     /// <summary>Reads one page of an owner's hints, oldest first.</summary>
     /// <param name="ownerId">The replica for which the hints are stored.</param>
     /// <param name="afterSequence">The <see cref="Hint.Sequence"/> of the previous page's last hint; 0 for the first page.</param>
-    /// <param name="limit">The page size, 1 or more.</param>
+    /// <param name="limit">The maximum number of hints, 1 or more; see also <see cref="MaxPageSizeBytes"/>.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken);
 

@@ -49,6 +49,9 @@ public sealed record StoredRegister(ReadOnlyMemory<byte> Bytes)
     /// <summary>Whether the register holds an accepted but uncommitted proposal, or may do so because it is corrupt.</summary>
     public bool MayHaveProposal => RegisterStore.TryDecode(this) is not { Accepted: null };
 
+    /// <summary>Returns whether the index must list the register as <see cref="DueKind.Register"/>.</summary>
+    public bool IsUnsettled(bool hasRecord) => !hasRecord || MayHaveProposal;
+
     /// <summary>Whether both refer to the same memory. The contents are not compared.</summary>
     public bool Equals(StoredRegister? other) => other is not null && Bytes.Equals(other.Bytes);
 

@@ -53,7 +53,14 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, lon
         _logger.RewindTo(nowMs);
         for (var partition = 0; partition < node.Space.Count; partition++)
         {
-            await _logger.LogUpToAsync(partition, nowMs - ExpiryLoggingDelayMs, stopping);
+            try
+            {
+                await _logger.LogUpToAsync(partition, nowMs - ExpiryLoggingDelayMs, stopping);
+            }
+            catch (StoreException failure) when (failure is not StoreBusyException)
+            {
+                // An unreadable page must not delay the events of the other partitions.
+            }
         }
     }
 

@@ -16,6 +16,9 @@ public sealed class HashTree
     /// <summary>The number of leaves. A set of leaves fits in a 64-bit mask.</summary>
     public const int LeafCount = 64;
 
+    /// <summary>The mask of all leaves.</summary>
+    public const ulong AllLeaves = ulong.MaxValue;
+
     // The cached root hash; null until it is first read.
     private StrongBox<ulong>? _root;
 
@@ -40,6 +43,9 @@ public sealed class HashTree
         ArgumentNullException.ThrowIfNull(key);
         return (int)(key.RingPosition % LeafCount);
     }
+
+    /// <summary>Returns whether a mask of leaves includes the leaf with the given index.</summary>
+    public static bool Includes(ulong leaves, int leafIndex) => (leaves >> leafIndex & 1) == 1;
 
     /// <summary>Returns a mask in which bit i is set if the two trees differ in leaf i.</summary>
     public static ulong DifferingLeavesMask(HashTree left, HashTree right)

@@ -23,6 +23,9 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     private const int MinSmallRecordSizeBytes = 4 * 1024;
     private const int DeduplicatedKeySizeBytes = 600;
 
+    // A fence, and an entry in each of the two sets of unused registers.
+    private const int ReapedKeySizeBytes = 256;
+
     internal static MemoryPlan OfProcess { get; } = new(ProcessLimits.MemorySizeBytes);
 
     internal long this[MemoryUse use] => Math.Min(heapSizeBytes * ShareOf(use).Parts / PartsOfHeap, ShareOf(use).MaxMiB * MiB);
@@ -39,11 +42,12 @@ internal sealed class MemoryPlan(long heapSizeBytes)
         MemoryUse.ForwardedResults => (4, 32),
         MemoryUse.ChangeLog => (8, 64),
         MemoryUse.WatchStreams => (2, 19),
+        MemoryUse.Reaping => (2, 128),
         MemoryUse.LogQueues => (8, 64),
         MemoryUse.RecordCache => (16, 64),
         MemoryUse.MemTables => (16, 16),
         MemoryUse.BloomFilters => (8, 128),
-        MemoryUse.InMemoryStore => (56, 1024),
+        MemoryUse.InMemoryStore => (54, 1024),
         _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 
@@ -60,6 +64,8 @@ internal sealed class MemoryPlan(long heapSizeBytes)
             OperationMemorySizeBytes = this[MemoryUse.Operations],
             PeerRequestMemorySizeBytes = this[MemoryUse.PeerRequests],
             MaxForwardedResultsSizeBytes = this[MemoryUse.ForwardedResults],
+            MaxTombstoneFences = (int)(this[MemoryUse.Reaping] / ReapedKeySizeBytes),
+            MaxTrackedUnusedRegisters = (int)(this[MemoryUse.Reaping] / ReapedKeySizeBytes),
             MaxBundleResponseSizeBytes = bundleSizeBytes,
             MaxRequestBundleSizeBytes = bundleSizeBytes / 4,
         };
@@ -107,6 +113,9 @@ internal enum MemoryUse
 
     /// <summary>The keys that watch streams remember to suppress duplicate events.</summary>
     WatchStreams,
+
+    /// <summary>The tombstones that were just reaped, and the unused registers that are about to be.</summary>
+    Reaping,
 
     /// <summary>The queues for the console and Seq. <c>LogBudget</c> applies this share itself, in every kind of host.</summary>
     LogQueues,

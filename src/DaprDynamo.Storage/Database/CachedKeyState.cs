@@ -69,7 +69,7 @@ internal readonly record struct CachedKeyState
             return DueTime.AllOf(Record);
         }
 
-        var isListed = IsRegisterCached ? Register is { } register && (Record is null || register.MayHaveProposal) : MayChangeRegisterIndex;
+        var isListed = IsRegisterCached ? Register?.IsUnsettled(hasRecord: Record is not null) == true : MayChangeRegisterIndex;
         return isListed ? [DueTime.OfRegister] : [];
     }
 

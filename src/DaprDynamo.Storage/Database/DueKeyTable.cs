@@ -51,7 +51,7 @@ internal sealed class DueKeyTable(SqliteConnection connection, PartitionSpace sp
     {
         var queue = QueueOf(space.PartitionOf(key), time.Kind);
         var endsRecord = time.EndsRecord ? Flag : [];
-        _put.Run(queue, time.AtMs, key.Utf8, endsRecord, IndexRows.ChecksumOf(queue, key.Utf8.Span, time.AtMs, endsRecord));
+        _put.Run(queue, time.AtMs, key.Utf8, endsRecord, RowChecksum.OfIndexRow(queue, key.Utf8.Span, time.AtMs, endsRecord));
     }
 
     public void Remove(Key key, DueTime time) => _remove.Run(QueueOf(space.PartitionOf(key), time.Kind), time.AtMs, key.Utf8);

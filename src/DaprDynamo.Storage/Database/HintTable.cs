@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Storage.Counts;
 using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
@@ -35,25 +36,8 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
     }
 
     /// <exception cref="CorruptKeyException">A hint cannot be found by its key, so it could never be removed.</exception>
-    public List<Hint> ReadPage(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
-    {
-        var page = new List<Hint>();
-        using var row = _selectPage.Read(ownerId, afterSequence, limit);
-        while (row.Read())
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            using var indexed = _selectSequence.Read(ownerId, row.Bytes(1));
-            var isIndexed = indexed.Read();
-            if (!isIndexed || indexed.Integer(0) != row.Integer(0))
-            {
-                throw new CorruptKeyException(static session => session.RebuildHints());
-            }
-
-            page.Add(Read(row, ownerId));
-        }
-
-        return page;
-    }
+    public List<Hint> ReadPage(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
+        Scan(ownerId, afterSequence, limit, cancellationToken).ToPage(limit);
 
     /// <summary>Inserts a new hint, or updates the hint that has the same sequence number.</summary>
     /// <returns>The number of bytes written.</returns>
@@ -90,6 +74,23 @@ internal sealed class HintTable(SqliteConnection connection, StoreExceptionFacto
         _replace.Dispose();
         _remove.Dispose();
         _largeValues.Dispose();
+    }
+
+    private IEnumerable<Hint> Scan(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
+    {
+        using var row = _selectPage.Read(ownerId, afterSequence, limit);
+        while (row.Read())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            using var indexed = _selectSequence.Read(ownerId, row.Bytes(1));
+            var isIndexed = indexed.Read();
+            if (!isIndexed || indexed.Integer(0) != row.Integer(0))
+            {
+                throw new CorruptKeyException(static session => session.RebuildHints());
+            }
+
+            yield return Read(row, ownerId);
+        }
     }
 
     private Hint Read(SqliteRows row, string ownerId)

@@ -1,6 +1,4 @@
-using System.Buffers.Binary;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -10,24 +8,12 @@ namespace DaprDynamo.Storage.Database;
 /// </summary>
 internal static class IndexRows
 {
-    public static long ChecksumOf(long group, ReadOnlySpan<byte> key, long number, ReadOnlySpan<byte> details)
-    {
-        Span<byte> parts = stackalloc byte[24];
-        BinaryPrimitives.WriteInt64LittleEndian(parts, group);
-        BinaryPrimitives.WriteUInt32LittleEndian(parts[8..], Crc32C.Of(key));
-        BinaryPrimitives.WriteInt64LittleEndian(parts[12..], number);
-        BinaryPrimitives.WriteUInt32LittleEndian(parts[20..], Crc32C.Of(details));
-
-        // Return a signed number, which SQLite stores in four bytes.
-        return unchecked((int)Crc32C.Of(parts));
-    }
-
     /// <summary>Advances to the next row and verifies it.</summary>
     /// <returns>False if there is no further row in the group.</returns>
     public static bool ReadNextInGroup(SqliteRows row, long group)
     {
         var hasRow = row.Read();
-        if (hasRow && row.Integer(4) != ChecksumOf(row.Integer(0), row.BorrowBytes(1), row.Integer(2), row.BorrowBytes(3)))
+        if (hasRow && row.Integer(4) != RowChecksum.OfIndexRow(row.Integer(0), row.BorrowBytes(1), row.Integer(2), row.BorrowBytes(3)))
         {
             throw new InvalidDataException("A row has a wrong checksum.");
         }

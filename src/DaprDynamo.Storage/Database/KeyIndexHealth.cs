@@ -19,10 +19,6 @@ internal sealed class KeyIndexHealth
 
     public bool IsCorrupt => Fault.IsCompleted;
 
-    /// <summary>Returns whether an error from an access to the index means that the index is corrupt.</summary>
-    public static bool IndicatesCorruption(Exception error) =>
-        error is InvalidDataException || (error is SqliteException fromSqlite && StoreExceptionFactory.IsCorruption(fromSqlite));
-
     /// <summary>Marks the index as corrupt.</summary>
     /// <param name="fault">Describes the corruption for the log.</param>
     public void ReportCorruption(string fault) => _fault.TrySetResult(fault);

@@ -38,7 +38,7 @@ internal sealed class PartitionTotalsTable(SqliteConnection connection) : IDispo
         // The leaves have the machine's byte order, which RowChecksum already ties a store to.
         var summary = totals.Summary;
         var leaves = MemoryMarshal.AsBytes(summary.Tree.Leaves.AsSpan()).ToArray();
-        _put.Run(partition, summary.ReapableCount, leaves, IndexRows.ChecksumOf(partition, key: [], summary.ReapableCount, leaves));
+        _put.Run(partition, summary.ReapableCount, leaves, RowChecksum.OfIndexRow(partition, key: [], summary.ReapableCount, leaves));
     }
 
     public void Dispose()

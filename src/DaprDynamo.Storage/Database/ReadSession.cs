@@ -6,6 +6,7 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>A read-only connection and its prepared statements. Not thread-safe.</summary>
 internal sealed class ReadSession(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
 {
+    // Not the statement of PartitionedRows, whose scans would reset it and so end the snapshot early.
     private readonly SqliteStatement _holdSnapshot = new(connection, "SELECT 1 FROM facts");
 
     public RecordTable Records { get; } = new(connection, space, exceptions);

@@ -27,11 +27,14 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     private readonly SqliteStatement _selectSiblingCount =
         new(connection, "SELECT siblings FROM records WHERE partition = ?1 AND key = ?2");
 
-    // Compare the key again, because a misled search can stop at another row. Cap the size, because the checksum does not cover it.
+    // Compare the key again, because a misled search can stop at another row. The checksum does not cover the size column, so
+    // the length of the stored bytes caps it. SQLite gets that length without reading them.
     private readonly SqliteStatement _findUpTo = new(
         connection,
         $"""
-        SELECT min(values_size_bytes, {int.MaxValue}), key, epoch, changed_at_ms, seal,
+        SELECT CASE WHEN values_size_bytes > ?3 THEN min(values_size_bytes, length(versions) + coalesce((
+                SELECT length(value) FROM large_records AS large WHERE large.partition = ?1 AND large.key = ?2), 0)) END,
+            key, epoch, changed_at_ms, seal,
             CASE WHEN values_size_bytes <= ?3 THEN {LargeValueTable.ValueSql("records", "partition", "versions")} END
         FROM records WHERE partition = ?1 AND key = ?2 AND hex(key) = hex(?2)
         """);
@@ -58,7 +61,8 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
     }
 
     /// <summary>Reads a record, or only its size if its values exceed the limit.</summary>
-    /// <returns>Null if the search finds no row or no value. As with <see cref="Find"/>, that is no proof of absence.</returns>
+    /// <returns>Null if the search finds no row. As with <see cref="Find"/>, that is no proof of absence.</returns>
+    /// <exception cref="CorruptKeyException">The record's large value was not found.</exception>
     public SizedRecord? FindUpTo(Key key, int maxSizeBytes)
     {
         using var row = _findUpTo.Read(space.PartitionOf(key), key.Utf8, maxSizeBytes);
@@ -73,9 +77,9 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
             return new(Record: null, (int)row.Integer(0));
         }
 
-        return row.BorrowBytes(5).IsEmpty
-            ? null
-            : SizedRecord.Of(RecordRow.Read(row, column: 1, owner: "", exceptions).Record, maxSizeBytes);
+        var isRowCorrupt = row.BorrowBytes(5).IsEmpty;
+        var record = isRowCorrupt ? Find(key, canRepair: true) : RecordRow.Read(row, column: 1, owner: "", exceptions).Record;
+        return SizedRecord.Of(record, maxSizeBytes);
     }
 
     /// <summary>
@@ -86,26 +90,27 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         int partition, Key? after, int limit, IReadOnlyDictionary<Key, CachedKeyState> newer, KeyCheck check, Action<Key>? onCorrupt,
         CancellationToken cancellationToken)
     {
-        var page = new List<KeyValuePair<Key, StoredRecord>>();
-        foreach (var (key, row) in Rows.Scan(partition, after, check).Where(found => !newer.GetValueOrDefault(found.Key).IsRecordCached))
+        var stored = Rows.Scan(partition, after, check)
+            .Where(found => !newer.GetValueOrDefault(found.Key).IsRecordCached)
+            .Select(found => KeyValuePair.Create(found.Key, TryRead(found.Key, found.Row)!))
+            .Where(static pair => pair.Value is not null)
+            .ToPage(limit);
+        var logged = newer.Where(pair => pair.Value.Record is not null).Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Record!));
+        return newer.Count == 0 ? stored : stored.Concat(logged).OrderBy(pair => pair.Key).ToPage(limit);
+
+        StoredRecord? TryRead(Key key, SqliteRows row)
         {
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                page.Add(new(key, RecordRow.Read(row, column: 1, owner: "", exceptions).Record));
+                return RecordRow.Read(row, column: 1, owner: "", exceptions).Record;
             }
             catch (StoreCorruptException) when (onCorrupt is not null)
             {
                 onCorrupt(key);
-            }
-
-            if (page.Count == limit)
-            {
-                break;
+                return null;
             }
         }
-
-        return MergeMemTableEntries(page, newer, limit);
     }
 
     /// <summary>Summarizes a partition's records after a key lazily, in key order. It holds only one value at a time.</summary>
@@ -162,19 +167,5 @@ internal sealed class RecordTable(SqliteConnection connection, PartitionSpace sp
         {
             return new(key, Summary: null, sizeBytes);
         }
-    }
-
-    /// <summary>Merges the memtable's records into a page of rows, in key order.</summary>
-    private static List<KeyValuePair<Key, StoredRecord>> MergeMemTableEntries(
-        List<KeyValuePair<Key, StoredRecord>> page, IReadOnlyDictionary<Key, CachedKeyState> newer, int limit)
-    {
-        if (newer.Count == 0)
-        {
-            return page;
-        }
-
-        var fromMemTable = newer.Where(pair => pair.Value.Record is not null)
-            .Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Record!));
-        return [.. page.Concat(fromMemTable).OrderBy(pair => pair.Key).Take(limit)];
     }
 }

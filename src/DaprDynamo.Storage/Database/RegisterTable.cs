@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Counts;
 using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Storage.Database;
@@ -31,18 +32,14 @@ internal sealed class RegisterTable(SqliteConnection connection, PartitionSpace 
         int partition, Key? after, int limit, IReadOnlyDictionary<Key, CachedKeyState> newer, KeyCheck check,
         CancellationToken cancellationToken)
     {
-        var page = newer
-            .Where(pair => pair.Value.Register is not null)
-            .Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Register!))
-            .ToList();
-        var stored = Rows.Scan(partition, after, check).Where(found => !newer.GetValueOrDefault(found.Key).IsRegisterCached);
-        foreach (var (key, row) in stored.Take(limit))
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            page.Add(new(key, Read(row)));
-        }
-
-        return [.. page.OrderBy(pair => pair.Key).Take(limit)];
+        cancellationToken.ThrowIfCancellationRequested();
+        var stored = Rows.Scan(partition, after, check)
+            .Where(found => !newer.GetValueOrDefault(found.Key).IsRegisterCached)
+            .Select(static found => KeyValuePair.Create(found.Key, Read(found.Row)))
+            .ToPage(limit);
+        var logged = newer.Where(pair => pair.Value.Register is not null)
+            .Select(pair => KeyValuePair.Create(pair.Key, pair.Value.Register!));
+        return stored.Concat(logged).OrderBy(pair => pair.Key).ToPage(limit);
     }
 
     /// <summary>Enumerates a partition's registers after a key lazily, in key order.</summary>

@@ -55,6 +55,17 @@ internal static class RowChecksum
         return unchecked((int)Crc32C.Of(parts));
     }
 
+    /// <summary>Computes the checksum of a row that <see cref="IndexRows"/> reads. It is signed, like that of a listed key.</summary>
+    public static long OfIndexRow(long group, ReadOnlySpan<byte> key, long number, ReadOnlySpan<byte> details)
+    {
+        Span<byte> parts = stackalloc byte[24];
+        BinaryPrimitives.WriteInt64LittleEndian(parts, group);
+        BinaryPrimitives.WriteUInt32LittleEndian(parts[8..], Crc32C.Of(key));
+        BinaryPrimitives.WriteInt64LittleEndian(parts[12..], number);
+        BinaryPrimitives.WriteUInt32LittleEndian(parts[20..], Crc32C.Of(details));
+        return unchecked((int)Crc32C.Of(parts));
+    }
+
     /// <summary>Computes the checksum of a metadata entry.</summary>
     public static long OfMetadata(string name, ReadOnlySpan<byte> value) => OfNameHashAndValue(OfText(name), value);
 

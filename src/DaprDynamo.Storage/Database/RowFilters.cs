@@ -21,8 +21,9 @@ internal sealed class RowFilters(long maxSizeBytes)
 
     /// <summary>Reads a key's record from the database, unless the filter proves that there is none.</summary>
     /// <exception cref="CorruptKeyException">The search may have missed the record.</exception>
-    public StoredRecord? FindRecord(ReadSession session, Key key) =>
-        Find(Records, session.Records.Rows, session, key, static (session, key) => session.Records.Find(key, canRepair: true));
+    public SizedRecord FindRecord(ReadSession session, Key key, int maxSizeBytes = int.MaxValue) => Find(
+        Records, session.Records.Rows, (Table: session.Records, MaxSizeBytes: maxSizeBytes), key,
+        static (query, key) => query.Table.FindUpTo(key, query.MaxSizeBytes)) ?? default;
 
     /// <summary>Reads a key's Paxos register from the database, unless the filter proves that there is none.</summary>
     /// <exception cref="CorruptKeyException">The search may have missed the register.</exception>
@@ -32,15 +33,14 @@ internal sealed class RowFilters(long maxSizeBytes)
     /// <summary>Combines a receipt's ring position and request ID. The multiplier, 2^64 divided by the golden ratio, mixes bits.</summary>
     public static ulong HashOf(ReceiptKey key) => key.RingPosition ^ unchecked(key.RequestId * 0x9E3779B97F4A7C15);
 
-    private static T? Find<T>(RowFilter filter, PartitionedRows rows, ReadSession session, Key key, Func<ReadSession, Key, T?> search)
-        where T : class
+    private static T? Find<TState, T>(RowFilter filter, PartitionedRows rows, TState state, Key key, Func<TState, Key, T?> search)
     {
         if (!filter.MayContain(key.RingPosition))
         {
-            return null;
+            return default;
         }
 
-        if (search(session, key) is { } found)
+        if (search(state, key) is { } found)
         {
             return found;
         }
@@ -48,6 +48,6 @@ internal sealed class RowFilters(long maxSizeBytes)
         filter.CountFutileLookup();
 
         // The row can exist now, if a concurrent repair has put it back in order.
-        return rows.IsAbsent(key) ? null : search(session, key);
+        return rows.IsAbsent(key) ? default : search(state, key);
     }
 }

@@ -22,8 +22,6 @@ internal sealed class SummaryTable(SqliteConnection connection, PartitionSpace s
             PRIMARY KEY (leaf, key)) WITHOUT ROWID, STRICT;
         """;
 
-    public const ulong AllLeaves = ulong.MaxValue;
-
     private const int DueTimeSizeBytes = 2 + sizeof(long);
 
     private readonly SqliteStatement _find = new(connection, $"SELECT * FROM {Name} WHERE leaf = ?1 AND key = ?2");
@@ -61,7 +59,7 @@ internal sealed class SummaryTable(SqliteConnection connection, PartitionSpace s
         var byNextKey = new PriorityQueue<IEnumerator<(Key Key, RecordSummary Summary)>, Key>();
         try
         {
-            foreach (var leaf in Enumerable.Range(0, HashTree.LeafCount).Where(leaf => (leaves >> leaf & 1) == 1))
+            foreach (var leaf in Enumerable.Range(0, HashTree.LeafCount).Where(leaf => HashTree.Includes(leaves, leaf)))
             {
                 scans.Add(EnumerateLeaf(partition, leaf, after).GetEnumerator());
                 Advance(scans[^1]);
@@ -101,7 +99,7 @@ internal sealed class SummaryTable(SqliteConnection connection, PartitionSpace s
 
         var digest = unchecked((long)summary.Digest);
         var dueTimes = Encode(summary.DueTimes);
-        _put.Run(leaf, key.Utf8, digest, dueTimes, IndexRows.ChecksumOf(leaf, key.Utf8.Span, digest, dueTimes));
+        _put.Run(leaf, key.Utf8, digest, dueTimes, RowChecksum.OfIndexRow(leaf, key.Utf8.Span, digest, dueTimes));
     }
 
     public void Dispose()

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
 using Microsoft.Data.Sqlite;
@@ -35,7 +36,7 @@ internal sealed class SummaryWriter(
     {
         var keys = Enumerable.Range(0, space.Count)
             .Where(partition => partition >= firstPartition && partition <= lastPartition)
-            .SelectMany(partition => _summaries.Enumerate(partition, SummaryTable.AllLeaves, after: null))
+            .SelectMany(partition => _summaries.Enumerate(partition, HashTree.AllLeaves, after: null))
             .Select(static row => row.Key);
         Put([.. keys.Where(key => records.SiblingCountOf(key) is null).Select(static key => (key, RecordSummary.None))]);
     });
@@ -84,7 +85,7 @@ internal sealed class SummaryWriter(
 
     private void IndexRegister(Key key, StoredRegister? register, bool hasRecord)
     {
-        if (register is not null && (register.MayHaveProposal || !(hasRecord || HasRecord(key))))
+        if (register is not null && register.IsUnsettled(hasRecord || HasRecord(key)))
         {
             _dueKeys.Put(key, DueTime.OfRegister);
         }

@@ -17,7 +17,6 @@ internal sealed class WriteSession : IWriteSession
     private readonly SqliteConnection _connection;
     private readonly PartitionSpace _space;
     private readonly SqliteFile _file;
-    private readonly ILogger _logger;
     private readonly RecordTable _records;
     private readonly MigrationTable _migration;
     private readonly GrowthLimit _growthLimit;
@@ -30,10 +29,9 @@ internal sealed class WriteSession : IWriteSession
     private readonly SqliteStatement _begin;
     private readonly SqliteStatement _commit;
     private readonly SqliteStatement _rollback;
-    private readonly IncrementalVacuum _vacuum;
+    private readonly FileShrinker _shrinker;
     private RecordCounts _recordCounts;
     private RecordCounts _committedRecordCounts;
-    private bool _isVacuumInProgress;
     private int _changedRowCountBeforeOperation;
     private HintCounts _committedHintCounts;
 
@@ -43,7 +41,6 @@ internal sealed class WriteSession : IWriteSession
         _connection = connection;
         _space = space;
         _file = file;
-        _logger = logger;
         _recordCounts = _committedRecordCounts = records;
         _committedHintCounts = hints;
         _records = new(connection, space, file.ExceptionFactory);
@@ -60,7 +57,7 @@ internal sealed class WriteSession : IWriteSession
         _begin = new(connection, "BEGIN DEFERRED");
         _commit = new(connection, "COMMIT");
         _rollback = new(connection, "ROLLBACK");
-        _vacuum = new(connection, file);
+        _shrinker = new(connection, file, logger);
     }
 
     public KeyIndexWriter KeyIndex { get; }
@@ -140,34 +137,8 @@ internal sealed class WriteSession : IWriteSession
     /// <inheritdoc/>
     public Exception TranslateError(Exception error) => _file.ExceptionFactory.Translate(error);
 
-    /// <summary>
-    /// Checkpoints and truncates SQLite's write-ahead log in three cases. (1) The log is too large: SQLite's automatic checkpoints restart
-    /// it only while no read is active, so overlapping reads let it grow. (2) The disk is full: truncating frees space, so that overwrites
-    /// can continue. (3) A vacuum has finished, or has run a step on a nearly full disk: the file shrinks only at a checkpoint.
-    /// </summary>
-    public void RunMaintenance(Exception? failure)
-    {
-        try
-        {
-            var isTooLarge = HasWritten && _file.WalSizeBytes > _file.MaxWalSizeBytes;
-            var isShrunk = _isVacuumInProgress && (!HasWritten || _vacuum.IsDiskNearlyFull);
-            if (isShrunk)
-            {
-                _isVacuumInProgress = false;
-            }
-
-            if (isTooLarge || isShrunk || failure is StoreFullException)
-            {
-                TruncateWal();
-            }
-        }
-        catch (SqliteException error)
-        {
-            _logger.LogWarning(
-                error, "Failed to truncate the write-ahead log of {File}; retrying after the next commit",
-                _file.ExceptionFactory.DatabasePath);
-        }
-    }
+    /// <inheritdoc/>
+    public void RunMaintenance(Exception? failure) => _shrinker.TruncateWalIfDue(HasWritten, isDiskFull: failure is StoreFullException);
 
     /// <summary>
     /// Writes or removes the stored values (records) and Paxos state (registers) of the given keys, and sets the record counts. The caller
@@ -228,7 +199,7 @@ internal sealed class WriteSession : IWriteSession
     {
         TrackWrittenBytes(0);
         var next = _migration.RunStep(current, corruptTables);
-        _vacuum.MeasureFreePages();
+        _shrinker.MeasureFreePages();
         return next;
     }
 
@@ -315,30 +286,15 @@ internal sealed class WriteSession : IWriteSession
     /// <returns>True if pages were released, so that the caller should call again.</returns>
     public bool TryRunVacuumStep()
     {
-        if (!_vacuum.TryReleaseFreePages())
-        {
-            return false;
-        }
-
-        _isVacuumInProgress = true;
-        TrackWrittenBytes(0);
-        return true;
+        var hasShrunk = _shrinker.TryRunVacuumStep();
+        HasWritten |= hasShrunk;
+        return hasShrunk;
     }
 
     /// <summary>Checkpoints SQLite's write-ahead log and closes the connection. Call it after all reads have finished.</summary>
     public void Dispose()
     {
-        try
-        {
-            SqliteFile.Checkpoint(_connection);
-        }
-        catch (SqliteException error)
-        {
-            // Only warn about the failed checkpoint. No data is lost, because SQLite recovers from its log at the next start.
-            _logger.LogWarning(
-                error, "Failed to truncate the write-ahead log of {File}; retrying at the next start", _file.ExceptionFactory.DatabasePath);
-        }
-
+        _shrinker.Dispose();
         _records.Dispose();
         KeyIndex.Dispose();
         _registers.Dispose();
@@ -350,19 +306,7 @@ internal sealed class WriteSession : IWriteSession
         _begin.Dispose();
         _commit.Dispose();
         _rollback.Dispose();
-        _vacuum.Dispose();
         _connection.Dispose();
-    }
-
-    private void TruncateWal()
-    {
-        var isTruncated = SqliteFile.Checkpoint(_connection);
-        if (!isTruncated)
-        {
-            _logger.LogWarning(
-                "Failed to truncate the write-ahead log of {File}, because a long-running read is still using the log",
-                _file.ExceptionFactory.DatabasePath);
-        }
     }
 
     private void TrackWrittenBytes(int sizeBytes)

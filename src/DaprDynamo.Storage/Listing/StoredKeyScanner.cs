@@ -49,21 +49,15 @@ internal sealed class StoredKeyScanner(
         var newestFirst = log.MemTables;
         var first = KeyScanner.FirstKeyOf(query);
         var deleted = new List<Key>();
-        try
+        KeyScan? scan = null;
+        indexHealth.GuardRead(
+            () => scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, session.LiveKeys.EnumerateFrom(first), first, deleted)));
+        if (scan is not null && deleted.Count >= MinDeletedKeysPerRemoval)
         {
-            var scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, session.LiveKeys.EnumerateFrom(first), first, deleted));
-            if (deleted.Count >= MinDeletedKeysPerRemoval)
-            {
-                _ = RemoveFromIndexAsync(deleted);
-            }
+            _ = RemoveFromIndexAsync(deleted);
+        }
 
-            return scan;
-        }
-        catch (Exception error) when (KeyIndexHealth.IndicatesCorruption(error))
-        {
-            indexHealth.ReportCorruption(error.Message);
-            return null;
-        }
+        return scan;
     }
 
     // Scans one batch of the records table, while the index is incomplete or corrupt.

@@ -38,7 +38,7 @@ internal sealed class IndexOverlay(ReadSession database, WriteAheadLog log)
     /// <summary>Implements <see cref="IRecordIndex.ReadDigestsAsync"/>.</summary>
     public List<KeyDigest> ReadDigests(int partition, ulong leaves, Key? after, int limit)
     {
-        var newer = SelectRecords(partition, key => (leaves >> HashTree.LeafIndexOf(key) & 1) == 1 && key > after);
+        var newer = SelectRecords(partition, key => HashTree.Includes(leaves, HashTree.LeafIndexOf(key)) && key > after);
         var stored = database.Summaries.Enumerate(partition, leaves, after).Where(row => !newer.ContainsKey(row.Key)).Take(limit);
         var written = newer.Select(static pair => (pair.Key, Summary: pair.Value.SummaryFor(pair.Key)))
             .Where(static row => row.Summary != RecordSummary.None);

@@ -49,15 +49,9 @@ internal sealed class KeyIndexVerifier(
 
     private HashSet<ListedKey> ReadIndex(ReadSession session, RecordKeyBatch batch)
     {
-        try
-        {
-            return [.. session.LiveKeys.EnumerateFrom(batch.First).TakeWhile(listed => !batch.EndsBefore(listed.Key))];
-        }
-        catch (Exception error) when (KeyIndexHealth.IndicatesCorruption(error))
-        {
-            health.ReportCorruption(error.Message);
-            return [];
-        }
+        HashSet<ListedKey> keys = [];
+        health.GuardRead(() => keys = [.. session.LiveKeys.EnumerateFrom(batch.First).TakeWhile(listed => !batch.EndsBefore(listed.Key))]);
+        return keys;
     }
 
     private void Verify(WriteSession session, List<Key> suspects)

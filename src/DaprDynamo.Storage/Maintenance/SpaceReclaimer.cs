@@ -64,8 +64,8 @@ internal sealed class SpaceReclaimer(
             }
 
             // Leave at least half of the writer's time to flushes and hints.
-            var took = time.GetElapsedTime(startedAt);
-            await Task.Delay(took > StepInterval && took < CheckInterval ? took : StepInterval, time, closing).ConfigureAwait(false);
+            var pauseTicks = Math.Clamp(time.GetElapsedTime(startedAt).Ticks, StepInterval.Ticks, CheckInterval.Ticks);
+            await Task.Delay(TimeSpan.FromTicks(pauseTicks), time, closing).ConfigureAwait(false);
         }
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
 using DaprDynamo.Storage.Database;
@@ -17,7 +18,7 @@ internal static class SummaryVerifier
     {
         // A corrupt record keeps its summary until it is repaired.
         var corruptKeys = page.Rows.Where(static row => row.Summary is null).Select(static row => row.Key).ToHashSet();
-        var summaries = session.Summaries.Enumerate(partition, SummaryTable.AllLeaves, after)
+        var summaries = session.Summaries.Enumerate(partition, HashTree.AllLeaves, after)
             .TakeWhile(row => page.Next is null || row.Key <= page.Next)
             .Where(row => !corruptKeys.Contains(row.Key));
         if (!summaries.SequenceEqual(page.IntactRows.Where(static row => row.Summary != RecordSummary.None)))
@@ -36,7 +37,7 @@ internal static class SummaryVerifier
         // The two tables are in different orders, so compare sums of hashes instead of holding all entries in memory.
         var dueKeysHash = 0L;
         var totals = new PartitionTotals();
-        foreach (var (key, summary) in session.Summaries.Enumerate(partition, SummaryTable.AllLeaves, after: null))
+        foreach (var (key, summary) in session.Summaries.Enumerate(partition, HashTree.AllLeaves, after: null))
         {
             totals.Apply(key, RecordSummary.None, summary);
             dueKeysHash += summary.DueTimes.Sum(time => HashOf(time.Kind, time.For(key)));

@@ -19,8 +19,7 @@ internal sealed class MemoryPartitionIndex
             Apply(key, RecordSummary.Of(key, before.Record), RecordSummary.Of(key, after.Record));
         }
 
-        var isListed = after.Register is { } register && (after.Record is null || register.MayHaveProposal);
-        Set(key, DueTime.OfRegister, isListed);
+        Set(key, DueTime.OfRegister, isListed: after.Register?.IsUnsettled(hasRecord: after.Record is not null) == true);
     }
 
     public DuePage ReadDueKeys(DueQuery query)

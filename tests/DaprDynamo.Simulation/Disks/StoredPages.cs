@@ -8,13 +8,15 @@ namespace DaprDynamo.Simulation.Disks;
 internal static class StoredPages
 {
     internal static IReadOnlyList<KeyValuePair<Key, StoredRecord>> RecordsOf(MemoryRecordStore store, int partition) =>
-        ResultOf(store.ReadPageAsync(partition, after: null, int.MaxValue, CancellationToken.None));
+        ReadAll<KeyValuePair<Key, StoredRecord>>(
+            all => store.ReadPageAsync(partition, all.LastOrDefault().Key, int.MaxValue, CancellationToken.None));
 
     internal static IReadOnlyList<KeyValuePair<Key, StoredRegister>> RegistersOf(MemoryRecordStore store, int partition) =>
-        ResultOf(store.ReadRegistersAsync(partition, after: null, int.MaxValue, CancellationToken.None));
+        ReadAll<KeyValuePair<Key, StoredRegister>>(
+            all => store.ReadRegistersAsync(partition, all.LastOrDefault().Key, int.MaxValue, CancellationToken.None));
 
     internal static IReadOnlyList<Hint> HintsFor(MemoryRecordStore store, string ownerId) =>
-        ResultOf(store.ReadHintsAsync(ownerId, afterSequence: 0, int.MaxValue, CancellationToken.None));
+        ReadAll<Hint>(all => store.ReadHintsAsync(ownerId, all.LastOrDefault()?.Sequence ?? 0, int.MaxValue, CancellationToken.None));
 
     internal static IEnumerable<string> OwnersOf(MemoryRecordStore store) =>
         ResultOf(store.CountHintsAsync(CancellationToken.None)).Keys.Order(StringComparer.Ordinal);
@@ -26,4 +28,15 @@ internal static class StoredPages
 
     internal static IReadOnlyList<StoredReceipt> ReceiptsOf(IRecordStore store) =>
         ResultOf(store.Receipts.ReadPageAsync(after: default, ulong.MaxValue, int.MaxValue, CancellationToken.None));
+
+    private static List<T> ReadAll<T>(Func<List<T>, ValueTask<IReadOnlyList<T>>> readNextPage)
+    {
+        var all = new List<T>();
+        while (ResultOf(readNextPage(all)) is { Count: > 0 } page)
+        {
+            all.AddRange(page);
+        }
+
+        return all;
+    }
 }

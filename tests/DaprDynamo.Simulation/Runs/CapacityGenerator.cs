@@ -32,7 +32,6 @@ internal static class CapacityGenerator
             MaxDigestsPerComparison = Pick(limits.MaxDigestsPerComparison, 1, 4),
             StartupScrubSizeBytes = PickLong(limits.StartupScrubSizeBytes, 0, 600),
             MaxTrackedUnusedRegisters = Pick(limits.MaxTrackedUnusedRegisters, 0, 2),
-            InitialTransferBatchRecords = Pick(limits.InitialTransferBatchRecords, 1, 3),
             ConcurrentTransferMerges = Pick(limits.ConcurrentTransferMerges, 1, 3),
             MaxTransferOverloadRetries = Pick(limits.MaxTransferOverloadRetries, 1, 3),
             MaxHandoffAttemptsPerRecord = Pick(limits.MaxHandoffAttemptsPerRecord, handoffRounds, handoffRounds + 2),

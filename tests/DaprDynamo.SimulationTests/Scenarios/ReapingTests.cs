@@ -1,10 +1,12 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Watches;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
@@ -72,6 +74,33 @@ public class ReapingTests
         DeleteAll(scenario, ManyKeys.Of(400));
 
         scenario.Run(Grace + TimeSpan.FromMinutes(1));
+
+        Assert.Equal(0, RecordsLeft(scenario));
+    }
+
+    [Fact]
+    public void Large_expired_values_are_reaped_a_few_at_a_time()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2);
+        var mostPerRound = 0;
+        scenario.Cluster.Network.OnRequestArriving = request =>
+            mostPerRound = Math.Max(mostPerRound, request is ConfirmTombstones confirm ? confirm.Tombstones.Length : 0);
+        scenario.WriteAll(scenario.Cluster.Nodes[0], ManyKeys.Of(20), new string('x', IRecordStore.MaxPageSizeBytes / 2), ttlSeconds: 1);
+
+        scenario.Run(Grace + TimeSpan.FromSeconds(15));
+
+        Assert.Equal((0, 2), (RecordsLeft(scenario), mostPerRound));
+    }
+
+    [Fact]
+    public void One_sweep_reaps_many_times_more_tombstones_than_there_are_fences()
+    {
+        var grace = TimeSpan.FromMinutes(100);
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 10, MaxTombstoneFences = 50 };
+        using var scenario = Scenario.Start(new() { TombstoneGraceMs = (long)grace.TotalMilliseconds, Capacity = few }, nodes: 1);
+        DeleteAll(scenario, ManyKeys.Of(400));
+
+        scenario.Run(grace * 1.18);
 
         Assert.Equal(0, RecordsLeft(scenario));
     }

@@ -85,6 +85,21 @@ public sealed class CorruptKeyTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(200)]
+    [InlineData(2000)]
+    public async Task Corrupt_size_does_not_make_a_record_too_large_to_read(int valueSize)
+    {
+        var value = new string('v', valueSize);
+        await FillAsync(value);
+        _folder.Execute("UPDATE records SET values_size_bytes = values_size_bytes + (1 << 30)");
+        await using var store = await OpenAsync();
+
+        var read = await store.ReadUpToAsync(Keys[0], 4096, None);
+
+        Assert.Equal((value, valueSize), (Value(read.Record), read.SizeBytes));
+    }
+
     [Fact]
     public async Task Removing_the_neighbours_of_a_corrupt_key_removes_exactly_their_rows()
     {

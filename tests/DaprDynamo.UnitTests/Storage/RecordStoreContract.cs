@@ -161,6 +161,23 @@ public abstract class RecordStoreContract : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Pages_of_large_entries_end_at_the_size_limit()
+    {
+        await using var store = await OpenAsync(OnePartition);
+        var large = new string('x', (IRecordStore.MaxPageSizeBytes / 2) + 1);
+        var keys = Numbered("k", 5).ToList();
+        foreach (var key in keys)
+        {
+            await store.ChangeRegisterAsync(key, _ => new(Record(large), Register(large)), None);
+            await store.ChangeHintAsync("node-2", key, Write(large), None);
+        }
+
+        Assert.Equal(keys[1..3], (await store.ReadPageAsync(0, keys[0], limit: 100, None)).Select(pair => pair.Key));
+        Assert.Equal(keys[1..3], (await store.ReadRegistersAsync(0, keys[0], limit: 100, None)).Select(pair => pair.Key));
+        Assert.Equal(keys[..2], (await store.ReadHintsAsync("node-2", 0, limit: 100, None)).Select(hint => hint.Key));
+    }
+
+    [Fact]
     public async Task Pages_are_sorted_by_key_bytes()
     {
         await using var store = await OpenAsync(OnePartition);

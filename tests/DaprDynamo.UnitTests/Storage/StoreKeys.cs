@@ -44,8 +44,12 @@ internal static class StoreKeys
         var keys = new List<ListedKey>();
         for (var partition = 0; partition < space.Count; partition++)
         {
-            var records = await store.ReadPageAsync(partition, null, int.MaxValue, CancellationToken.None);
-            keys.AddRange(records.Select(pair => ListedKey.Of(pair.Key, pair.Value.Versions, pair.Value.ChangedAtMs)));
+            Key? after = null;
+            while (await store.ReadPageAsync(partition, after, int.MaxValue, CancellationToken.None) is [.., var last] records)
+            {
+                keys.AddRange(records.Select(pair => ListedKey.Of(pair.Key, pair.Value.Versions, pair.Value.ChangedAtMs)));
+                after = last.Key;
+            }
         }
 
         return [.. keys.Where(listed => listed.SiblingCount > 0).OrderBy(listed => listed.Key)];

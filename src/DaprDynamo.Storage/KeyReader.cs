@@ -1,0 +1,77 @@
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Database;
+
+namespace DaprDynamo.Storage;
+
+/// <summary>
+/// Reads a key's record or register from the first layer that knows it: the cache, the memtables, the Bloom filters or the database. Only
+/// the last needs a reader thread.
+/// </summary>
+/// <param name="parts">The store's layers.</param>
+/// <param name="reader">Runs the reads of the database. It also reports a closed store and a cancellation.</param>
+/// <param name="isClosed">Returns whether the store is closed or closing.</param>
+internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, Func<bool> isClosed)
+{
+    public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
+        FindRecordInMemory(key, out var writeCount) is { } known && MayRespond(cancellationToken)
+            ? ValueTask.FromResult(known.Record)
+            : ReadFromDiskAsync(key, writeCount, cancellationToken);
+
+    public ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken) =>
+        FindRecordInMemory(key, out var writeCount) is { } known && MayRespond(cancellationToken)
+            ? ValueTask.FromResult(SizedRecord.Of(known.Record, maxSizeBytes))
+            : ReadFromDiskAsync(key, maxSizeBytes, writeCount, cancellationToken);
+
+    public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
+    {
+        var cached = parts.Cache.Find(key, out var writeCount);
+        var isKnown = cached.IsRegisterCached
+            || (!parts.Log.Find(key).IsRegisterCached && !parts.File.Filters.Registers.MayContain(key.RingPosition));
+        return isKnown && MayRespond(cancellationToken)
+            ? ValueTask.FromResult(cached.Register)
+            : ReadRegisterFromDiskAsync(key, writeCount, cancellationToken);
+    }
+
+    private bool MayRespond(CancellationToken cancellationToken) => !isClosed() && !cancellationToken.IsCancellationRequested;
+
+    /// <returns>Null if only the database knows the record.</returns>
+    private CachedKeyState? FindRecordInMemory(Key key, out long writeCount)
+    {
+        var state = parts.Cache.Find(key, out writeCount);
+        if (!state.IsRecordCached && parts.Log.Find(key) is { IsRecordCached: true } logged)
+        {
+            state = parts.Cache.Offer(key, logged, writeCount);
+        }
+
+        return state.IsRecordCached || !parts.File.Filters.Records.MayContain(key.RingPosition) ? state : null;
+    }
+
+    // These three are methods of their own, so that a read from memory allocates no closure.
+    private ValueTask<StoredRecord?> ReadFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
+        reader.ReadAsync(session => ReadRecord(session, key, int.MaxValue, writeCount).Record, cancellationToken);
+
+    private ValueTask<SizedRecord> ReadFromDiskAsync(Key key, int maxSizeBytes, long writeCount, CancellationToken cancellationToken) =>
+        reader.ReadAsync(session => ReadRecord(session, key, maxSizeBytes, writeCount), cancellationToken);
+
+    private ValueTask<StoredRegister?> ReadRegisterFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
+        reader.ReadAsync(session => ReadRegister(session, key, writeCount), cancellationToken);
+
+    private SizedRecord ReadRecord(ReadSession session, Key key, int maxSizeBytes, long writeCount)
+    {
+        var stored = parts.Log.Find(key) is { IsRecordCached: true } logged
+            ? SizedRecord.Of(logged.Record, maxSizeBytes)
+            : parts.File.Filters.FindRecord(session, key, maxSizeBytes);
+        return stored.IsTooLarge
+            ? stored
+            : SizedRecord.Of(parts.Cache.Offer(key, CachedKeyState.Of(stored.Record), writeCount).Record, maxSizeBytes);
+    }
+
+    private StoredRegister? ReadRegister(ReadSession session, Key key, long writeCount)
+    {
+        var stored = parts.Log.Find(key) is { IsRegisterCached: true } logged
+            ? logged.Register
+            : parts.File.Filters.FindRegister(session, key);
+        return parts.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Register;
+    }
+}
