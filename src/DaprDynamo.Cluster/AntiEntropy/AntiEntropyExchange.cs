@@ -49,6 +49,7 @@ internal sealed class AntiEntropyExchange(
     {
         var started = node.Time.GetTimestamp();
         var next = 0;
+        var isPeerIndexing = false;
         while (!_isAborted)
         {
             var roots = GetLocalMerkleRoots(next);
@@ -69,7 +70,7 @@ internal sealed class AntiEntropyExchange(
             var notReady = response.NotReady.Count(partition => partition <= last);
             next = Math.Max(next, last) + 1;
             _comparedPartitionCount += roots.Count(root => root.Partition <= last) - notReady;
-            _isIncomplete |= notReady > 0;
+            isPeerIndexing |= notReady > 0;
             var compared = roots.Select(root => root.Partition).Where(partition => partition <= last).Except(response.NotReady);
             foreach (var partition in compared.Except(response.Different.Select(theirs => theirs.Partition)))
             {
@@ -90,7 +91,10 @@ internal sealed class AntiEntropyExchange(
 
         return new ExchangeReport(
             peerId, node.Time.GetUtcNow(), node.Time.GetElapsedTime(started), _comparedPartitionCount, _differingPartitionCount,
-            _repairedRecordCount, IsComplete: !_isIncomplete);
+            _repairedRecordCount, IsComplete: !_isIncomplete && !isPeerIndexing)
+        {
+            IsPeerIndexing = isPeerIndexing,
+        };
     }
 
     /// <summary>

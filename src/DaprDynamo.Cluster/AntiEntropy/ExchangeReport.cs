@@ -9,4 +9,8 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <param name="Repaired">The number of records that were written to whichever node was behind.</param>
 /// <param name="IsComplete">False if some Merkle trees were not built yet, or a request failed.</param>
 public sealed record ExchangeReport(
-    string PeerId, DateTimeOffset EndedAt, TimeSpan Duration, int Compared, int Different, int Repaired, bool IsComplete);
+    string PeerId, DateTimeOffset EndedAt, TimeSpan Duration, int Compared, int Different, int Repaired, bool IsComplete)
+{
+    /// <summary>Whether the peer had no Merkle tree for some partitions, because its store is building its index.</summary>
+    public bool IsPeerIndexing { get; init; }
+}

@@ -17,8 +17,9 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The longest time that this node stays unready while it catches up from peers that were down at the same time. Without this limit, a
-    /// restart of the whole cluster would leave every node unready for the minutes that it takes to compare large stores.
+    /// The longest time that this node stays unready while it catches up from peers that were down at the same time, or that have no
+    /// index. Without this limit, a restart of the whole cluster would leave every node unready for the minutes that it takes to compare
+    /// large stores, and one node that cannot build its index would keep all others unready after their restarts.
     /// </summary>
     private static readonly TimeSpan MaxCatchUpTimeAfterJointOutage = TimeSpan.FromSeconds(10);
 
@@ -85,6 +86,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
         if (node.Time.GetElapsedTime(attempt.WaitingForCatchUpSince) >= MaxCatchUpTimeAfterJointOutage)
         {
             awaited.RemoveAll(attempt.WasAlsoCatchingUpByPeer.GetValueOrDefault);
+            awaited.RemoveAll(nodeId => exchanges.LatestReports.Any(report => report.PeerId == nodeId && report.IsPeerIndexing));
         }
 
         if (awaited.Count == 0)

@@ -21,8 +21,10 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
     private long[]? _expectedSizesBytes;
     private Task<bool>? _reservation;
 
-    // The index of the first operation whose values do not fit, or are not expected to fit, in the batch's response. Read operations with a
-    // higher index are skipped.
+    // Completes when the next result arrives; null while no operation waits for that.
+    private TaskCompletionSource? _nextResult;
+
+    // The index of the first operation whose values do not fit in the batch's response. Read operations with a higher index are skipped.
     private volatile int _firstOverflowingIndex = int.MaxValue;
 
     internal IReadOnlyList<KeyOperation> Operations => operations;
@@ -32,17 +34,18 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
 
     /// <summary>
     /// Reserves memory for the response before an operation loads a large record. The batch reserves only once, and for its largest
-    /// possible response, because it must not wait for more memory while it holds values.
+    /// possible response, because it must not wait for more memory while it holds values. A read also waits while earlier ones are expected
+    /// to fill the response. Only their results can leave it out, because a size may be a guess, or that of an expired value.
     /// </summary>
     /// <returns>False if there is no memory, or if the operation is left out.</returns>
-    internal ValueTask<bool> ReserveForAsync(int index, long recordSizeBytes)
+    internal async ValueTask<bool> ReserveForAsync(int index, long recordSizeBytes)
     {
-        lock (_lock)
+        while (FindResultToAwait(index, recordSizeBytes) is { } nextResult)
         {
-            var expectedSizeBytes = RecordExpectedSize(index, recordSizeBytes);
-            var largestSizeBytes = Math.Min(maxSizeBytes, (long)operations.Count * LocalCoordinator.AssumedRecordSizeBytes);
-            return IsLeftOut(index) ? new(false) : ReserveOnceAsync(expectedSizeBytes, largestSizeBytes);
+            await nextResult;
         }
+
+        return !IsLeftOut(index) && await ReserveForExpectedValuesAsync();
     }
 
     /// <summary>
@@ -60,8 +63,10 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
         // To save memory, drop the values from the result of a successful put or create if they exceed this operation's share of the
         // batch's size limit. Nothing is lost, because the response to such a write does not include its values.
         var isOversizedWrite = IsSuccessfulPutOrCreate(result) && result.Versions.ValuesSizeBytes > maxSizeBytes / _results.Length;
+        TaskCompletionSource? awaited;
         lock (_lock)
         {
+            (awaited, _nextResult) = (_nextResult, null);
             _results[index] = isOversizedWrite ? result with { Versions = result.Versions.WithoutValues() } : result;
             _sizeBytes += ResponseValuesSizeBytes(result);
             if (_sizeBytes > maxSizeBytes)
@@ -69,6 +74,8 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
                 OmitExcessValues();
             }
         }
+
+        awaited?.SetResult();
     }
 
     private static bool IsSuccessfulPutOrCreate(OperationResult result) =>
@@ -132,26 +139,38 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
         }
     }
 
-    /// <returns>The total size of the values that have arrived or are expected so far.</returns>
-    private long RecordExpectedSize(int index, long sizeBytes)
+    /// <returns>Null if the operation need not wait. It waits only for earlier ones, which end by the deadline.</returns>
+    private Task? FindResultToAwait(int index, long recordSizeBytes)
     {
-        _expectedSizesBytes ??= new long[_results.Length];
-        _expectedSizesBytes[index] = sizeBytes;
-        var totalBytes = 0L;
-        var readBytes = 0L;
-        for (var i = 0; i < _results.Length; i++)
+        lock (_lock)
         {
-            var expectedBytes = _results[i] is null ? _expectedSizesBytes[i] : ResponseValuesSizeBytes(_results[i]);
-            totalBytes += expectedBytes;
+            _expectedSizesBytes ??= new long[_results.Length];
+            _expectedSizesBytes[index] = recordSizeBytes;
 
-            // A pending write must not displace reads, because it returns no values if it succeeds.
-            readBytes += _results[i] is null && operations[i] is WriteKey ? 0 : expectedBytes;
-            if (readBytes > maxSizeBytes)
+            // A pending write must not delay reads, because it returns no values if it succeeds.
+            var earlier = Enumerable.Range(0, index).Where(i => _results[i] is not null || operations[i] is ReadKey);
+            var mustWait = operations[index] is ReadKey && !IsLeftOut(index)
+                && earlier.Sum(ExpectedSizeBytesOf) + recordSizeBytes > maxSizeBytes
+                && earlier.Any(i => _results[i] is null && _expectedSizesBytes[i] > 0);
+            if (!mustWait)
             {
-                _firstOverflowingIndex = Math.Min(_firstOverflowingIndex, i);
+                return null;
             }
-        }
 
-        return totalBytes;
+            _nextResult ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _nextResult.Task;
+        }
     }
+
+    private ValueTask<bool> ReserveForExpectedValuesAsync()
+    {
+        lock (_lock)
+        {
+            var largestSizeBytes = Math.Min(maxSizeBytes, (long)operations.Count * LocalCoordinator.AssumedRecordSizeBytes);
+            return ReserveOnceAsync(Enumerable.Range(0, _results.Length).Sum(ExpectedSizeBytesOf), largestSizeBytes);
+        }
+    }
+
+    private long ExpectedSizeBytesOf(int index) =>
+        _results[index] is null ? _expectedSizesBytes![index] : ResponseValuesSizeBytes(_results[index]);
 }

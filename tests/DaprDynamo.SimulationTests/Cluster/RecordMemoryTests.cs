@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -95,6 +96,23 @@ public class RecordMemoryTests
         Assert.All(results.Take(4), result => Assert.False(result.AreValuesOmitted));
         Assert.All(results.Skip(4), result => Assert.True(result.AreValuesOmitted));
         Assert.All(results, result => Assert.NotNull(RecordTag.Of(result.Versions)));
+    }
+
+    [Fact]
+    public async Task Read_is_not_left_out_for_an_earlier_one_that_turns_out_to_have_no_values()
+    {
+        var results = new BatchResults(CreateTestCase("get").Operations, ResponseSizeBytes, response: null, Deadline.Never);
+        Assert.True(await results.ReserveForAsync(0, ResponseSizeBytes));
+        var second = results.ReserveForAsync(1, ResponseSizeBytes).AsTask();
+        var third = results.ReserveForAsync(2, ResponseSizeBytes).AsTask();
+        Assert.False(second.IsCompleted);
+
+        results.Set(0, new OperationResult(OperationStatus.NotFound, "node-1"));
+        Assert.True(await second);
+        results.Set(1, new OperationResult(OperationStatus.NotFound, "node-1"));
+
+        Assert.True(await third);
+        Assert.False(results.IsLeftOut(3));
     }
 
     [Fact]

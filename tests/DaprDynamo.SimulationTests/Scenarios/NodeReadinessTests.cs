@@ -146,6 +146,21 @@ public class NodeReadinessTests
     }
 
     [Fact]
+    public void Restarted_node_becomes_ready_even_if_a_peer_cannot_build_its_index()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var restarted = scenario.PreferenceList[0];
+        scenario.PreferenceList[1].Disk.IsBuildingIndex = true;
+        restarted.Crash();
+        Write(scenario, at: scenario.PreferenceList[2]);
+
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Empty(MissingAt(scenario, restarted));
+    }
+
+    [Fact]
     public void Restarted_node_becomes_ready_even_if_a_peer_has_a_full_disk()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
