@@ -13,6 +13,7 @@ using DaprDynamo.Benchmarks.Pages;
 using DaprDynamo.Benchmarks.Peers;
 using DaprDynamo.Benchmarks.Replication;
 using DaprDynamo.Benchmarks.Routing;
+using DaprDynamo.Benchmarks.Scale;
 using DaprDynamo.Benchmarks.StateStore;
 using DaprDynamo.Benchmarks.Tail;
 using DaprDynamo.Benchmarks.WarmUp;
@@ -311,6 +312,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
-    StateStoreRun.CreateCommand(), RestartRun.CreateCommand(),
+    StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(),
 };
 return await root.Parse(args).InvokeAsync();

@@ -9,7 +9,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using static System.FormattableString;
 
-namespace DaprDynamo.Benchmarks.Growth;
+namespace DaprDynamo.Benchmarks.Scale;
 
 /// <summary>Writes many keys straight into a data directory, which is far faster than sending them to a cluster.</summary>
 internal static class GeneratedStore

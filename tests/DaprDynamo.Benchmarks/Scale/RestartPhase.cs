@@ -1,71 +1,25 @@
-using System.CommandLine;
 using System.Diagnostics;
+using DaprDynamo.Benchmarks.Growth;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 using static System.FormattableString;
 
-namespace DaprDynamo.Benchmarks.Growth;
+namespace DaprDynamo.Benchmarks.Scale;
 
 /// <summary>
 /// Measures what it costs three nodes when one of them is killed, misses a thousand writes, and restarts. CPU time and bytes are the sums
 /// over all nodes, from the start of the process until it is ready.
 /// </summary>
-internal static class RestartRun
+internal static class RestartPhase
 {
     private const int MissedWrites = 1000;
-    private const int ValueSizeBytes = 128;
 
-    public static Command CreateCommand()
+    public static async Task<string> RunAsync(NodeCluster cluster, int valueSizeBytes)
     {
-        Option<int[]> keys = new("--keys")
-        {
-            Description = "How many keys each node stores; one measurement runs for each value",
-            AllowMultipleArgumentsPerToken = true,
-            DefaultValueFactory = _ => [1_000_000, 10_000_000],
-        };
-        Option<string?> baseline = new("--baseline") { Description = "A folder with the node of 0.3.0, to be measured at the first size" };
-        Option<string?> cache = new("--cache") { Description = "A folder in which the generated stores are kept for later runs" };
-        Command command = new("restart", "Measure the CPU time and bytes until a killed node with many keys has caught up")
-        {
-            keys, baseline, cache,
-        };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(keys)!, parsed.GetValue(baseline), parsed.GetValue(cache)));
-        return command;
-    }
-
-    private static async Task RunAsync(int[] sizes, string? baselineFolder, string? cacheFolder)
-    {
-        using var temporary = new TempFolder();
-        var program = NodeClusterOptions.CurrentNodeProgram[0];
-        foreach (var keys in sizes)
-        {
-            var folder = Path.Combine(cacheFolder ?? temporary.Path, Invariant($"generated-{keys}"));
-            await GeneratedStore.CreateAsync(folder, keys, ValueSizeBytes);
-            Console.WriteLine(Invariant($"{keys:N0} keys: {await MeasureAsync(program, folder)}"));
-            if (baselineFolder is not null && keys == sizes[0])
-            {
-                var baseline = Path.Combine(Path.GetFullPath(baselineFolder), program);
-                Console.WriteLine(Invariant($"{keys:N0} keys, baseline: {await MeasureAsync(baseline, folder)}"));
-            }
-        }
-    }
-
-    private static async Task<string> MeasureAsync(string program, string generatedFolder)
-    {
-        await using var cluster = await NodeCluster.StartAsync(new()
-        {
-            Program = [program],
-            MoreArguments = [Invariant($"--Dynamo:Partitions={GeneratedStore.Partitions}"), NodeClusterOptions.LongRequestTimeout],
-        });
-        await Task.WhenAll(cluster.Nodes.Select(node => node.StopAsync()));
-        cluster.Nodes.ToList().ForEach(node => GeneratedStore.CopyTo(node, generatedFolder));
-        await cluster.StartAllAsync();
-        await LoadedCluster.WaitUntilIdleAsync(cluster);
-
         var killed = cluster.Nodes[^1];
         var others = cluster.Nodes.SkipLast(1).ToList();
         await killed.KillAsync();
-        using var client = new ManyKeysClient(new KeyClient([others[0].Address], 0), number: 0, MissedWrites, ValueSizeBytes);
+        using var client = new ManyKeysClient(new KeyClient([others[0].Address], 0), number: 0, MissedWrites, valueSizeBytes);
         await client.CreateKeysAsync();
 
         var cpuBefore = others.Sum(node => node.ProcessorTime.TotalSeconds);
