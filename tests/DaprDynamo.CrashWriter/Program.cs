@@ -6,8 +6,8 @@ using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 
-// Usage: DaprDynamo.CrashWriter <folder> <seed> [--until-killed]. Prints "own|hint <key> <counter> ." for each record in the store, and
-// then for each acknowledged write. It runs until it is killed or its standard input closes, which happens when the test exits.
+// Usage: DaprDynamo.CrashWriter <folder> <seed> [--shrink-early] [--until-killed]. Prints "own|hint <key> <counter> ." for each record in
+// the store, and then for each acknowledged write. It runs until it is killed or its standard input closes, as it does when the test exits.
 const int writerCount = 6;
 const int keyCount = 40;
 
@@ -18,7 +18,7 @@ await using var store = await SqliteRecordStore.OpenAsync(
     // Use a small write-ahead log, so that it fills up every few hundred writes.
     new SqliteStoreOptions { Folder = folder, MaxLogSizeBytes = 256 * 1024 },
     CrashRecords.Space,
-    TimeProvider.System,
+    args.Contains("--shrink-early") ? new ShortTimers() : TimeProvider.System,
     NullLogger.Instance,
     CancellationToken.None);
 var output = TextWriter.Synchronized(new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true });

@@ -20,24 +20,34 @@ namespace DaprDynamo.IntegrationTests.Storage;
 /// <remarks>Set <c>DYNAMO_TEST_POWER_CUTS</c> for more states, and <c>DYNAMO_TEST_SEED</c> for different ones.</remarks>
 public sealed class RecordedPowerCutTests(ITestOutputHelper output)
 {
+    private const int FreedMiB = 8;
+
+    public enum BackgroundWork
+    {
+        None,
+        Migration,
+        Shrinking,
+    }
+
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Acknowledged_writes_and_recovered_records_survive_a_power_failure(bool isMigrating)
+    [InlineData(BackgroundWork.None)]
+    [InlineData(BackgroundWork.Migration)]
+    [InlineData(BackgroundWork.Shrinking)]
+    public async Task Acknowledged_writes_and_recovered_records_survive_a_power_failure(BackgroundWork work)
     {
         Strace.Require();
         var seed = TestSeed.Value;
-        var cuts = Setting("DYNAMO_TEST_POWER_CUTS", isMigrating ? 24 : 45);
+        var cuts = Setting("DYNAMO_TEST_POWER_CUTS", work == BackgroundWork.None ? 45 : 24);
         var runs = 3 + (cuts / 100);
         output.WriteLine($"Seed {seed}");
         var random = new Random(seed);
-        using var work = new TempFolder();
-        var folder = Path.Combine(work.Path, "data");
+        using var temporary = new TempFolder();
+        var folder = Path.Combine(temporary.Path, "data");
         var disk = new RecordedDisk(folder);
         var acknowledged = new AcknowledgedWrites();
-        if (isMigrating)
+        if (work != BackgroundWork.None)
         {
-            await CreateEarlierFormatAsync(folder, acknowledged);
+            await CreateStoreAsync(folder, work, acknowledged);
             disk.AddExistingFiles();
         }
 
@@ -47,7 +57,7 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
             // SQLite the latter.
             var killedAt = string.Create(
                 CultureInfo.InvariantCulture, $"{(run % 2 == 0 ? "fdatasync" : "fsync")}:signal=SIGKILL:when={random.Next(10, 40)}");
-            var calls = await RecordUntilKilledAsync(folder, seed: random.Next(), killedAt, Path.Combine(work.Path, "calls"));
+            var calls = await RecordUntilKilledAsync(folder, seed: random.Next(), work, killedAt, temporary.Path);
             // At startup, the writer process prints the records that it has recovered. Find the first system call after that output, and
             // always simulate a power failure there, to check that the recovered records are already durable.
             var afterRecovery = calls.FindIndex(calls.FindIndex(call => call is DiskCall.Print), call => call is not DiskCall.Print);
@@ -69,12 +79,23 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
             disk.EndProcess();
             output.WriteLine($"Run {run + 1}: {calls.Count} calls, {failurePoints.Count} power cuts, {acknowledged.KeyCount} keys");
         }
+
+        Assert.True(work != BackgroundWork.Shrinking || await CountFreePagesAsync(folder) < FreedMiB * 256 * 3 / 4, "No pages were moved.");
     }
 
-    /// <summary>Creates a store in the format of release 0.2.0, with enough large values for several steps of the migration.</summary>
-    private static async Task CreateEarlierFormatAsync(string folder, AcknowledgedWrites acknowledged)
+    /// <summary>
+    /// Creates a store with enough large values for several steps of the work. It has the format of release 0.2.0, or free pages before the
+    /// records, so that shrinking must move those.
+    /// </summary>
+    private static async Task CreateStoreAsync(string folder, BackgroundWork work, AcknowledgedWrites acknowledged)
     {
         var none = CancellationToken.None;
+        if (work == BackgroundWork.Shrinking)
+        {
+            await acknowledged.CheckAsync(folder);
+            await ExecuteAsync(folder, $"CREATE TABLE filler AS SELECT zeroblob({FreedMiB} << 20)");
+        }
+
         await using (var store = await SqliteRecordStore.OpenAsync(
             new SqliteStoreOptions { Folder = folder }, CrashRecords.Space, TimeProvider.System, NullLogger.Instance, none))
         {
@@ -87,13 +108,20 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
         }
 
         await acknowledged.CheckAsync(folder);
+        await ExecuteAsync(folder, work == BackgroundWork.Shrinking ? "DROP TABLE filler" : EarlierStoreFormats.RevertSql(5));
+    }
+
+    private static async Task<long> CountFreePagesAsync(string folder) => (long)(await ExecuteAsync(folder, "PRAGMA freelist_count"))!;
+
+    private static async Task<object?> ExecuteAsync(string folder, string sql)
+    {
         await using var connection = new SqliteConnection($"Data Source={Path.Combine(folder, "store.db")};Pooling=False");
         await connection.OpenAsync();
         await using var command = connection.CreateCommand();
 #pragma warning disable CA2100 // The statements are constants of the tests.
-        command.CommandText = EarlierStoreFormats.RevertSql(5);
+        command.CommandText = sql;
 #pragma warning restore CA2100
-        await command.ExecuteNonQueryAsync();
+        return await command.ExecuteScalarAsync();
     }
 
     private static async Task VerifyAfterPowerFailureAsync(RecordedDisk disk, AcknowledgedWrites acknowledged, Random? random)
@@ -103,12 +131,15 @@ public sealed class RecordedPowerCutTests(ITestOutputHelper output)
         await acknowledged.Copy().CheckAsync(crashedFolder.Path);
     }
 
-    private static async Task<List<DiskCall>> RecordUntilKilledAsync(string folder, int seed, string killedAt, string log)
+    private static async Task<List<DiskCall>> RecordUntilKilledAsync(
+        string folder, int seed, BackgroundWork work, string killedAt, string logFolder)
     {
+        var log = Path.Combine(logFolder, "calls");
+        string[] options = work == BackgroundWork.Shrinking ? ["--shrink-early"] : [];
         await using var writer = Strace.Run(
             [.. SystemCallLog.Options, "-e", "inject=" + killedAt, "-o", log],
             typeof(CrashRecords),
-            [folder, seed.ToString(CultureInfo.InvariantCulture), "--until-killed"],
+            [folder, seed.ToString(CultureInfo.InvariantCulture), .. options, "--until-killed"],
             Path.GetDirectoryName(folder)!);
         await writer.WaitForExitAsync(TestTimeout.LongWork);
         var calls = SystemCallLog.Read(log).ToList();
