@@ -35,9 +35,20 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
     public ValueTask<DuePage> ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken) =>
         QueryAsync(index => index.ReadDueKeys(query), cancellationToken);
 
-    public ValueTask<VerifiedPage> VerifyRecordsAsync(
-        int partition, Key? after, Action<Key> onCorrupt, CancellationToken cancellationToken) => reader.ScanAsync(
-        (session, check) => VerifyRecords(session, partition, after, check, onCorrupt), onFullDisk: KeyCheck.None, cancellationToken);
+    public async ValueTask<VerifiedPage> VerifyRecordsAsync(
+        int partition, Key? after, Action<Key> onCorrupt, CancellationToken cancellationToken)
+    {
+        var page = await reader.ScanAsync(
+            (session, check) => VerifyRecords(session, partition, after, check, onCorrupt), onFullDisk: KeyCheck.None, cancellationToken)
+            .ConfigureAwait(false);
+        if (page.Next is null)
+        {
+            // The totals in memory are updated from a key's old record, which is the wrong one if the disk has lost a write.
+            await parts.RecordWriter.WriteAsync(session => session.Totals.Invalidate(partition), cancellationToken).ConfigureAwait(false);
+        }
+
+        return page;
+    }
 
     public ValueTask<VerifiedPage> VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) =>
         _keyListVerifier.VerifyBatchAsync(after, cancellationToken);

@@ -20,6 +20,7 @@ internal sealed class ExchangeScheduler(
     private readonly ConcurrentDictionary<string, ExchangeReport> _latestReports = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _expediteRequestedAtByPeer = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Schedule> _scheduleByPeer = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _catchingUpSinceByPeer = new(StringComparer.Ordinal);
     private readonly AsyncPulse _expediteSignal = new(node.Time);
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private ExchangeRound? _round;
@@ -50,6 +51,7 @@ internal sealed class ExchangeScheduler(
             var view = node.Members.Current;
             await AdvanceRoundAsync(view);
             var peers = view.MemberIds.Where(nodeId => nodeId != node.SelfId && !detector.IsSuspect(nodeId)).ToList();
+            TrackPeersThatCatchUp(peers);
             foreach (var peerId in peers.Where(IsExchangeDue))
             {
                 var startedAt = node.Time.GetTimestamp();
@@ -90,8 +92,23 @@ internal sealed class ExchangeScheduler(
     private bool IsWaitingForRound(string nodeId) =>
         statuses.LatestOf(nodeId)?.UrgentWatermark > node.Members.DiskWatermarks.GetRemembered(nodeId).LatestReceived;
 
+    private void TrackPeersThatCatchUp(List<string> peerIds)
+    {
+        var catchingUp = peerIds.FindAll(peerId => statuses.HealthOf(peerId) is { IsCatchingUp: true });
+        _catchingUpSinceByPeer.Keys.Except(catchingUp).ToList().ForEach(peerId => _catchingUpSinceByPeer.Remove(peerId));
+        catchingUp.ForEach(peerId => _catchingUpSinceByPeer.TryAdd(peerId, node.Time.GetTimestamp()));
+    }
+
     private bool IsExchangeDue(string peerId)
     {
+        // A peer that catches up runs its own exchanges. Concurrent ones would read the same leaves again, and find the same differences.
+        var isLeftToPeer = _catchingUpSinceByPeer.TryGetValue(peerId, out var since)
+            && node.Time.GetElapsedTime(since).TotalMilliseconds < node.Options.ExchangeIntervalMs;
+        if (isLeftToPeer && !IsExpedited(peerId))
+        {
+            return false;
+        }
+
         if (!_scheduleByPeer.TryGetValue(peerId, out var schedule))
         {
             return true;

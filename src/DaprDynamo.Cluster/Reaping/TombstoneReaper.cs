@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -32,20 +31,16 @@ internal sealed class TombstoneReaper(
         TimeSpan.FromMilliseconds(Math.Clamp(node.Options.TombstoneGraceMs / 10, 1_000, 10 * 60_000));
 
     private readonly ReapingRound _round = new(node, replicas, detector, localResponder);
+    private readonly DueRecordFinder _dueRecords = new(node, records);
     private readonly UnusedRegisterScanner _registerScanner = new(node, records, registers);
     private readonly BackgroundThrottle _throttle = new(node.Time);
     private volatile ImmutableDictionary<ReapDelayReason, int> _delayedInLastSweep = [];
     private volatile int _inFlightTombstoneCount;
 
-    private GracePeriod Grace => new(
-        node.Options.TombstoneGraceMs,
-        node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-        node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null);
-
     /// <summary>Counts the tombstones that this node has yet to reap, grouped by what delayed them in the last sweep.</summary>
     internal PendingTombstones CountPending()
     {
-        var total = OwnedPartitionsOf(node.Members.Current).Sum(partition => records.Index.SummaryOf(partition)?.ReapableCount ?? 0);
+        var total = _dueRecords.CountReapable();
         var delayed = _delayedInLastSweep;
         var inFlight = _inFlightTombstoneCount;
         return new(
@@ -84,8 +79,7 @@ internal sealed class TombstoneReaper(
             }
             catch (StoreBusyException)
             {
-                // The store is overloaded or is building its index, so repeat the sweep soon.
-                nextSweep = Deadline.After(TimeSpan.Zero, node.Time);
+                // The store is overloaded or is building its index. The next sweep finds the same keys.
             }
             catch (StoreException failure)
             {
@@ -96,9 +90,6 @@ internal sealed class TombstoneReaper(
         }
     }
 
-    private IEnumerable<int> OwnedPartitionsOf(ClusterView view) => Enumerable.Range(0, node.Space.Count)
-        .Where(partition => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds is [var first, ..] && first == node.SelfId);
-
     // During a ring change, old versions may be in transit to new owners that a reaping round would not ask.
     private bool IsRingStable(ClusterView view) =>
         node.Members.Current is { Ring.IsChanging: false } current && current.RingEpoch == view.RingEpoch;
@@ -108,7 +99,7 @@ internal sealed class TombstoneReaper(
     private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {
         var delayed = ImmutableDictionary<ReapDelayReason, int>.Empty;
-        await foreach (var keys in FindDueKeysAsync(view, stopping).Chunk(node.Options.Capacity.MaxTombstonesPerMessage))
+        await foreach (var keys in _dueRecords.FindKeysAsync(view, stopping).Chunk(node.Options.Capacity.MaxTombstonesPerMessage))
         {
             if (!IsRingStable(view))
             {
@@ -127,38 +118,6 @@ internal sealed class TombstoneReaper(
         _delayedInLastSweep = delayed;
     }
 
-    private async IAsyncEnumerable<Key> FindDueKeysAsync(ClusterView view, [EnumeratorCancellation] CancellationToken stopping)
-    {
-        var queries = OwnedPartitionsOf(view)
-            .Where(partition => records.Index.SummaryOf(partition) is { ReapableCount: > 0 })
-            .SelectMany(partition => Grace.SelectDueRanges(partition));
-        foreach (var query in queries)
-        {
-            await using var pages = records.ReadDueKeysAsync(query, stopping).GetAsyncEnumerator(stopping);
-            while (await TryMoveNextAsync(pages))
-            {
-                foreach (var due in pages.Current.Keys.Where(static due => due.EndsRecord))
-                {
-                    yield return due.Key;
-                }
-            }
-        }
-    }
-
-    /// <returns>False after the last page, and for an unreadable one, which must not keep the other partitions from being reaped.</returns>
-    private async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<DuePage> pages)
-    {
-        try
-        {
-            return await pages.MoveNextAsync();
-        }
-        catch (StoreException failure) when (failure is not StoreBusyException)
-        {
-            node.Alerts.Warn("reaping", $"Failed to find the tombstones of a partition; retrying. {failure.Message}");
-            return false;
-        }
-    }
-
     /// <summary>Reaps those of the keys that are still due; they may have been written since the index was read.</summary>
     /// <returns>One reason for each key that must wait for the next sweep.</returns>
     private async Task<List<ReapDelayReason>> ReapAsync(ClusterView view, Key[] keys, CancellationToken stopping)
@@ -171,7 +130,7 @@ internal sealed class TombstoneReaper(
         {
             try
             {
-                if (await records.ReadAsync(key, stopping) is { } record && Grace.HasPassedFor(record))
+                if (await records.ReadAsync(key, stopping) is { } record && _dueRecords.Grace.HasPassedFor(record))
                 {
                     tombstones.Add(new(key, record.Versions.WithoutValues()));
                     sizeBytes += record.Versions.ValuesSizeBytes;

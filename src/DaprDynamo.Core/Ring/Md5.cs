@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace DaprDynamo.Core.Ring;
 
@@ -59,6 +60,8 @@ internal static class Md5
         }
     }
 
+    // Optimize from the first call, because a node hashes many keys while it catches up, before tiered compilation gets to this.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void ProcessBlock(Span<uint> state, ReadOnlySpan<byte> block)
     {
         var (a, b, c, d) = (state[0], state[1], state[2], state[3]);
@@ -88,6 +91,7 @@ internal static class Md5
         state[3] += d;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint ComputeStep(uint a, uint b, uint mixed, int step, ReadOnlySpan<byte> block, int word)
     {
         var sum = a + mixed + Sines[step] + BinaryPrimitives.ReadUInt32LittleEndian(block[(word % WordsPerBlock * sizeof(uint))..]);

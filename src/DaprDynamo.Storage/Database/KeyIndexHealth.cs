@@ -4,8 +4,8 @@ namespace DaprDynamo.Storage.Database;
 
 /// <summary>
 /// Tracks whether the key index is known to be corrupt. The index comprises all <see cref="SqliteSchema.IndexTables"/>. From a report until
-/// they are replaced, writes leave them alone, listings merge the records instead, and anti-entropy, expiry events and reaping wait. The
-/// index is derived from the records, so its corruption must not fail a request. Thread-safe.
+/// they are replaced, writes leave them alone, listings merge the records instead, and anti-entropy and expiry events wait. The index
+/// is derived from the records, so its corruption must not fail a request. Thread-safe.
 /// </summary>
 internal sealed class KeyIndexHealth
 {

@@ -36,7 +36,9 @@ internal sealed class CurrentTotals(PartitionSpace space, ReadSession database, 
         Of(space.PartitionOf(key))?.Apply(key, RecordSummary.Of(key, before), RecordSummary.Of(key, after));
 
     /// <summary>Schedules a load of a key's partition, because the effect of a change on its totals is unknown.</summary>
-    public void Invalidate(Key key) => _partitionsToLoad.Add(space.PartitionOf(key));
+    public void Invalidate(Key key) => Invalidate(space.PartitionOf(key));
+
+    public void Invalidate(int partition) => _partitionsToLoad.Add(partition);
 
     public void InvalidateAll() => _partitionsToLoad.UnionWith(Enumerable.Range(0, space.Count));
 
@@ -52,7 +54,7 @@ internal sealed class CurrentTotals(PartitionSpace space, ReadSession database, 
         {
             foreach (var partition in _partitionsToLoad.ToList())
             {
-                health.GuardRead(() => Volatile.Write(ref _totals[partition], new IndexOverlay(database, log).ReadTotals(partition)));
+                health.GuardRead(() => Load(partition));
                 _partitionsToLoad.Remove(partition);
             }
         }
@@ -68,4 +70,17 @@ internal sealed class CurrentTotals(PartitionSpace space, ReadSession database, 
     /// <inheritdoc cref="IRecordIndex.CountExpiredAsync"/>
     public void CountExpired(int partition, long upToMs) =>
         health.GuardRead(() => Of(partition)?.CountExpired(partition, upToMs, new IndexOverlay(database, log).ReadDueKeys));
+
+    private void Load(int partition)
+    {
+        var stored = new IndexOverlay(database, log).ReadTotals(partition);
+
+        // Keep totals that are right, because new ones must count their expired keys again.
+        var isRight = _totals[partition]?.Summary is { } current
+            && (current.Tree.Root, current.ReapableCount) == (stored.Summary.Tree.Root, stored.Summary.ReapableCount);
+        if (!isRight)
+        {
+            Volatile.Write(ref _totals[partition], stored);
+        }
+    }
 }

@@ -42,7 +42,7 @@ internal sealed class IndexOverlay(ReadSession database, WriteAheadLog log)
         var stored = database.Summaries.Enumerate(partition, leaves, after).Where(row => !newer.ContainsKey(row.Key)).Take(limit);
         var written = newer.Select(static pair => (pair.Key, Summary: pair.Value.SummaryFor(pair.Key)))
             .Where(static row => row.Summary != RecordSummary.None);
-        var page = stored.Concat(written).OrderBy(static row => row.Key).Take(limit);
+        var page = newer.Count == 0 ? stored : stored.Concat(written).OrderBy(static row => row.Key).Take(limit);
         return [.. page.Select(static row => new KeyDigest(row.Key, row.Summary.Digest))];
     }
 

@@ -37,6 +37,7 @@ internal sealed class LayoutMigration(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(10);
 
+    private readonly bool _startsWithSummaries = start?.Stage >= MigrationStage.SummarizeRecords;
     private volatile MigrationPosition? _position = start;
     private volatile string? _pauseReason;
     private Task<string>? _loggedIndexFault;
@@ -174,7 +175,7 @@ internal sealed class LayoutMigration(
         {
             _pauseReason = reason;
             logger.LogWarning(
-                "Paused migrating {File}. Anti-entropy, expiry events and reaping wait for the migration. {Reason}",
+                "Paused migrating {File}. Anti-entropy and expiry events wait for the migration. {Reason}",
                 file.ExceptionFactory.DatabasePath, reason);
         }
     }
@@ -183,7 +184,7 @@ internal sealed class LayoutMigration(
     private int PercentOf(MigrationPosition position)
     {
         var partitionFraction = position.NextKey is { } key ? (double)space.PartitionOf(key) / space.Count : 0;
-        return (int)(position.Stage switch
+        var percent = position.Stage switch
         {
             MigrationStage.ReplaceKeyIndex => 0,
             MigrationStage.MoveRecordValues => 25 * partitionFraction,
@@ -191,6 +192,9 @@ internal sealed class LayoutMigration(
             MigrationStage.BuildKeyIndex => 30 + (20 * Math.Min((double)position.IndexedKeyCount / Math.Max(readLiveKeyCount(), 1), 1)),
             MigrationStage.SummarizeRecords => 50 + (40 * partitionFraction),
             _ => 90 + (9 * partitionFraction),
-        });
+        };
+
+        // The second half is all that a directory of release 0.3.0 needs.
+        return (int)(_startsWithSummaries && !position.IsRepair ? 2 * (percent - 50) : percent);
     }
 }

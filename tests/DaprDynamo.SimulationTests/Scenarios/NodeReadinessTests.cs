@@ -6,6 +6,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Watches;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
@@ -143,6 +144,23 @@ public class NodeReadinessTests
 
         Assert.Contains(scenario.Cluster.Nodes, node => node.Engine!.Admin.HashTreeRoots.Contains(null));
         scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
+    }
+
+    [Fact]
+    public void Only_the_restarted_node_compares_keys_while_it_catches_up()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var restarted = scenario.Cluster.Nodes[0];
+        restarted.Crash();
+        ManyKeys.Of(100).ToList().ForEach(key => scenario.Write(scenario.Cluster.Nodes[1], key));
+        scenario.Run(TimeSpan.FromMinutes(5));
+        var senderIds = new HashSet<string>();
+        scenario.Cluster.Network.OnRequestSending = (from, _, request) => senderIds.UnionWith(request is CompareKeys ? [from] : []);
+
+        restarted.Start();
+        scenario.RunUntil(() => IsReady(restarted), "the node is ready");
+
+        Assert.Equal([restarted.NodeId], senderIds);
     }
 
     [Fact]

@@ -106,6 +106,18 @@ public class ReapingTests
     }
 
     [Fact]
+    public void Tombstones_are_reaped_even_if_the_index_is_never_built()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 1);
+        scenario.Cluster.Nodes[0].Disk.IsBuildingIndex = true;
+        DeleteAll(scenario, ManyKeys.Of(100));
+
+        scenario.Run(Grace + TimeSpan.FromSeconds(10));
+
+        Assert.Equal(0, RecordsLeft(scenario));
+    }
+
+    [Fact]
     public void New_owner_of_a_partition_reaps_its_tombstones()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);

@@ -119,6 +119,19 @@ public sealed class RecordIndexTests : IDisposable
     }
 
     [Fact]
+    public async Task Scrub_corrects_the_tree_in_memory_after_a_lost_record_was_written_again()
+    {
+        await FillAsync();
+        _folder.Execute($"DELETE FROM records WHERE {OneKeySql}");
+        await using var store = Open(_folder, logSizeBytes: 0);
+        await store.ChangeAsync(Keys[50], Write("repaired"), None);
+
+        Assert.Empty(await store.ScrubAsync(Space));
+
+        await store.AssertIndexIsRightAsync(Space, nowMs: 100);
+    }
+
+    [Fact]
     public async Task Write_that_meets_a_corrupt_summary_succeeds_and_starts_a_rebuild()
     {
         await FillAsync();
