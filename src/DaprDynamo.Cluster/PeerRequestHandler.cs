@@ -40,10 +40,15 @@ internal sealed class PeerRequestHandler(
     private Task<PeerResponse> HandleAsync(
         PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
+        if (request is PrepareRequest { MaxRecordSizeBytes: > 0 } limited)
+        {
+            return MeasureAndHandleAsync(limited, bundler, deadline, cancellationToken);
+        }
+
         // Reads and forwarded operations reserve memory themselves, once they know the size of the record.
         if (request.MaxRecordSizeBytes > memory.SmallSizeBytes && request is not (ReadReplica or CoordinateOperation))
         {
-            return ReserveAndHandleAsync(request, bundler, deadline, cancellationToken);
+            return ReserveAndHandleAsync(request, request.MaxRecordSizeBytes, bundler, deadline, cancellationToken);
         }
 
         if (gate.Check(request) is { } rejection)
@@ -63,11 +68,21 @@ internal sealed class PeerRequestHandler(
         };
     }
 
+    // A proposer that has missed writes does not know how large the record is that the response would contain.
+    private async Task<PeerResponse> MeasureAndHandleAsync(
+        PrepareRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var sizeBytes = await local.ReadSizeAsync(request.Key);
+        return sizeBytes > request.MaxRecordSizeBytes
+            ? new RecordTooLarge(sizeBytes)
+            : await ReserveAndHandleAsync(request, sizeBytes, bundler, deadline, cancellationToken);
+    }
+
     private async Task<PeerResponse> ReserveAndHandleAsync(
-        PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
+        PeerRequest request, int sizeBytes, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
         using var lease = memory.PeerRequests.CreateLease();
-        var isReserved = await lease.GrowToAsync(request.MaxRecordSizeBytes, deadline);
+        var isReserved = await lease.GrowToAsync(sizeBytes, deadline);
         return isReserved
             ? await HandleAsync(request with { MaxRecordSizeBytes = 0 }, bundler, deadline, cancellationToken)
             : RecordMemory.ExhaustedFailure;

@@ -73,7 +73,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, _background, new Random(random.Next()));
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer);
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
-        var localCoordinator = new LocalCoordinator(node, operations, ports.Store, memory);
+        var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
         var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas, memory);
         var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);

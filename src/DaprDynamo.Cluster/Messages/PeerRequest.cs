@@ -41,8 +41,8 @@ public abstract record PeerRequest
 
     /// <summary>
     /// The size of the largest record for which the sender has memory; 0 if it states none. If the key's record is larger, the receiver of
-    /// a read or a forwarded operation returns only its size. The receiver of any other request reserves this much memory first. Releases
-    /// before 0.4.0 skip the field and never send it, so each request negotiates this by itself.
+    /// a read, a prepare or a forwarded operation returns only its size. The receiver of any other request reserves this much memory first.
+    /// Releases before 0.4.0 skip the field and never send it, so each request negotiates this by itself.
     /// </summary>
     internal int MaxRecordSizeBytes { get; init; }
 

@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
-using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Versioning;
@@ -9,25 +8,22 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>
-/// Coordinates an operation on this node, and loads a large record only with a reservation in <see cref="RecordMemory.Operations"/>. The
-/// first attempt assumes a small record, and stops with <see cref="OperationResult.SizeBytesToReserve"/> before it changes anything if that
-/// is wrong. An operation that begins with a quorum read learns the size from the replicas. Any other one looks up the local record.
+/// Coordinates an operation on this node, and loads or writes a large record only with a reservation in
+/// <see cref="RecordMemory.Operations"/>. The first attempt assumes a small record, and stops with
+/// <see cref="OperationResult.SizeBytesToReserve"/> before it changes anything if that is wrong. An operation that begins with a quorum
+/// read learns the size from the replicas. Any other one looks up the local record.
 /// </summary>
-internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator operations, IRecordStore store, RecordMemory memory)
+internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator operations, LocalReplica local, RecordMemory memory)
 {
     /// <summary>The size that is assumed if the disk is too slow to report the real one: that of the largest value.</summary>
     internal const int AssumedRecordSizeBytes = 1024 * 1024;
 
     internal Task<OperationResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        if (operation.RecordSizeBytes > 0)
-        {
-            return ReserveAndExecuteAsync(operation, cancellationToken);
-        }
-
-        return BeginsWithQuorumRead(operation.Operation)
-            ? operations.ExecuteAsync(operation, cancellationToken)
-            : ExecuteIfSmallAsync(operation, cancellationToken);
+        var sizeBytes = Math.Max(operation.RecordSizeBytes, operation.Operation.ValuesSizeBytes);
+        return sizeBytes > memory.SmallSizeBytes
+            ? ReserveAndExecuteAsync(operation, sizeBytes, cancellationToken)
+            : ExecuteAsync(operation, cancellationToken);
     }
 
     /// <summary>Creates the result of an operation that failed, with this node as its coordinator.</summary>
@@ -40,15 +36,20 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
     private static bool BeginsWithQuorumRead(KeyOperation operation) =>
         !operation.IsLinearizable && (operation is not WriteKey write || write.Expected != Condition.None);
 
-    private async Task<OperationResult> ReserveAndExecuteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    private async Task<OperationResult> ReserveAndExecuteAsync(
+        RunningOperation operation, long sizeBytesPerReplica, CancellationToken cancellationToken)
     {
         using var lease = memory.Operations.CreateLease();
-        var sizeBytes = (long)operation.RecordSizeBytes * operation.PreferenceList.ReplicaIds.Length;
-        var isReserved = await lease.GrowToAsync(sizeBytes, operation.Deadline);
+        var isReserved = await lease.GrowToAsync(sizeBytesPerReplica * operation.PreferenceList.ReplicaIds.Length, operation.Deadline);
         return isReserved
-            ? await operations.ExecuteAsync(operation, cancellationToken)
+            ? await ExecuteAsync(operation with { Memory = lease }, cancellationToken)
             : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
     }
+
+    private Task<OperationResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+        operation.RecordSizeBytes > 0 || BeginsWithQuorumRead(operation.Operation)
+            ? operations.ExecuteAsync(operation, cancellationToken)
+            : ExecuteIfSmallAsync(operation, cancellationToken);
 
     private async Task<OperationResult> ExecuteIfSmallAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
@@ -71,7 +72,7 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
 
     private async ValueTask<int> EstimateSizeAsync(RunningOperation operation)
     {
-        var measuring = ReadSizeAsync(operation);
+        var measuring = local.ReadSizeAsync(operation.Key);
         if (measuring.IsCompleted)
         {
             return await measuring;
@@ -87,20 +88,5 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
         }
 
         return size.IsCompleted ? await size : AssumedRecordSizeBytes;
-    }
-
-    private async ValueTask<int> ReadSizeAsync(RunningOperation operation)
-    {
-        try
-        {
-            // Load a small record too, so that the cache can serve it to the operation.
-            var stored = await store.ReadUpToAsync(operation.Key, memory.SmallSizeBytes, CancellationToken.None);
-            return stored.SizeBytes;
-        }
-        catch (StoreException)
-        {
-            // The operation hits the same error when it runs, and then repairs the record or reports the failure.
-            return 0;
-        }
     }
 }

@@ -26,7 +26,9 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
         StartRound(context, request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare, nodeId => nodeId == node.SelfId
             ? acceptor.PrepareAsync(request, allocateEpoch)
-            : replicas.RequestAsync(context.View, nodeId, WithRecordSize(context, request), context.Deadline, CancellationToken.None));
+            : replicas.RequestAsync(
+                context.View, nodeId, request with { MaxRecordSizeBytes = context.ReadLimitBytes }, context.Deadline,
+                CancellationToken.None));
 
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
@@ -68,8 +70,8 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         replicas.SendExpiringRequestAsync(
             context.View, nodeId, WithRecordSize(context, request), context.StartedAt, context.Deadline, CancellationToken.None);
 
-    private static T WithRecordSize<T>(RoundContext context, T request)
-        where T : PeerRequest => context.RecordSizeBytes == 0 ? request : request with { MaxRecordSizeBytes = context.RecordSizeBytes };
+    private static ExpiringRequest WithRecordSize(RoundContext context, ExpiringRequest request) =>
+        context.RecordSizeBytes == 0 ? request : request with { MaxRecordSizeBytes = context.RecordSizeBytes };
 
     private AcceptorRound StartRound(RoundContext context, PaxosPhase phase, Func<string, Task<PeerResponse>> send)
     {
@@ -135,4 +137,7 @@ internal sealed record RoundContext(ClusterView View, Key Key, long StartedAt, D
 {
     /// <summary>The size of the proposer's record if it is large, otherwise 0. Acceptors reserve memory for loading their copies.</summary>
     internal int RecordSizeBytes { get; init; }
+
+    /// <summary>The size of the largest record that an acceptor may return.</summary>
+    internal int ReadLimitBytes { get; init; } = int.MaxValue;
 }

@@ -79,6 +79,9 @@ internal sealed class AcceptorRound
     internal Ballot HighestRejectingBallot =>
         Responses.Where(static response => !response.IsGranted).Select(static response => response.Promised).DefaultIfEmpty().Max();
 
+    /// <summary>The size of the largest record that an acceptor has withheld because of the request's limit; 0 for none.</summary>
+    internal int WithheldSizeBytes => _responses.Select(static each => RecordMemory.SizeBytesOf(each.Response)).DefaultIfEmpty().Max();
+
     /// <summary>The IDs of the acceptors in all <see cref="ReplicaSets"/>.</summary>
     internal ImmutableArray<string> AcceptorIds => ReplicaSets is [var only]
         ? only

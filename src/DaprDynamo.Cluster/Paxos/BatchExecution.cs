@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 
@@ -53,10 +54,17 @@ internal sealed class BatchExecution(
                 break;
             }
 
-            await session.BeginAttemptAsync(CollectRequestIds(), deadline, RecordingTraces());
+            await session.BeginAttemptAsync(CollectRequestIds(), batch.Max(ReadLimitBytesOf), deadline, RecordingTraces());
             var isDone = await AttemptAsync();
             if (isDone)
             {
+                return;
+            }
+
+            if (session.WithheldSizeBytes > 0)
+            {
+                // No operation has been proposed, or the attempt would have had no limit. They can therefore start over.
+                batch.ForEach(queued => queued.Complete(OperationResult.NeedsMemory(session.WithheldSizeBytes, node.SelfId)));
                 return;
             }
 
@@ -72,6 +80,10 @@ internal sealed class BatchExecution(
     }
 
     private static ImmutableArray<ulong> RequestIdsOf(QueuedOperation queued) => queued.Write?.IdempotencyIdentity.ReceiptLookupIds ?? [];
+
+    private int ReadLimitBytesOf(QueuedOperation queued) => queued.IsProposalRecovery || queued.WasProposed
+        ? int.MaxValue
+        : RecordMemory.LimitFor(queued.Operation.RecordSizeBytes, node.Options.Capacity);
 
     private ImmutableArray<ulong> CollectRequestIds() =>
         batch is [var only] ? RequestIdsOf(only) : [.. batch.SelectMany(static queued => RequestIdsOf(queued)).Distinct()];

@@ -58,6 +58,9 @@ internal sealed class PaxosSession(
     /// </summary>
     internal int ReadOrPrepareFailures { get; private set; }
 
+    /// <summary>The size of a record for which the operations must reserve memory before this attempt can succeed; 0 for none.</summary>
+    internal int WithheldSizeBytes { get; private set; }
+
     /// <summary>The writer identity (actor) under which the writes that this node proposes for the key appear in version vectors.</summary>
     internal Actor Actor => new(node.SelfId, records.StorageGeneration, state.Leadership?.ActorEpoch ?? 0);
 
@@ -65,9 +68,11 @@ internal sealed class PaxosSession(
     /// Starts a new Paxos attempt by rereading this node's record of the key. Data that an earlier attempt read from other replicas is
     /// discarded, because replicas reject proposals that are based on data that was read too long ago.
     /// </summary>
-    internal async Task BeginAttemptAsync(ImmutableArray<ulong> requestIds, Deadline deadline, ImmutableArray<TracedCalls> traces)
+    internal async Task BeginAttemptAsync(
+        ImmutableArray<ulong> requestIds, int readLimitBytes, Deadline deadline, ImmutableArray<TracedCalls> traces)
     {
-        Context = new(view, key, node.Time.GetTimestamp(), deadline, traces);
+        Context = new(view, key, node.Time.GetTimestamp(), deadline, traces) { ReadLimitBytes = readLimitBytes };
+        WithheldSizeBytes = 0;
         Receipts.RequestIdsToLookUp = requestIds;
 
         // Phase 1 may have found receipts on one replica only. A later majority can miss that replica, and would execute a retry again.
@@ -82,6 +87,8 @@ internal sealed class PaxosSession(
     }
 
     internal void CountReadOrPrepareFailure() => ReadOrPrepareFailures++;
+
+    internal void OnMajorityMissed(AcceptorRound round) => WithheldSizeBytes = round.WithheldSizeBytes;
 
     /// <summary>
     /// Adds to this session what a majority of the acceptors returned: their records, and their receipts (outcomes of idempotent writes).

@@ -44,6 +44,7 @@ internal sealed class PreparePhase(
 
         if (!isPromised || ownResponse is not AcceptorResponse { IsGranted: true } own)
         {
+            session.OnMajorityMissed(promises);
             var isPreempted = rival > ballot;
             if (!isPreempted)
             {

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -28,6 +29,9 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
 {
     private readonly Lock _lock = new();
     private readonly Queue<QueuedOperation> _waiting = new();
+
+    // An operation that times out stays in the queue or in the running batch, so its memory must stay reserved until the next dequeue.
+    private List<MemoryLease>? _dequeuedLeases;
     private bool _isWorkerRunning;
     private bool _isEvicted;
 
@@ -56,6 +60,7 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
 
             var result = _isWorkerRunning ? EnqueueResult.WorkerRunning : EnqueueResult.WorkerNeeded;
             _waiting.Enqueue(operation);
+            operation.Operation.Memory?.Retain();
             _isWorkerRunning = true;
             return result;
         }
@@ -67,13 +72,23 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
     {
         lock (_lock)
         {
+            _dequeuedLeases?.ForEach(static lease => lease.Dispose());
+            _dequeuedLeases = null;
             var batch = new List<QueuedOperation>();
             while (batch.Count < limits.MaxOperationsPerProposal && _waiting.Count > 0)
             {
                 var next = _waiting.Dequeue();
-                if (!next.IsCompleted)
+                if (next.IsCompleted)
                 {
-                    batch.Add(next);
+                    next.Operation.Memory?.Dispose();
+                    continue;
+                }
+
+                batch.Add(next);
+                if (next.Operation.Memory is { } lease)
+                {
+                    _dequeuedLeases ??= [];
+                    _dequeuedLeases.Add(lease);
                 }
             }
 

@@ -153,6 +153,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
         if (!hasMajority)
         {
             session.CountReadOrPrepareFailure();
+            session.OnMajorityMissed(round);
         }
 
         return hasMajority;

@@ -130,6 +130,21 @@ internal sealed class LocalReplica(
             : await AddHintsAsync(key, versions, maxSizeBytes, cancellationToken);
     }
 
+    /// <summary>Returns the size of a key's stored values. A small record is loaded too, so that the cache can serve it next.</summary>
+    internal async ValueTask<int> ReadSizeAsync(Key key)
+    {
+        try
+        {
+            var stored = await store.ReadUpToAsync(key, memory.SmallSizeBytes, CancellationToken.None);
+            return stored.SizeBytes;
+        }
+        catch (StoreException)
+        {
+            // The caller hits the same error when it uses the record, and then repairs it or reports the failure.
+            return 0;
+        }
+    }
+
     private async Task<PeerResponse> AddHintsAsync(
         Key key, DottedVersionVectorSet stored, int maxSizeBytes, CancellationToken cancellationToken)
     {

@@ -34,5 +34,9 @@ internal sealed class RecordMemory(CapacityLimits limits, TimeProvider time)
     /// Returns the size limit for reading a record of the expected size, which is 0 if it is unknown. The limit is an eighth higher, so
     /// that a read cannot start over forever while other clients append to the value.
     /// </summary>
-    internal int LimitFor(int expectedSizeBytes) => (int)Math.Clamp(expectedSizeBytes * 9L / 8, SmallSizeBytes, int.MaxValue);
+    internal static int LimitFor(int expectedSizeBytes, CapacityLimits limits) =>
+        (int)Math.Clamp(expectedSizeBytes * 9L / 8, limits.MaxSmallRecordSizeBytes, int.MaxValue);
+
+    /// <inheritdoc cref="LimitFor(int, CapacityLimits)"/>
+    internal int LimitFor(int expectedSizeBytes) => LimitFor(expectedSizeBytes, limits);
 }

@@ -248,7 +248,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     {
         MergeReplica merge => merge.Versions.ValuesSizeBytes,
         StoreHint hint => hint.Versions.ValuesSizeBytes,
-        CoordinateOperation { Operation: WriteKey { Value: { } value } } => value.Length,
+        CoordinateOperation forwarded => forwarded.Operation.ValuesSizeBytes,
         _ => 0,
     };
 

@@ -45,7 +45,7 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
         while (true)
         {
             var started = node.Time.GetTimestamp();
-            var page = await records.ReadPageAsync(partition, after, node.Options.Capacity.MaxRecordsPerPage, stopping);
+            var page = await records.ReadPageAsync(partition, after, node.Options.Capacity.MaxDigestsPerComparison, stopping);
             if (page.Count > 0)
             {
                 if (ownerIds.IsEmpty)

@@ -35,15 +35,17 @@ public sealed record StoredRegister(ReadOnlyMemory<byte> Bytes)
     public static readonly StoredRegister Corrupt = new(ReadOnlyMemory<byte>.Empty);
 
     private const int MaxCachedReceipts = 4;
+    private const int MaxCachedSizeBytes = 1024;
 
     /// <summary>
-    /// The cached, decoded form of this stored Paxos state; null if it is not cached. State with many receipts (outcomes of idempotent
-    /// writes) is never cached. The store's cache counts only the encoded size, and the decoded form would be several times larger.
+    /// The cached, decoded form of this stored Paxos state; null if it is not cached. State with many receipts or a large proposal is
+    /// never cached, because the store's memory limits count only the encoded size.
     /// </summary>
     internal Register? Decoded
     {
         get;
-        set => field = value?.Receipts.Length + (value?.Accepted?.Receipts.Length ?? 0) <= MaxCachedReceipts ? value : null;
+        set => field = Bytes.Length <= MaxCachedSizeBytes
+            && value?.Receipts.Length + (value?.Accepted?.Receipts.Length ?? 0) <= MaxCachedReceipts ? value : null;
     }
 
     /// <summary>Whether the register holds an accepted but uncommitted proposal, or may do so because it is corrupt.</summary>

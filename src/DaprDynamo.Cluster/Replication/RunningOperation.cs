@@ -23,6 +23,9 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// <summary>The size of the key's record, once it has turned out to be large; 0 while the record is assumed to be small.</summary>
     internal int RecordSizeBytes { get; init; }
 
+    /// <summary>The coordinator's reservation for a large record or value; null if the operation has none.</summary>
+    internal MemoryLease? Memory { get; init; }
+
     internal Key Key => Operation.Key;
 
     /// <summary>The key's replicas and their fallbacks.</summary>

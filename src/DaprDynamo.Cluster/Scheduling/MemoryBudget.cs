@@ -116,6 +116,8 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
 /// <summary>One request's bytes in a <see cref="MemoryBudget"/>. They stay reserved until the lease is disposed.</summary>
 public sealed class MemoryLease : IDisposable
 {
+    private int _holderCount = 1;
+
     internal MemoryLease(MemoryBudget budget) => Budget = budget;
 
     /// <summary>
@@ -149,10 +151,17 @@ public sealed class MemoryLease : IDisposable
         }
     }
 
-    /// <inheritdoc/>
+    /// <summary>Releases the bytes, unless another holder still needs them.</summary>
     public void Dispose()
     {
-        IsDisposed = true;
-        Budget.Resize(this, 0);
+        var holderCount = Interlocked.Decrement(ref _holderCount);
+        if (holderCount <= 0)
+        {
+            IsDisposed = true;
+            Budget.Resize(this, 0);
+        }
     }
+
+    /// <summary>Adds a holder for work that may outlive the request. That work must dispose of the lease too.</summary>
+    internal void Retain() => Interlocked.Increment(ref _holderCount);
 }

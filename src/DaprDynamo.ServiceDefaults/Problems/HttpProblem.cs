@@ -100,7 +100,8 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     {
         if (Status is not (StatusCodes.Status404NotFound or StatusCodes.Status409Conflict or StatusCodes.Status412PreconditionFailed))
         {
-            Activity.Current?.SetCustomProperty(nameof(HttpProblem), this);
+            // The activity outlives the response, and the callback may refer to the request's values.
+            Activity.Current?.SetCustomProperty(nameof(HttpProblem), this with { WriteExtraJsonProperties = null });
         }
 
         var body = new ArrayBufferWriter<byte>();

@@ -8,7 +8,7 @@ public sealed record TransportOptions
 
     /// <summary>
     /// The maximum total size of the requests in flight on one link, in bytes, so that a hung peer cannot exhaust memory. A larger request
-    /// is allowed if it is the only one.
+    /// is allowed if it is the only one. A node serves twice this size on all its links together.
     /// </summary>
     public int MaxSizeBytesInFlight { get; init; } = 64 * 1024 * 1024;
 

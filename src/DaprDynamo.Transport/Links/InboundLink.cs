@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
@@ -17,8 +18,11 @@ namespace DaprDynamo.Transport.Links;
 /// the thread pool until handlers are fast again. Heartbeats always start inline, so they are not delayed.
 /// </summary>
 internal sealed class InboundLink(
-    IPeerRequestHandler handler, string senderId, IDuplexPipe pipe, TransportOptions options, TimeProvider time, ILogger logger)
+    IPeerRequestHandler handler, string senderId, IDuplexPipe pipe, TransportOptions options, StrongBox<long> sizeBytesOnAllLinks,
+    TimeProvider time, ILogger logger)
 {
+    private const int MaxSmallRequestSizeBytes = 4096;
+
     private static readonly ActivitySource PeerActivitySource = new("DaprDynamo.Peer");
 
     // A request handler that runs synchronously for longer than this counts as blocking, and later requests then start on the thread pool.
@@ -95,7 +99,7 @@ internal sealed class InboundLink(
     {
         switch (frame.Kind)
         {
-            case FrameKind.Request when IsAtCapacity():
+            case FrameKind.Request when IsAtCapacity(frame.Payload.Length):
                 SendResponse(frame.Id, new PeerFailure(PeerFailureKind.Overloaded, "Too many requests from this peer are in progress."));
                 break;
             case FrameKind.Request:
@@ -107,8 +111,10 @@ internal sealed class InboundLink(
         }
     }
 
-    private bool IsAtCapacity() =>
-        _inFlightCount >= options.MaxRequestsInFlight || Interlocked.Read(ref _inFlightSizeBytes) > options.MaxSizeBytesInFlight;
+    // While the disk is slow, the writes of all peers wait. Their total limit exempts small requests, so that reads and heartbeats pass.
+    private bool IsAtCapacity(long sizeBytes) =>
+        _inFlightCount >= options.MaxRequestsInFlight || Interlocked.Read(ref _inFlightSizeBytes) > options.MaxSizeBytesInFlight
+        || (sizeBytes > MaxSmallRequestSizeBytes && Interlocked.Read(ref sizeBytesOnAllLinks.Value) > 2L * options.MaxSizeBytesInFlight);
 
     private void StartRequest(Frame frame)
     {
@@ -142,10 +148,12 @@ internal sealed class InboundLink(
         _cancellationByRequestId[id] = cancellation;
         Interlocked.Increment(ref _inFlightCount);
         Interlocked.Add(ref _inFlightSizeBytes, sizeBytes);
+        Interlocked.Add(ref sizeBytesOnAllLinks.Value, sizeBytes);
         await handling.ConfigureAwait(false);
         _cancellationByRequestId.TryRemove(id, out _);
         Interlocked.Decrement(ref _inFlightCount);
         Interlocked.Add(ref _inFlightSizeBytes, -sizeBytes);
+        Interlocked.Add(ref sizeBytesOnAllLinks.Value, -sizeBytes);
     }
 
     private Task HandleOnThreadPoolAsync(uint id, PeerRequest request, Deadline deadline, CancellationToken cancelled) =>

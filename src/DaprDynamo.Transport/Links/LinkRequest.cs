@@ -18,6 +18,7 @@ internal sealed class LinkRequest(EncodedMessage message, RequestPriority urgenc
     private const int StateSent = 1;
     private const int StateWithdrawn = 2;
 
+    private EncodedMessage _message = message;
     private CancellationTokenRegistration _cancellation;
     private int _state;
 
@@ -43,12 +44,22 @@ internal sealed class LinkRequest(EncodedMessage message, RequestPriority urgenc
         // Tell the peer how much time remains. If the deadline has already passed, the timeout is 0, and the local deadline timer is about
         // to fail the request.
         var timeoutMs = (uint)Math.Min(Math.Ceiling(deadline.Remaining(time).TotalMilliseconds), uint.MaxValue);
-        FrameCodec.Write(output, FrameKind.Request, Id, timeoutMs, message);
+        FrameCodec.Write(output, FrameKind.Request, Id, timeoutMs, _message);
         return urgency == RequestPriority.Client ? FrameContent.ReplicaRequest : FrameContent.Request;
     }
 
     /// <summary>Prevents the request from being sent. Returns false if it was already written, so the peer may have received it.</summary>
-    internal bool TryWithdraw() => Interlocked.CompareExchange(ref _state, StateWithdrawn, StateQueued) != StateSent;
+    internal bool TryWithdraw()
+    {
+        var previous = Interlocked.CompareExchange(ref _state, StateWithdrawn, StateQueued);
+        if (previous == StateQueued)
+        {
+            // The request stays in the send queue for as long as the peer does not read, but no longer counts towards the link's limit.
+            _message = default;
+        }
+
+        return previous != StateSent;
+    }
 
     /// <summary>Registers a callback that cancels the request on its link when the token is cancelled.</summary>
     internal void RegisterCancellation(OutboundLink link, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Transport.Configuration;
@@ -21,6 +22,7 @@ public sealed class LinkServer(
     IPeerRequestHandler handler, LinkIdentity self, TransportOptions options, TimeProvider time, ILogger<LinkServer> logger) : IDisposable
 {
     private readonly ConcurrentDictionary<InboundLink, bool> _links = new();
+    private readonly StrongBox<long> _inFlightSizeBytes = new();
     private readonly AlertLog _alerts = new(time, logger);
     private readonly CancellationTokenSource _stopped = new(Timeout.InfiniteTimeSpan, time);
     private volatile bool _isStopping;
@@ -47,7 +49,7 @@ public sealed class LinkServer(
                 return true;
             }
 
-            var link = new InboundLink(handler, hello.Sender, pipe, options, time, logger);
+            var link = new InboundLink(handler, hello.Sender, pipe, options, _inFlightSizeBytes, time, logger);
             _links[link] = true;
             try
             {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
@@ -137,6 +138,29 @@ public class RecordMemoryTests
         Assert.Single(stored.Versions.Siblings);
     }
 
+    [Fact]
+    public async Task Large_overwrites_that_have_timed_out_hold_their_memory_until_the_disk_responds()
+    {
+        var meter = new LoadedRecordMeter();
+        await using var cluster = await StartAsync(nodes: 1, meter);
+        var large = new byte[BudgetSizeBytes];
+        WriteKey Overwrite(string key) => WriteKey.Linearizable(Key.FromText(key), null, large, Condition.None);
+        meter.Pause(onlyChanges: true);
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await ExecuteAsync(cluster, [Overwrite("first")], TimeSpan.FromMilliseconds(100));
+                return meter.PausedChanges > 0;
+            },
+            () => "The write has not reached the store.");
+
+        var rejected = Assert.Single(await ExecuteAsync(cluster, [Overwrite("second")], TimeSpan.FromMilliseconds(100)));
+        meter.Resume();
+        var later = Assert.Single(await ExecuteAsync(cluster, [Overwrite("third")], TestTimeout.Max));
+
+        Assert.Equal((OperationStatus.Overloaded, OperationStatus.Written), (rejected.Status, later.Status));
+    }
+
     [Theory]
     [InlineData("overwrite")]
     [InlineData("put")]
@@ -153,6 +177,31 @@ public class RecordMemoryTests
 
         Assert.All(results, result => Assert.Equal(OperationStatus.Written, result.Status));
         Assert.InRange(lagging.PeakSizeBytes, ValueSizeBytes, ConcurrentReads * ValueSizeBytes);
+    }
+
+    [Theory]
+    [InlineData("strong get")]
+    [InlineData("overwrite")]
+    public async Task Proposer_that_has_missed_a_large_value_learns_its_size_first(string kind)
+    {
+        var stores = new Dictionary<string, MemoryRecordStore>();
+        await using var cluster = await LinkedCluster.StartAsync(3, nodeId => stores[nodeId] = new(new PartitionSpace(16)), Options);
+        var (operations, expected) = CreateTestCase(kind);
+        await ExecuteAsync(cluster, [WriteKey.Create(Keys[0], quorum: 3, new byte[ValueSizeBytes])], TestTimeout.Max);
+        var proposerId = cluster["node-1"].Membership.Current.PreferenceListOf(Keys[0]).ReplicaIds[0];
+        await stores[proposerId].ChangeAsync(Keys[0], _ => null, CancellationToken.None);
+        var responses = new ConcurrentQueue<PeerResponse>();
+        cluster.InterceptResponse = response =>
+        {
+            responses.Enqueue(response);
+            return response;
+        };
+
+        var deadline = Deadline.After(TestTimeout.Max, TimeProvider.System);
+        var result = await cluster[proposerId].Keys.ExecuteAsync(operations[0], deadline, default);
+
+        Assert.Equal(expected, result.Status);
+        Assert.Equal(new RecordTooLarge(ValueSizeBytes), responses.First(response => response is RecordTooLarge or AcceptorResponse));
     }
 
     [Fact]

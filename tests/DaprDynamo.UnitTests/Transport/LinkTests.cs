@@ -160,6 +160,31 @@ public class LinkTests
         await Task.WhenAll(responses);
     }
 
+    [Fact]
+    public async Task Large_requests_of_all_peers_share_a_limit_that_small_ones_pass()
+    {
+        var gate = new TaskCompletionSource();
+        using var server = new PeerServer(
+            async (request, _) =>
+            {
+                await (request is MergeReplica ? gate.Task : Task.CompletedTask);
+                return ReplicaMerged.Instance;
+            },
+            new TransportOptions { MaxSizeBytesInFlight = 10_000 });
+        using var first = server.Client();
+        using var second = server.Client();
+        var large = new MergeReplica(SomeKey, RecordOf(25_000), MergeCause.Write, new ClockEcho(1, 1));
+
+        // A link handles its frames in order, so the large request is counted once the next one has its response.
+        var waiting = first.RequestAsync(large);
+        await first.RequestAsync(new ReadReplica(SomeKey));
+
+        Assert.Equal(PeerFailureKind.Overloaded, Assert.IsType<PeerFailure>(await second.RequestAsync(large)).Kind);
+        Assert.IsType<ReplicaMerged>(await second.RequestAsync(new ReadReplica(SomeKey)));
+        gate.SetResult();
+        Assert.IsType<ReplicaMerged>(await waiting);
+    }
+
     [Theory]
     [InlineData(40, Mebibyte)]
     [InlineData(400, 20_000)]
