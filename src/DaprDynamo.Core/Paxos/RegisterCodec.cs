@@ -20,27 +20,16 @@ public static class RegisterCodec
     private static ArrayBufferWriter<byte>? _headerBuffer;
 
     /// <summary>Serializes one acceptor's Paxos state for one key.</summary>
-    public static byte[] Encode(Register register)
+    public static byte[] Encode(Register register) => [.. WriteHeader(register), .. EncodeRecord(register).Span];
+
+    /// <summary>Returns the bytes that precede those of <see cref="EncodeRecord"/>, for a caller that must not copy the record.</summary>
+    public static byte[] EncodeHeader(Register register) => WriteHeader(register).ToArray();
+
+    /// <summary>Returns the end of the encoding: the accepted proposal's record, if any. The bytes are shared with that record.</summary>
+    public static ReadOnlyMemory<byte> EncodeRecord(Register register)
     {
         ArgumentNullException.ThrowIfNull(register);
-        var format = AllHaveLegacyFormat(register.Receipts) && AllHaveLegacyFormat(register.Accepted?.Receipts ?? [])
-            ? LegacyFormat
-            : CurrentFormat;
-        var to = _headerBuffer ??= new(256);
-        to.ResetWrittenCount();
-        to.Write([format]);
-        Write(to, register.PromisedBallot);
-        Write(to, register.LastCommittedProposalId);
-        Varint.Write(to, register.LocalActorEpoch);
-        Write(to, register.Receipts, format);
-        if (register.Accepted is { } accepted)
-        {
-            Write(to, accepted.Id);
-            Write(to, accepted.Receipts, format);
-        }
-
-        var record = register.Accepted is { NewRecord: { IsEmpty: false } proposed } ? RecordCodec.Encode(proposed).Span : [];
-        return [.. to.WrittenSpan, .. record];
+        return register.Accepted is { NewRecord: { IsEmpty: false } proposed } ? RecordCodec.Encode(proposed) : default;
     }
 
     /// <summary>Deserializes a key's Paxos acceptor state (register).</summary>
@@ -69,6 +58,29 @@ public static class RegisterCodec
         {
             throw new InvalidDataException("Cannot read the register: " + error.Message, error);
         }
+    }
+
+    /// <returns>The bytes, which are valid until this thread's next call.</returns>
+    private static ReadOnlySpan<byte> WriteHeader(Register register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        var format = AllHaveLegacyFormat(register.Receipts) && AllHaveLegacyFormat(register.Accepted?.Receipts ?? [])
+            ? LegacyFormat
+            : CurrentFormat;
+        var to = _headerBuffer ??= new(256);
+        to.ResetWrittenCount();
+        to.Write([format]);
+        Write(to, register.PromisedBallot);
+        Write(to, register.LastCommittedProposalId);
+        Varint.Write(to, register.LocalActorEpoch);
+        Write(to, register.Receipts, format);
+        if (register.Accepted is { } accepted)
+        {
+            Write(to, accepted.Id);
+            Write(to, accepted.Receipts, format);
+        }
+
+        return to.WrittenSpan;
     }
 
     private static bool AllHaveLegacyFormat(ImmutableArray<Receipt> receipts) => receipts.All(static receipt => receipt.HasLegacyFormat);

@@ -20,6 +20,7 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     private const int PartsOfHeap = 128;
 
     private const int MaxWaitingResponses = 1024;
+    private const int LaggingStreams = 16;
     private const int MinSmallRecordSizeBytes = 4 * 1024;
     private const int DeduplicatedKeySizeBytes = 600;
 
@@ -38,16 +39,18 @@ internal sealed class MemoryPlan(long heapSizeBytes)
         MemoryUse.PeerRequests => (4, 256),
         MemoryUse.Responses => (8, 1024),
         MemoryUse.LinkRequests => (8, 64),
+        MemoryUse.ReceivedRequests => (6, 1024),
         MemoryUse.LinkResponses => (2, 4),
         MemoryUse.ForwardedResults => (4, 32),
         MemoryUse.ChangeLog => (8, 64),
         MemoryUse.WatchStreams => (2, 19),
         MemoryUse.Reaping => (2, 128),
         MemoryUse.LogQueues => (8, 64),
-        MemoryUse.RecordCache => (16, 64),
+        MemoryUse.RecordCache => (8, 64),
         MemoryUse.MemTables => (16, 16),
+        MemoryUse.Commit => (1, 4),
         MemoryUse.BloomFilters => (8, 128),
-        MemoryUse.InMemoryStore => (54, 1024),
+        MemoryUse.InMemoryStore => (48, 1024),
         _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 
@@ -78,6 +81,8 @@ internal sealed class MemoryPlan(long heapSizeBytes)
     {
         LogSizeBytes = this[MemoryUse.ChangeLog],
         MaxKeysForEventDeduplication = (int)(this[MemoryUse.WatchStreams] / DeduplicatedKeySizeBytes),
+        MaxPendingKeysPerStream = (int)Math.Min(
+            this[MemoryUse.WatchStreams] / LaggingStreams / DeduplicatedKeySizeBytes, new WatchLimits().MaxPendingKeysPerStream),
     };
 }
 
@@ -101,6 +106,9 @@ internal enum MemoryUse
 
     /// <summary>The requests in flight on one link. Each link has this limit, and reaches it only while a node lags.</summary>
     LinkRequests,
+
+    /// <summary>The large requests of all peers that wait for the disk.</summary>
+    ReceivedRequests,
 
     /// <summary>The unsent responses on one link.</summary>
     LinkResponses,
@@ -126,9 +134,12 @@ internal enum MemoryUse
     /// <summary>The durable store's records that are only in its write-ahead log so far.</summary>
     MemTables,
 
+    /// <summary>The changes that the durable store writes with one fsync.</summary>
+    Commit,
+
     /// <summary>The durable store's filters that prove a key absent.</summary>
     BloomFilters,
 
-    /// <summary>All records, if the node stores them in memory. The three rows of the durable store are then unused.</summary>
+    /// <summary>All records, if the node stores them in memory. The four rows of the durable store are then unused.</summary>
     InMemoryStore,
 }

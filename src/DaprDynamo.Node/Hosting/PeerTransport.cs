@@ -73,6 +73,7 @@ internal static class PeerTransport
     private static TransportOptions CreateTransportOptions() => new()
     {
         MaxSizeBytesInFlight = (int)MemoryPlan.OfProcess[MemoryUse.LinkRequests],
+        MaxReceivedSizeBytes = MemoryPlan.OfProcess[MemoryUse.ReceivedRequests],
         MaxUnsentResponsesSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.LinkResponses],
     };
 

@@ -20,6 +20,7 @@ internal class RecordStoreFactory(
         Folder = options.EffectiveDataDirectory,
         MaxCacheSizeBytes = MemoryPlan.OfProcess[MemoryUse.RecordCache],
         MaxLogSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.MemTables],
+        MaxCommitSizeBytes = (int)MemoryPlan.OfProcess[MemoryUse.Commit],
         MaxFiltersSizeBytes = MemoryPlan.OfProcess[MemoryUse.BloomFilters],
     };
 }

@@ -86,7 +86,7 @@ internal sealed class LogFiles(
     {
         if (_buffer.Length < sizeBytes)
         {
-            _buffer = new byte[Math.Max(sizeBytes, _buffer.Length * 2)];
+            _buffer = new byte[sizeBytes + (sizeBytes / 4)];
         }
 
         var batch = _buffer.AsSpan(0, sizeBytes);

@@ -8,9 +8,12 @@ public sealed record TransportOptions
 
     /// <summary>
     /// The maximum total size of the requests in flight on one link, in bytes, so that a hung peer cannot exhaust memory. A larger request
-    /// is allowed if it is the only one. A node serves twice this size on all its links together.
+    /// is allowed if it is the only one.
     /// </summary>
     public int MaxSizeBytesInFlight { get; init; } = 64 * 1024 * 1024;
+
+    /// <summary>The size of the requests in progress on all inbound links, in bytes, above which large ones are rejected.</summary>
+    public long MaxReceivedSizeBytes { get; init; } = 1024 * 1024 * 1024;
 
     /// <summary>The size of unsent responses, in bytes, above which a link stops reading the peer's requests.</summary>
     public int MaxUnsentResponsesSizeBytes { get; init; } = 4 * 1024 * 1024;

@@ -114,7 +114,7 @@ internal sealed class InboundLink(
     // While the disk is slow, the writes of all peers wait. Their total limit exempts small requests, so that reads and heartbeats pass.
     private bool IsAtCapacity(long sizeBytes) =>
         _inFlightCount >= options.MaxRequestsInFlight || Interlocked.Read(ref _inFlightSizeBytes) > options.MaxSizeBytesInFlight
-        || (sizeBytes > MaxSmallRequestSizeBytes && Interlocked.Read(ref sizeBytesOnAllLinks.Value) > 2L * options.MaxSizeBytesInFlight);
+        || (sizeBytes > MaxSmallRequestSizeBytes && Interlocked.Read(ref sizeBytesOnAllLinks.Value) > options.MaxReceivedSizeBytes);
 
     private void StartRequest(Frame frame)
     {

@@ -28,7 +28,7 @@ internal static class JoinPhase
         var joining = cluster.Add($"node-{cluster.Nodes.Count + 1}");
         cgroups?.Confine(joining);
         joining.Start();
-        var ready = joining.WaitUntilReadyAsync();
+        var ready = LongStart.WaitUntilReadyAsync(cluster, joining);
         var parts = new List<RequestStatistics>();
         while (!ready.IsCompleted)
         {

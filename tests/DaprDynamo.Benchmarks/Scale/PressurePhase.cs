@@ -39,7 +39,6 @@ internal static class PressurePhase
         var afterReturn = await SendAsync(addresses);
         await stop.CancelAsync();
         var events = (await watching).Sum();
-        await killed.WaitUntilReadyAsync();
         return Invariant($"{hints:N0} hints, {events:N0} events\n    with a node down: {whileDown}\n    after its return: {afterReturn}");
     }
 

@@ -26,29 +26,12 @@ internal static class RestartPhase
         var readBefore = others.Sum(node => node.ReadSizeBytes);
         var started = Stopwatch.GetTimestamp();
         killed.Start();
-
-        // The baseline takes longer than a test may wait, so wait for as long as the node is working.
-        await Poll.UntilAsync(() => IsReadyAsync(cluster, killed), () => killed.Output(lines: 20), progress: () => killed.ReadSizeBytes);
+        await LongStart.WaitUntilReadyAsync(cluster, killed);
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
         var cpuSeconds = LoadedCluster.ProcessorTimeOf(cluster).TotalSeconds - cpuBefore;
         var readMiB = (cluster.Nodes.Sum(node => node.ReadSizeBytes) - readBefore) >> 20;
         var diskMiB = new FileInfo(Path.Combine(killed.DataDirectory, "store.db")).Length >> 20;
         return Invariant($"ready after {seconds:0.0} s, {cpuSeconds:0.0} s of CPU, {readMiB} MiB read; ")
             + Invariant($"the node has {killed.MemorySizeBytes >> 20} MiB of memory and {diskMiB} MiB on disk");
-    }
-
-    private static async ValueTask<bool> IsReadyAsync(NodeCluster cluster, NodeProcess node)
-    {
-        // Probe rarely, because the probes count towards the measured CPU time.
-        await Task.Delay(TimeSpan.FromMilliseconds(200));
-        try
-        {
-            using var response = await cluster.Http.GetAsync(new Uri(node.Address, "/healthz/ready"));
-            return response.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
     }
 }

@@ -19,7 +19,7 @@ public sealed class MemoryPlanTests
         var plan = new MemoryPlan(heapMiB * MiB);
         var all = Enum.GetValues<MemoryUse>();
         var withDurableStore = all.Except([MemoryUse.InMemoryStore]);
-        var withMemoryStore = all.Except([MemoryUse.RecordCache, MemoryUse.MemTables, MemoryUse.BloomFilters]);
+        var withMemoryStore = all.Except([MemoryUse.RecordCache, MemoryUse.MemTables, MemoryUse.Commit, MemoryUse.BloomFilters]);
 
         Assert.InRange(withDurableStore.Sum(use => plan[use]), 1, heapMiB * MiB * 7 / 8);
         Assert.InRange(withMemoryStore.Sum(use => plan[use]), 1, (heapMiB * MiB) - 1);

@@ -170,7 +170,7 @@ public class LinkTests
                 await (request is MergeReplica ? gate.Task : Task.CompletedTask);
                 return ReplicaMerged.Instance;
             },
-            new TransportOptions { MaxSizeBytesInFlight = 10_000 });
+            new TransportOptions { MaxReceivedSizeBytes = 10_000 });
         using var first = server.Client();
         using var second = server.Client();
         var large = new MergeReplica(SomeKey, RecordOf(25_000), MergeCause.Write, new ClockEcho(1, 1));

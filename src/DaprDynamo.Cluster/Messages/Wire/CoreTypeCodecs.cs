@@ -49,7 +49,8 @@ internal static class CoreTypeCodecs
 
     /// <summary>Encodes or decodes a key's Paxos register, in the format of <see cref="RegisterCodec"/>.</summary>
     internal static Register Register(ref FieldCodec f, Register? m) => f.RawContent(
-        m, register => RegisterCodec.Encode(register), bytes => RegisterCodec.Decode(DetachFromMessage(bytes)), mayBeLarge: true);
+        m, register => RegisterCodec.EncodeHeader(register), RegisterCodec.EncodeRecord,
+        bytes => RegisterCodec.Decode(DetachFromMessage(bytes)));
 
     /// <summary>Encodes or decodes a receipt (the outcome of an idempotent write), in the format of <see cref="ReceiptCodec"/>.</summary>
     internal static Receipt Receipt(ref FieldCodec f, Receipt m) =>

@@ -209,6 +209,18 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
         return m!;
     }
 
+    /// <summary>Like the other overload, but writes the content in two parts, of which the second may be large.</summary>
+    internal T RawContent<T>(
+        T? m, Func<T, ReadOnlyMemory<byte>> writeHead, Func<T, ReadOnlyMemory<byte>> writeTail, Func<ReadOnlyMemory<byte>, T> read)
+    {
+        if (!_isReading)
+        {
+            _writer.WriteRaw(writeHead(m!), mayBeLarge: false);
+        }
+
+        return RawContent(m, writeTail, read, mayBeLarge: true);
+    }
+
     private ulong Number(int number, WireType type, ulong value)
     {
         if (_isReading)

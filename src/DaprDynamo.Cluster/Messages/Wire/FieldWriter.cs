@@ -100,7 +100,8 @@ internal struct FieldWriter(byte[] buffer, bool copiesLargeValues)
     {
         if (_bytes.Length - Length < sizeBytes)
         {
-            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + sizeBytes));
+            // Leave space for the fields that follow a large value, or they would double its buffer.
+            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + sizeBytes + ScratchSizeBytes));
         }
     }
 }
