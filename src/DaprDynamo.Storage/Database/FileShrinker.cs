@@ -59,7 +59,8 @@ internal sealed class FileShrinker(SqliteConnection connection, SqliteFile file,
         }
         catch (SqliteException error)
         {
-            logger.LogWarning(error, "Failed to truncate the write-ahead log of {File}; retrying later", file.ExceptionFactory.DatabasePath);
+            logger.LogWarning(
+                error, "Failed to truncate the write-ahead log of {File}; retrying later", file.ExceptionFactory.DatabasePath);
         }
     }
 }

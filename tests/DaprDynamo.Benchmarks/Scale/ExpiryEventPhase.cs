@@ -33,7 +33,7 @@ internal static class ExpiryEventPhase
             .Order()
             .ToListAsync(timeout.Token);
         await writing;
-        return Invariant($"{Values} events followed the expiry after {delays[Values / 2]:0.00} s at the median, {delays[^1]:0.00} s at most");
+        return Invariant($"Events followed the expiry after {delays[Values / 2]:0.00} s at the median, {delays[^1]:0.00} s at most");
     }
 
     private static async Task WriteAsync(Uri node, ConcurrentDictionary<string, long> writtenAt)

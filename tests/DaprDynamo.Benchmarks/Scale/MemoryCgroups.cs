@@ -15,7 +15,8 @@ internal sealed class MemoryCgroups(string parent) : IDisposable
     {
         var folder = Directory.CreateDirectory(Path.Combine(parent, $"daprdynamo-{Environment.ProcessId}-{node.Id}")).FullName;
         _folders.Add(folder);
-        var limitFile = Directory.GetFiles(folder).SingleOrDefault(path => Path.GetFileName(path) is "memory.max" or "memory.limit_in_bytes")
+        var limitFile = Directory.GetFiles(folder)
+            .SingleOrDefault(path => Path.GetFileName(path) is "memory.max" or "memory.limit_in_bytes")
             ?? throw new InvalidOperationException($"{parent} is not a cgroup whose children have the memory controller.");
         File.WriteAllText(limitFile, LimitBytes.ToString(CultureInfo.InvariantCulture));
         node.Launcher = ["sh", "-c", """echo $$ > "$0/cgroup.procs" && exec "$@" """, folder];
