@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Configuration;
-using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
