@@ -38,10 +38,11 @@ public class FaultPairTests
                 int.MaxValue),
         };
 
-        var result = SimulationRun.Execute(options);
+        // The one join passes each of its steps once, and a step forms a pair only soon after another fault, so one seed may miss it.
+        var results = Enumerable.Range(1, 3).Select(seed => SimulationRun.Execute(options with { Seed = seed })).ToList();
 
-        Assert.Empty(result.Violations);
-        Assert.Empty(steps.Except(result.FaultPairs.Select(pair => pair.Second.Step)));
+        Assert.All(results, result => Assert.Empty(result.Violations));
+        Assert.Empty(steps.Except(results.SelectMany(result => result.FaultPairs).Select(pair => pair.Second.Step)));
     }
 
     [Fact]
