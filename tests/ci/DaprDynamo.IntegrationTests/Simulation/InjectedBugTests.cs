@@ -12,14 +12,15 @@ public class InjectedBugTests(ITestOutputHelper output)
     // entry only costs time, because the search continues from it.
     private static readonly Dictionary<InjectedBug, long> FirstSeeds = new()
     {
-        [InjectedBug.RemovesNewerHints] = 76,
+        [InjectedBug.RemovesNewerHints] = 86,
         [InjectedBug.CutsComparisonsShort] = 4,
         [InjectedBug.LeavesWithRecords] = 5,
-        [InjectedBug.IgnoresHintsForOthers] = 57,
-        [InjectedBug.ForgetsPromisesOnRestart] = 14,
-        [InjectedBug.AcceptsEveryProposal] = 134,
-        [InjectedBug.CountsWithoutItsDisk] = 40,
-        [InjectedBug.HandsHintsToOldOwnersOnly] = 8,
+        [InjectedBug.IgnoresHintsForOthers] = 100,
+        [InjectedBug.ForgetsPromisesOnRestart] = 45,
+        [InjectedBug.AcceptsEveryProposal] = 170,
+        [InjectedBug.CountsWithoutItsDisk] = 51,
+        [InjectedBug.HandsHintsToOldOwnersOnly] = 28,
+        [InjectedBug.ShowsUndecidedWrites] = 30,
         [InjectedBug.IgnoresUnconditionalDeletes] = 4,
         [InjectedBug.TakesStaleEpochs] = 11,
     };
