@@ -13,9 +13,6 @@ public sealed class ClusterView
 {
     private readonly ImmutableArray<ImmutableArray<ImmutableArray<string>>> _writeGroups;
 
-    // The newest feature that every member supports; null if there are no members.
-    private readonly Feature? _newestCommonFeature;
-
     /// <summary>Computes the ring, the epoch and the digest from member records.</summary>
     public ClusterView(ClusterSettings settings, IEnumerable<MemberRecord> members)
     {
@@ -27,7 +24,8 @@ public sealed class ClusterView
         ChangingMembers = [.. Members.Values.Where(member => member.RingChangePhase != ChangePhase.None)];
         RingEpoch = Members.Values.Aggregate(0UL, (sum, member) => sum + member.RingChangeStepCount);
         MembershipDigest = ComputeDigest(Members.Values);
-        _newestCommonFeature = MemberIds.Min(nodeId => (Feature?)Members[nodeId].NewestSupportedFeature);
+        NewestCommonFeature =
+            MemberIds.Min(nodeId => (Feature?)Members[nodeId].NewestSupportedFeature) ?? MemberRecord.NewestFeatureOfThisRelease;
         _writeGroups = [.. Enumerable.Range(0, settings.Space.Count).Select(ComputeWriteGroups)];
     }
 
@@ -99,7 +97,10 @@ public sealed class ClusterView
     /// Returns whether every member supports a feature, including members that are down. A node may store or send data that needs the
     /// feature only if this is true.
     /// </summary>
-    public bool AllMembersSupport(Feature feature) => _newestCommonFeature is not { } common || common >= feature;
+    public bool AllMembersSupport(Feature feature) => NewestCommonFeature >= feature;
+
+    /// <summary>The newest feature for which <see cref="AllMembersSupport"/> is true.</summary>
+    internal Feature NewestCommonFeature { get; }
 
     /// <summary>
     /// Returns whether a joining node runs an older release than every member of the ring, so that it might be unable to read their data.

@@ -247,8 +247,7 @@ public abstract record PeerRequest
         var expiresAtMs = f.Number(7, m?.ExpiresAtMs);
         var keepsExpiry = f.Flag(8, m?.KeepsExpiry);
 
-        // An idempotent write has two request IDs: the current one, and one in the format of release 0.2.0. Omit the current one from the
-        // message if both are equal, as they are in messages from that release.
+        // A message without the current ID has only the legacy one; see LegacyReceipts.
         var id = f.Fixed64(9, m?.IdempotencyIdentity.Id == legacyId ? 0 : m?.IdempotencyIdentity.Id);
         var request = new RequestIdentity(id == 0 ? legacyId : id, (uint)f.Number(10, (ulong?)m?.IdempotencyIdentity.Fingerprint), legacyId)
         {

@@ -5,7 +5,6 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -226,6 +225,6 @@ internal sealed class BatchExecution(
         {
             LastDotCounter = State.Leadership?.LastCounter ?? 0,
             MayFillDotCounterGaps = !State.MayHaveProposalInProgress && batch.TrueForAll(static queued => queued.ProposedWrites.Count == 0),
-            WritesLegacyReceipts = !session.View.AllMembersSupport(Feature.Receipts),
+            CommonFeature = session.View.NewestCommonFeature,
         });
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
@@ -26,6 +27,6 @@ internal sealed record PlanContext(DottedVersionVectorSet MergedRecord, TimeRead
     /// </summary>
     internal bool MayFillDotCounterGaps { get; init; }
 
-    /// <summary>Whether receipts must use the format of release 0.2.0, because the cluster has a member of that release.</summary>
-    internal bool WritesLegacyReceipts { get; init; }
+    /// <summary>The newest feature that all members support.</summary>
+    internal Feature CommonFeature { get; init; } = MemberRecord.NewestFeatureOfThisRelease;
 }

@@ -18,11 +18,6 @@ internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Sta
 /// </summary>
 internal sealed class ProposalPlan
 {
-    /// <summary>
-    /// An expiry time, in milliseconds since 1970, that is in the past by any clock. It is 1 because 0 means that a value never expires.
-    /// </summary>
-    private const long AlreadyExpiredTimeMs = 1;
-
     private readonly PlanContext _context;
     private readonly List<PlannedResult> _results = [];
     private readonly List<(QueuedOperation Queued, OperationStatus Status, RetryKind Retry)> _failures = [];
@@ -185,7 +180,7 @@ internal sealed class ProposalPlan
             return;
         }
 
-        var request = _context.WritesLegacyReceipts ? write.IdempotencyIdentity.ToLegacy() : write.IdempotencyIdentity;
+        var request = LegacyReceipts.IdentityToStore(write.IdempotencyIdentity, _context.CommonFeature);
         var deletesNothing = write.Value is null && !NewRecord.IsLive;
         if (deletesNothing || !write.Expected.IsMetBy(NewRecord))
         {
@@ -250,22 +245,8 @@ internal sealed class ProposalPlan
         _results.Add(new(queued, status, CreateRecordAfterWrite(seen, write, written), retry));
     }
 
-    /// <summary>
-    /// Returns the expiry to report to a retry of a write that was already applied. It comes from the write's stored outcome (receipt) or,
-    /// because receipts of release 0.2.0 have no expiry, from the stored value. If that value is gone, it is reported as expired: counting
-    /// the TTL from the retry would tell a client that it holds a lock that it has lost.
-    /// </summary>
-    private long GetExpiryForRetry(Receipt receipt, WriteKey write)
-    {
-        if (!receipt.HasLegacyFormat)
-        {
-            return receipt.ExpiresAtMs;
-        }
-
-        var stored = NewRecord.Siblings.Concat(BaseRecord.Siblings).Where(sibling => sibling.Dot == receipt.Write);
-        var pastMs = _context.Now.IsKnown ? _context.Now.UnixTimeMs : AlreadyExpiredTimeMs;
-        return stored.Select(static sibling => sibling.ExpiresAtMs).DefaultIfEmpty(Math.Min(write.ExpiresAtMs, pastMs)).First();
-    }
+    private long GetExpiryForRetry(Receipt receipt, WriteKey write) => LegacyReceipts.ExpiryOf(
+        receipt, NewRecord.Siblings.Concat(BaseRecord.Siblings), write.ExpiresAtMs, _context.Now.IsKnown ? _context.Now.UnixTimeMs : null);
 
     /// <summary>
     /// Finds the stored outcome (receipt) of an idempotent request; null if there is none. This plan's new receipts are searched first,

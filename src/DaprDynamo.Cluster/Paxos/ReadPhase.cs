@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -123,14 +122,13 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
 
     /// <summary>
     /// Returns whether this node stores every unexpired receipt (outcome of an idempotent write) of the key, so that a lookup need not ask
-    /// a majority. Always false while any member runs release 0.2.0. In such a cluster, a receipt can remain in another replica's Paxos
-    /// state after it has expired from this node's receipt store.
+    /// a majority.
     /// </summary>
     private bool HasAllReceiptsLocally(PaxosSession session)
     {
         var leadership = session.State.Leadership!;
         var haveOlderExpired = node.Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > node.Options.Paxos.ReceiptRetentionMs;
-        return session.View.AllMembersSupport(Feature.Receipts) && (!leadership.MayLackReceipts || haveOlderExpired);
+        return !LegacyReceipts.AreInUse(session.View.NewestCommonFeature) && (!leadership.MayLackReceipts || haveOlderExpired);
     }
 
     /// <summary>

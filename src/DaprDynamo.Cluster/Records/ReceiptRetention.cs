@@ -53,15 +53,9 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
             }
         }
 
-        // If the update replaces receipts in the format of release 0.2.0, add those to the receipt store too. They would otherwise be lost,
-        // because that release kept receipts only in the key's Paxos state (register).
-        var isLegacyListReplaced = !after.Receipts.All(static receipt => receipt.HasLegacyFormat);
-        foreach (var receipt in before.Receipts)
+        foreach (var receipt in LegacyReceipts.DisplacedBy(before, after))
         {
-            if (isLegacyListReplaced && receipt.HasLegacyFormat)
-            {
-                selected.Add(AddTimestamp(key.RingPosition, receipt));
-            }
+            selected.Add(AddTimestamp(key.RingPosition, receipt));
         }
 
         return selected;

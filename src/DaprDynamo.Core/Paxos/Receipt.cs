@@ -26,12 +26,6 @@ public readonly record struct Receipt(ulong RequestId, Dot? Write)
     /// </summary>
     public bool IsOutcomeUnknown { get; init; }
 
-    /// <summary>
-    /// Whether this receipt (stored outcome of an idempotent write) has the format of release 0.2.0, which holds only the request ID and
-    /// the write's dot (unique ID). Proposers write this format for as long as any member runs that release.
-    /// </summary>
-    public bool HasLegacyFormat => RequestFingerprint == 0 && !IsOutcomeUnknown;
-
     /// <summary>Creates a receipt that records that a request was executed, but not its outcome.</summary>
     public static Receipt WithUnknownOutcome(ulong requestId) => new(requestId, Write: null) { IsOutcomeUnknown = true };
 }

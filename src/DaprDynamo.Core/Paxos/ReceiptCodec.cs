@@ -61,46 +61,6 @@ public static class ReceiptCodec
         return [.. receipts];
     }
 
-    /// <summary>
-    /// Writes a list of receipts (stored outcomes of idempotent writes) in the format of release 0.2.0. First comes a table of the distinct
-    /// actors (writer identities). Then, for each receipt, come the request ID and the write's dot (unique ID). A dot is encoded as the
-    /// actor's number in the table, or 0 if nothing was written, and the actor's counter.
-    /// </summary>
-    internal static void WriteLegacyList(IBufferWriter<byte> to, ImmutableArray<Receipt> receipts)
-    {
-        if (receipts.IsEmpty)
-        {
-            Varint.Write(to, 0);
-            Varint.Write(to, 0);
-            return;
-        }
-
-        List<Actor> actors = [.. receipts.Select(static receipt => receipt.Write?.Actor).OfType<Actor>().Distinct().Order()];
-        VersionVectorCodec.Write(to, VersionVector.FromRanges(actors.Select(static actor => new DotRange(actor, 1, 1))));
-        Varint.Write(to, (ulong)receipts.Length);
-        foreach (var (requestId, write) in receipts)
-        {
-            Fixed64.Write(to, requestId);
-            Varint.Write(to, write is { } dot ? (ulong)actors.BinarySearch(dot.Actor) + 1 : 0);
-            Varint.Write(to, write?.Counter ?? 0);
-        }
-    }
-
-    internal static ImmutableArray<Receipt> ReadLegacyList(ReadOnlySpan<byte> from, ref int offset)
-    {
-        var actors = VersionVectorCodec.ReadVector(from, ref offset).Ranges;
-        var receipts = new Receipt[ReadCount(from, ref offset)];
-        for (var i = 0; i < receipts.Length; i++)
-        {
-            var requestId = Fixed64.Read(from, ref offset);
-            var actor = checked((int)Varint.Read(from, ref offset));
-            var counter = Varint.Read(from, ref offset);
-            receipts[i] = new(requestId, actor == 0 ? null : new Dot(actors[actor - 1].Actor, counter));
-        }
-
-        return [.. receipts];
-    }
-
     private static void Write(IBufferWriter<byte> to, Receipt receipt)
     {
         var header = to.GetSpan(HeaderSizeBytes);
@@ -146,7 +106,7 @@ public static class ReceiptCodec
     /// Reads the number of receipts in a list, and checks it against the remaining bytes, so that corrupt input cannot cause a huge
     /// allocation.
     /// </summary>
-    private static int ReadCount(ReadOnlySpan<byte> from, ref int offset)
+    internal static int ReadCount(ReadOnlySpan<byte> from, ref int offset)
     {
         var count = Varint.Read(from, ref offset);
         return count <= (ulong)(from.Length - offset) / sizeof(ulong)

@@ -33,8 +33,7 @@ public sealed record Register
     /// <summary>
     /// The receipts (stored outcomes of idempotent writes) from the latest committed proposal that contained receipts. They are kept so
     /// that the next proposer can propose them again if the commit reached only a minority. Older receipts are kept only in a separate
-    /// receipt store, so that a register does not grow with its key's history. While any member runs release 0.2.0, the list also holds
-    /// older receipts (see <see cref="LegacyReceipts"/>).
+    /// receipt store, so that a register does not grow with its key's history.
     /// </summary>
     public ImmutableArray<Receipt> Receipts { get; init; } = [];
 
@@ -117,12 +116,8 @@ public sealed record Register
     /// <summary>
     /// Returns the receipts (stored outcomes of idempotent writes) that this Paxos state keeps after it applies a commit. It keeps only the
     /// receipts of the newer commit: the given one, or the one that it already holds. Dropping the older receipts is safe, because a
-    /// proposer either includes them in its own proposal, or waits until a majority has stored them before promising any higher ballot. As
-    /// an exception, both lists are merged if the newer one is empty or in the format of release 0.2.0.
+    /// proposer either includes them in its own proposal, or waits until a majority has stored them before promising any higher ballot.
     /// </summary>
-    private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts)
-    {
-        var newer = id > LastCommittedProposalId ? receipts : Receipts;
-        return newer.All(static receipt => receipt.HasLegacyFormat) ? LegacyReceipts.Union(Receipts, receipts) : newer;
-    }
+    private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts) =>
+        LegacyReceipts.Combine(Receipts, receipts, newer: id > LastCommittedProposalId ? receipts : Receipts);
 }

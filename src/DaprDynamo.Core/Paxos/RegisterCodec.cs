@@ -10,8 +10,7 @@ namespace DaprDynamo.Core.Paxos;
 /// </summary>
 public static class RegisterCodec
 {
-    // The number of the register format that release 0.2.0 can read. It differs from the current format only in how it encodes receipts
-    // (stored outcomes of idempotent writes). For compatibility, it is written whenever it can represent all of the register's receipts.
+    // The formats differ only in their receipts. Every release reads the first, so it is written whenever it can represent the register.
     private const byte LegacyFormat = 1;
     private const byte CurrentFormat = 2;
 
@@ -64,7 +63,7 @@ public static class RegisterCodec
     private static ReadOnlySpan<byte> WriteHeader(Register register)
     {
         ArgumentNullException.ThrowIfNull(register);
-        var format = AllHaveLegacyFormat(register.Receipts) && AllHaveLegacyFormat(register.Accepted?.Receipts ?? [])
+        var format = LegacyReceipts.AreAllLegacy(register.Receipts) && LegacyReceipts.AreAllLegacy(register.Accepted?.Receipts ?? [])
             ? LegacyFormat
             : CurrentFormat;
         var to = _headerBuffer ??= new(256);
@@ -83,8 +82,6 @@ public static class RegisterCodec
         return to.WrittenSpan;
     }
 
-    private static bool AllHaveLegacyFormat(ImmutableArray<Receipt> receipts) => receipts.All(static receipt => receipt.HasLegacyFormat);
-
     private static void Write(IBufferWriter<byte> to, Ballot ballot)
     {
         Varint.Write(to, ballot.Number);
@@ -101,7 +98,7 @@ public static class RegisterCodec
     {
         if (format == LegacyFormat)
         {
-            ReceiptCodec.WriteLegacyList(to, receipts);
+            LegacyReceipts.WriteList(to, receipts);
         }
         else
         {
@@ -124,6 +121,6 @@ public static class RegisterCodec
         new(ReadBallot(from, ref offset), Varint.Read(from, ref offset));
 
     private static ImmutableArray<Receipt> ReadReceipts(ReadOnlySpan<byte> register, ref int offset) => register[0] == LegacyFormat
-        ? ReceiptCodec.ReadLegacyList(register, ref offset)
+        ? LegacyReceipts.ReadList(register, ref offset)
         : ReceiptCodec.ReadList(register, ref offset);
 }

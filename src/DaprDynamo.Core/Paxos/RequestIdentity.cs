@@ -21,10 +21,8 @@ public enum RetryKind
 
 /// <summary>Identifies an idempotent request across its attempts. The default value means that a request is not idempotent.</summary>
 /// <param name="Id">The ID under which the request's outcome is stored as a <see cref="Receipt"/>.</param>
-/// <param name="Fingerprint">A hash of the request's content, which detects a reused ID; 0 if a node of release 0.2.0 forwarded the
-/// request.</param>
-/// <param name="LegacyId">The ID that release 0.2.0 computes for the request. An earlier attempt may have stored its outcome under this
-/// ID.</param>
+/// <param name="Fingerprint">A hash of the request's content, which detects a reused ID; 0 if it is unknown.</param>
+/// <param name="LegacyId">The ID for <see cref="LegacyReceipts"/>, under which an earlier attempt may have stored its outcome.</param>
 public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong LegacyId)
 {
     /// <summary>
@@ -66,12 +64,6 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
             return [.. ids[..count]];
         }
     }
-
-    /// <summary>
-    /// Returns the request's identity as release 0.2.0 computes it. While any member runs that release, the request's outcome is stored
-    /// under the returned identity.
-    /// </summary>
-    public RequestIdentity ToLegacy() => new(LegacyId, Fingerprint: 0, LegacyId);
 
     /// <summary>Decides whether this request is a retry, by looking for the stored outcome (receipt) of an earlier attempt.</summary>
     /// <param name="find">Returns the receipt with an ID; null if there is none.</param>

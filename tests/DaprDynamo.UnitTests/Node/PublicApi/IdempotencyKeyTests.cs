@@ -1,6 +1,7 @@
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -11,6 +12,8 @@ namespace DaprDynamo.UnitTests.Node.PublicApi;
 
 public class IdempotencyKeyTests
 {
+    private static RequestIdentity AsLegacy(RequestIdentity request) => LegacyReceipts.IdentityToStore(request, Feature.Expiry);
+
     private static readonly WriteKey Write = WriteKey.Linearizable(Key.FromText("cart"), null, "1"u8.ToArray(), Condition.NoValue);
 
     /// <summary>
@@ -73,7 +76,7 @@ public class IdempotencyKeyTests
 
     [Fact]
     public void Retry_is_recognized_from_an_outcome_stored_in_the_legacy_format() =>
-        Assert.Equal(RetryKind.Replay, KindAfter([Identify("a").ToLegacy()], Identify("a")));
+        Assert.Equal(RetryKind.Replay, KindAfter([AsLegacy(Identify("a"))], Identify("a")));
 
     [Theory]
     [InlineData("""{"a":1,"b":{"c":[1,2],"d":"é"}}""", """{ "b": {"d":"\u00e9","c":[1,2]}, "\u0061": 1 }""", true)]
@@ -108,7 +111,7 @@ public class IdempotencyKeyTests
         var alone = Identify("a", isShared: true);
 
         Assert.Equal(
-            RetryKind.Replay, KindAfter([alone.ToLegacy()], IdempotencyKey.ComputeIdentityOfDuplicateWrite(alone, index: 1, count: 2)));
+            RetryKind.Replay, KindAfter([AsLegacy(alone)], IdempotencyKey.ComputeIdentityOfDuplicateWrite(alone, index: 1, count: 2)));
     }
 
     [Theory]
