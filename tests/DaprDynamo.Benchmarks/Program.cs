@@ -6,6 +6,7 @@ using DaprDynamo.Benchmarks.Codecs;
 using DaprDynamo.Benchmarks.Compare;
 using DaprDynamo.Benchmarks.Deletes;
 using DaprDynamo.Benchmarks.Expiry;
+using DaprDynamo.Benchmarks.Failover;
 using DaprDynamo.Benchmarks.Growth;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Benchmarks.Overload;
@@ -87,10 +88,18 @@ Option<string[]> baselines = new("--baseline")
     AllowMultipleArgumentsPerToken = true,
     DefaultValueFactory = _ => [],
 };
+Option<string[]> etcdPrograms = new("--etcd")
+{
+    Description = "The etcd programs to measure; by default the installed one",
+    AllowMultipleArgumentsPerToken = true,
+    DefaultValueFactory = _ => EtcdCluster.InstalledPrograms,
+};
+Option<bool> typed = new("--typed") { Description = "Call DaprDynamo through the typed client instead of a minimal HTTP client" };
 Command compare = new(
     "compare", "Compare reads, writes and conditional writes with a bare endpoint, and with etcd, Redis and Garnet if they are installed")
 {
-    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, baselines, excludedSystems, json,
+    requests, threeNodes, roundSeconds, rounds, connectionCounts, keyCount, valueSize, baselines, excludedSystems, etcdPrograms, typed,
+    json,
 };
 compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(requests)!,
@@ -102,7 +111,11 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     parsed.GetValue(valueSize),
     parsed.GetValue(baselines)!,
     parsed.GetValue(excludedSystems)!,
-    parsed.GetValue(json))).RunAsync());
+    parsed.GetValue(json))
+{
+    EtcdPrograms = parsed.GetValue(etcdPrograms)!,
+    UsesTypedClient = parsed.GetValue(typed),
+}).RunAsync());
 
 Option<int> loadSeconds = new("--seconds") { Description = "How long each cluster is under load", DefaultValueFactory = _ => 45 };
 Command coldStart = new("warm-up", "Measure how soon a new cluster reaches its full speed")
@@ -312,6 +325,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
-    StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(),
+    StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
 };
 return await root.Parse(args).InvokeAsync();

@@ -15,7 +15,14 @@ internal sealed record CompareOptions(
     int ValueSizeBytes,
     IReadOnlyList<string> Baselines,
     IReadOnlyList<OptionalSystem> ExcludedSystems,
-    bool PrintsJson);
+    bool PrintsJson)
+{
+    /// <summary>The etcd programs to measure, each as a cluster of its own.</summary>
+    public required IReadOnlyList<string> EtcdPrograms { get; init; }
+
+    /// <summary>Whether DaprDynamo is called through the typed client. Otherwise a minimal HTTP client leaves it more CPU time.</summary>
+    public bool UsesTypedClient { get; init; }
+}
 
 /// <summary>
 /// Compares DaprDynamo with other key-value stores and with a bare HTTP endpoint. The systems take short turns within each round, so
@@ -84,7 +91,7 @@ internal sealed class CompareRun(CompareOptions options)
                 .. from requests in options.Requests
                    from system in systems
                    where system.Supports(requests)
-                   select system.GetResult(requests, connections) into figures
+                   select system.GetResult(requests, connections, options.Keys / connections) into figures
                    where figures is not null
                    select figures,
             ];

@@ -57,11 +57,16 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
     }
 
     /// <summary>Returns the results of a supported workload, or null if it was not measured.</summary>
-    public BenchmarkResult? GetResult(Workload requests, int connections) => _rounds[requests].Summarize(
+    public BenchmarkResult? GetResult(Workload requests, int connections, int keysPerClient) => _rounds[requests].Summarize(
         name,
         requests,
-        requests == Workload.OneKey ? Math.Min(connections, StoreLoad.MaxContendingClients) : connections,
-        IsBatch(requests) ? load.BatchSize!.Value : 1);
+        requests switch
+        {
+            Workload.OneKey => Math.Min(connections, StoreLoad.MaxContendingClients),
+            Workload.BatchOverwrites => Math.Min(connections, StoreLoad.MaxBatchClients),
+            _ => connections,
+        },
+        IsBatch(requests) ? Math.Min(keysPerClient, ISessionClient.OverwritesPerBatch) : 1);
 
     /// <summary>Whether the system can execute a workload.</summary>
     public bool Supports(Workload requests) => requests switch
@@ -86,6 +91,8 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.Conditional => load.MeasureUncontendedCasAsync(duration),
         Workload.OneKey => load.MeasureContendedCasAsync(duration),
         Workload.Overwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: false)),
+        Workload.NewKeyOverwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteNewKeyAsync()),
+        Workload.BatchOverwrites => load.MeasureBatchOverwritesAsync(duration),
         Workload.StrongGets => load.MeasureSessionsAsync(duration, static client => client.GetStrongAsync(usesSharedKey: false)),
         Workload.Renewals => load.MeasureSessionsAsync(duration, static client => client.RenewAsync(usesSharedKey: false)),
         Workload.HotOverwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: true)),
@@ -95,9 +102,10 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
     };
 
     private static bool UsesSessionKeys(Workload requests) => requests is Workload.Overwrites or Workload.StrongGets or Workload.Renewals
-        or Workload.HotOverwrites or Workload.HotStrongGets or Workload.HotRenewals;
+        or Workload.HotOverwrites or Workload.HotStrongGets or Workload.HotRenewals or Workload.NewKeyOverwrites
+        or Workload.BatchOverwrites;
 
-    private static bool IsBatch(Workload requests) => requests is Workload.BatchPuts or Workload.BatchGets;
+    private static bool IsBatch(Workload requests) => requests is Workload.BatchPuts or Workload.BatchGets or Workload.BatchOverwrites;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

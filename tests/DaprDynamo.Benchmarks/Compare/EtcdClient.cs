@@ -28,15 +28,20 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
     /// <inheritdoc/>
     public bool SupportsRenewals => false;
 
+    /// <summary>How long a put waits for its response; null to leave the timeout to the server.</summary>
+    public TimeSpan? WriteTimeout { get; init; }
+
     private KV.KVClient Client => _client ??= new KV.KVClient(_channel);
 
     /// <inheritdoc/>
     public async Task CreateKeysAsync()
     {
-        for (var key = 0; key < keys; key++)
+        foreach (var chunk in Enumerable.Range(0, keys).Chunk(ISessionClient.OverwritesPerBatch))
         {
-            await WriteAsync(key);
+            await WriteAllAsync(chunk.Select(NameOf));
         }
+
+        Array.Fill(_versions, 1);
     }
 
     /// <inheritdoc/>
@@ -53,11 +58,21 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
     public async Task CreateSessionsAsync()
     {
         await Client.PutAsync(new PutRequest { Key = SharedSessionKey, Value = _value });
-        for (var key = 0; key < keys; key++)
+        for (var count = 0; count < keys; count += ISessionClient.OverwritesPerBatch)
         {
-            await Client.PutAsync(new PutRequest { Key = NextSessionKey(usesSharedKey: false), Value = _value });
+            await WriteAllAsync(NextSessionKeys());
         }
     }
+
+    /// <inheritdoc/>
+    public Task<int> OverwriteNewKeyAsync() => CreateNewKeyAsync();
+
+    /// <inheritdoc/>
+    public Task<int> OverwriteBatchAsync() => TryAsync(async () =>
+    {
+        await WriteAllAsync(NextSessionKeys());
+        return 200;
+    });
 
     /// <inheritdoc/>
     public Task<int> CreateNewKeyAsync() => WriteValueAsync(ByteString.CopyFromUtf8($"new/{number}/{_createdCount++}"));
@@ -120,9 +135,15 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
 
     private Task<int> WriteValueAsync(ByteString key) => TryAsync(async () =>
     {
-        await Client.PutAsync(new PutRequest { Key = key, Value = _value });
+        await Client.PutAsync(new PutRequest { Key = key, Value = _value }, deadline: DateTime.UtcNow + WriteTimeout);
         return 200;
     });
+
+    private IEnumerable<ByteString> NextSessionKeys() =>
+        Enumerable.Range(0, Math.Min(keys, ISessionClient.OverwritesPerBatch)).Select(_ => NextSessionKey(usesSharedKey: false));
+
+    private async Task WriteAllAsync(IEnumerable<ByteString> names) => await Client.TxnAsync(
+        new TxnRequest { Success = { names.Select(key => new RequestOp { Put = new PutRequest { Key = key, Value = _value } }) } });
 
     private async Task WriteAsync(int key)
     {

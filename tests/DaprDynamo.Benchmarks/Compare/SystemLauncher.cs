@@ -28,8 +28,6 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     /// <summary>The name, in the result table, of the baseline: an HTTP endpoint without storage.</summary>
     public const string BareEndpointName = "bare endpoint";
 
-    private const int EtcdMembers = 3;
-
     // Node arguments that make heartbeats infrequent, so that an idle cluster takes no CPU time from the one that is being measured.
     private static readonly string[] InfrequentHeartbeats = [NodeClusterOptions.LongHeartbeatTimeout, "--Dynamo:HeartbeatIntervalMs=5000"];
 
@@ -53,7 +51,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
             yield return await StartBareAsync();
         }
 
-        if (Includes(OptionalSystem.Etcd) && Programs.Find("etcd") is { } etcd)
+        foreach (var etcd in Includes(OptionalSystem.Etcd) ? options.EtcdPrograms : [])
         {
             yield return await StartEtcdAsync(etcd);
         }
@@ -87,7 +85,9 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
                 MoreArguments = InfrequentHeartbeats,
                 ThroughDapr = throughDapr,
             });
-        return new(name, KeyLoadOf([.. cluster.Nodes.Select(node => node.Address)]), () => ReadUsage(cluster), [cluster])
+        List<Uri> addresses = [.. cluster.Nodes.Select(node => node.Address)];
+        var load = options.UsesTypedClient ? TypedLoadOf(cluster.Http, addresses) : KeyLoadOf(addresses);
+        return new(name, load, () => ReadUsage(cluster), [cluster])
         {
             ReadAllocatedSizeBytesAsync = () => NodeMetrics.ReadAllocatedSizeBytesAsync(cluster),
         };
@@ -101,6 +101,13 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     private StoreLoad KeyLoadOf(IReadOnlyList<Uri> addresses) =>
         StoreLoad.OfKeyApi(addresses, connections, options.Keys, options.ValueSizeBytes);
 
+    private StoreLoad TypedLoadOf(HttpClient http, IReadOnlyList<Uri> addresses)
+    {
+        // The quotes of the JSON string count towards the size of the value.
+        var client = TypedKeyClient.Connect(http, addresses);
+        return new([.. Enumerable.Range(0, connections).Select(number => new TypedKeyClient(client, number, KeysPerClient, Value[2..]))]);
+    }
+
     private async Task<ComparedSystem> StartBareAsync()
     {
         var server = await BareEndpoint.StartAsync(options.ValueSizeBytes);
@@ -109,36 +116,10 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
 
     private async Task<ComparedSystem> StartEtcdAsync(string program)
     {
-        var folder = new TempFolder();
-        var first = LoopbackPorts.FindFreeRange(EtcdMembers * 2);
-        string Client(int member) => $"http://127.0.0.1:{first + member}";
-        string Peer(int member) => $"http://127.0.0.1:{first + EtcdMembers + member}";
-        var numbers = Enumerable.Range(0, EtcdMembers).ToList();
-        var members = numbers.ConvertAll(member => ChildProcess.StartProgram(
-            $"etcd {member}",
-            program,
-            [
-                "--name", $"m{member}", "--data-dir", Path.Combine(folder.Path, $"m{member}"), "--log-level", "error",
-                "--listen-client-urls", Client(member), "--advertise-client-urls", Client(member),
-                "--listen-peer-urls", Peer(member), "--initial-advertise-peer-urls", Peer(member),
-                "--initial-cluster", string.Join(',', numbers.Select(other => $"m{other}={Peer(other)}")),
-            ],
-            folder.Path));
-        using var http = new HttpClient();
-        foreach (var member in numbers)
-        {
-            await WaitUntilReadyAsync(
-                members[member],
-                async () => (await http.GetStringAsync(new Uri(Client(member) + "/health"))).Contains("true", StringComparison.Ordinal));
-        }
-
+        var cluster = await EtcdCluster.StartAsync(program, options.Nodes);
         var clients = Enumerable.Range(0, connections)
-            .Select(number => new EtcdClient(new Uri(Client(number % EtcdMembers)), number, KeysPerClient, Value));
-        return new(
-            "etcd, three members",
-            new StoreLoad([.. clients]),
-            () => ReadUsage([.. members]),
-            [.. members, new AsyncDisposableFolder(folder)]);
+            .Select(number => new EtcdClient(cluster.Addresses[number % options.Nodes], number, KeysPerClient, Value));
+        return new(cluster.Name, new StoreLoad([.. clients]), () => ReadUsage(cluster.Members), [cluster]);
     }
 
     private async Task<ComparedSystem> StartRespAsync(string name, string program, Func<string, string[]> arguments)
@@ -159,7 +140,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
 
     private string Value => new('v', options.ValueSizeBytes);
 
-    private static Task WaitUntilReadyAsync(ChildProcess server, Func<Task<bool>> isReadyAsync) => Poll.UntilAsync(
+    internal static Task WaitUntilReadyAsync(ChildProcess server, Func<Task<bool>> isReadyAsync) => Poll.UntilAsync(
         async () =>
         {
             if (server.HasExited)

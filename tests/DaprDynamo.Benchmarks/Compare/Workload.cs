@@ -27,8 +27,14 @@ internal enum Workload
     /// <summary>Conditional writes of several clients to one key. The first succeeds, and the others retry.</summary>
     OneKey,
 
-    /// <summary>Linearizable writes with a TTL and an idempotency key, as the typed client sends them. For etcd, they are puts.</summary>
+    /// <summary>Linearizable writes of existing keys, with an idempotency key. For etcd, they are puts.</summary>
     Overwrites,
+
+    /// <summary>Like <see cref="Overwrites"/>, but of keys that do not exist yet.</summary>
+    NewKeyOverwrites,
+
+    /// <summary>Batches of 100 <see cref="Overwrites"/>. For etcd, they are transactions.</summary>
+    BatchOverwrites,
 
     /// <summary>Linearizable reads.</summary>
     StrongGets,

@@ -5,6 +5,9 @@ namespace DaprDynamo.Benchmarks.Load;
 /// </summary>
 internal interface ISessionClient : IStoreClient
 {
+    /// <summary>The size of the batches that <see cref="OverwriteBatchAsync"/> sends, if the client has that many keys.</summary>
+    const int OverwritesPerBatch = 100;
+
     /// <summary>Whether the store can read a key and extend its expiry in one request.</summary>
     bool SupportsRenewals { get; }
 
@@ -14,6 +17,13 @@ internal interface ISessionClient : IStoreClient
     /// <summary>Writes a key that has never been written before.</summary>
     /// <returns>The HTTP status, or its equivalent for another protocol.</returns>
     Task<int> CreateNewKeyAsync();
+
+    /// <summary>Like <see cref="CreateNewKeyAsync"/>, but the write is linearizable.</summary>
+    Task<int> OverwriteNewKeyAsync();
+
+    /// <summary>Overwrites the client's next session keys in one request.</summary>
+    /// <returns>200, or the status of the failed request.</returns>
+    Task<int> OverwriteBatchAsync();
 
     /// <summary>Replaces a value with a linearizable write.</summary>
     /// <param name="usesSharedKey">True for the key that all clients share; false for the client's next session key.</param>

@@ -95,6 +95,23 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
         SendAsync(client, WireRequest.ForKey("POST", $"new/{number}/{_createdCount++}", $$"""{"value":{{value}}}"""));
 
     /// <inheritdoc/>
+    public Task<int> OverwriteNewKeyAsync()
+    {
+        var key = $"new/{number}/{_createdCount++}";
+        return SendAsync(_sessionClient!.For(key), OverwriteOf(key));
+    }
+
+    /// <inheritdoc/>
+    public async Task<int> OverwriteBatchAsync()
+    {
+        var operations = OperationsOf(NextBatch(), key => $$"""{"put":"{{SessionKeyOf(key)}}","value":{{value}},"overwrite":true}""");
+        var reply = await client.SendAsync(WireRequest.ForBatch(operations));
+        return reply is { Status: 200 } && reply.Text.Contains("\"status\":5", StringComparison.Ordinal)
+            ? RequestStatistics.NoResponseStatus
+            : reply?.Status ?? RequestStatistics.NoResponseStatus;
+    }
+
+    /// <inheritdoc/>
     public Task<int> OverwriteAsync(bool usesSharedKey)
     {
         var key = NextSessionKey(usesSharedKey);
@@ -108,7 +125,7 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     public Task<int> RenewAsync(bool usesSharedKey) => ReadSessionAsync(NextSessionKey(usesSharedKey), $"?{SessionTtl}");
 
     /// <inheritdoc/>
-    public int BatchSize { get; } = Math.Min(keys, 100);
+    public int BatchSize { get; } = Math.Min(keys, ISessionClient.OverwritesPerBatch);
 
     /// <inheritdoc/>
     public async Task<int> PutBatchAsync()

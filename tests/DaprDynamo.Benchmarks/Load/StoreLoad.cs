@@ -8,6 +8,9 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     /// <summary>The maximum number of clients that contend for the shared key.</summary>
     public const int MaxContendingClients = 16;
 
+    /// <summary>The maximum number of clients that send batches of overwrites or create keys. More would overload a cold node.</summary>
+    public const int MaxBatchClients = 4;
+
     private const int RequestsPerWrite = 5;
 
     /// <summary>Whether the clients support conditional writes.</summary>
@@ -37,10 +40,10 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     }
 
     /// <summary>Creates the keys. This must precede every other workload.</summary>
-    public Task CreateKeysAsync() => Task.WhenAll(clients.Select(client => client.CreateKeysAsync()));
+    public Task CreateKeysAsync() => ForEachClientAsync(static client => client.CreateKeysAsync());
 
     /// <summary>Creates the session keys. This must precede the workloads that use them.</summary>
-    public Task CreateSessionsAsync() => Task.WhenAll(clients.Cast<ISessionClient>().Select(client => client.CreateSessionsAsync()));
+    public Task CreateSessionsAsync() => ForEachClientAsync(static client => ((ISessionClient)client).CreateSessionsAsync());
 
     /// <summary>
     /// Creates the keys, then runs writes and reads for <paramref name="warmUp"/> each, so that the JIT compiler optimizes the store.
@@ -89,6 +92,10 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public Task<RequestStatistics> MeasureSessionsAsync(TimeSpan duration, Func<ISessionClient, Task<int>> sendAsync) =>
         MeasureAsync(duration, rate: null, (client, _) => sendAsync((ISessionClient)client));
 
+    /// <summary>Measures batches of overwrites, from up to <see cref="MaxBatchClients"/> clients.</summary>
+    public Task<RequestStatistics> MeasureBatchOverwritesAsync(TimeSpan duration) =>
+        MeasureAsync(duration, rate: null, static (client, _) => ((ISessionClient)client).OverwriteBatchAsync(), MaxBatchClients);
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -97,6 +104,11 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
             client.Dispose();
         }
     }
+
+    private Task ForEachClientAsync(Func<IStoreClient, Task> sendAsync) => Parallel.ForEachAsync(
+        clients,
+        new ParallelOptions { MaxDegreeOfParallelism = clients[0] is TypedKeyClient ? MaxBatchClients : clients.Count },
+        async (client, _) => await sendAsync(client));
 
     private async Task<RequestStatistics> MeasureAsync(
         TimeSpan duration, double? rate, Func<IStoreClient, int, Task<int>> sendAsync, int maxClients = int.MaxValue)
