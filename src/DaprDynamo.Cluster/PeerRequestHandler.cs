@@ -64,6 +64,7 @@ internal sealed class PeerRequestHandler(
             PrepareRequest prepare => gate.AcknowledgeUnlessFencedAsync(prepare, acceptor.PrepareAsync(prepare)),
             AcceptRequest accept => gate.AcknowledgeUnlessFencedAsync(accept, acceptor.AcceptAsync(accept)),
             CommitRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.CommitAsync(commit)),
+            CommitByIdRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.CommitAsync(commit)),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
     }
@@ -72,10 +73,15 @@ internal sealed class PeerRequestHandler(
     private async Task<PeerResponse> MeasureAndHandleAsync(
         PrepareRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
-        var sizeBytes = await local.ReadSizeAsync(request.Key);
-        return sizeBytes > request.MaxRecordSizeBytes
-            ? new RecordTooLarge(sizeBytes)
-            : await ReserveAndHandleAsync(request, sizeBytes, bundler, deadline, cancellationToken);
+        var sizeBytes = await local.ReadSizeAsync(request.Key, isForPaxos: true);
+        if (sizeBytes > request.MaxRecordSizeBytes)
+        {
+            return new RecordTooLarge(sizeBytes);
+        }
+
+        return sizeBytes > memory.SmallSizeBytes
+            ? await ReserveAndHandleAsync(request, sizeBytes, bundler, deadline, cancellationToken)
+            : gate.Check(request) ?? await gate.AcknowledgeUnlessFencedAsync(request, acceptor.PrepareAsync(request));
     }
 
     private async Task<PeerResponse> ReserveAndHandleAsync(

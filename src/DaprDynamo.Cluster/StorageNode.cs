@@ -44,8 +44,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         // Create the services that communicate with peers.
         _node = node;
         var memory = new RecordMemory(node.Options.Capacity, node.Time);
-        var localReplica =
-            new LocalReplica(node, local.Ledger, ports.Store, local.Records, local.Hints, local.Fences, local.Losses, memory);
+        var localReplica = new LocalReplica(
+            node, local.Ledger, ports.Store, local.Records, local.Hints, local.Fences, local.Losses, local.Pending, memory);
         var peers = PeerServices.Create(node, localReplica, transport);
         var replicas = peers.Client;
         var ringEpochs = new RingEpochTracker(node.Members);
@@ -68,16 +68,17 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var reads = new ReadCoordinator(node, replicas, peers.Detector, memory, _background);
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
-        var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Fences);
-        var phases = new PaxosPhases(node, local.Registers, new AcceptorClient(node, acceptor, replicas, peers.Detector), epochs);
-        var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, _background, new Random(random.Next()));
+        var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Promises, local.Pending, local.Fences);
+        var phases = new PaxosPhases(node, local.Registers, local.Promises, new AcceptorClient(node, acceptor, replicas, peers.Detector));
+        var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, epochs, _background, new Random(random.Next()));
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer);
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
         var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas, memory);
-        var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, ports.Observer);
+        var pendingWrites = new PendingWriteResolver(node, selector, forwarder);
+        var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, pendingWrites, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
-        var lister = new KeyLister(local.Records, local.Ledger, node.Space, node.Time, node.Options.Capacity);
+        var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
         Keys = new KeyService(router, batches, scan, hintCounter);
@@ -90,7 +91,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
-        var recovery = new ProposalRecovery(node, local.Registers, proposer, peers.Detector);
+        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, proposer, peers.Detector);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),
@@ -189,7 +190,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
-        var local = new LocalState(store, ledger, records, registers, hints, fences, losses);
+        var promises = await PartitionPromises.OpenAsync(store, records, node.Space.Count, cancellationToken);
+        var pending = new PendingProposals(registers, store.Index, node.Space);
+        var local = new LocalState(store, ledger, records, registers, hints, fences, losses, promises, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

@@ -25,11 +25,15 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
 
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
-        var cached = parts.Cache.Find(key, out var writeCount);
-        var isKnown = cached.IsRegisterCached
-            || (!parts.Log.Find(key).IsRegisterCached && !parts.File.Filters.Registers.MayContain(key.RingPosition));
+        var state = parts.Cache.Find(key, out var writeCount);
+        if (!state.IsRegisterCached && parts.Log.Find(key) is { IsRegisterCached: true } logged)
+        {
+            state = parts.Cache.Offer(key, logged, writeCount);
+        }
+
+        var isKnown = state.IsRegisterCached || !parts.File.Filters.Registers.MayContain(key.RingPosition);
         return isKnown && MayRespond(cancellationToken)
-            ? ValueTask.FromResult(cached.Register)
+            ? ValueTask.FromResult(state.Register)
             : ReadRegisterFromDiskAsync(key, writeCount, cancellationToken);
     }
 
@@ -72,6 +76,25 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
         var stored = parts.Log.Find(key) is { IsRegisterCached: true } logged
             ? logged.Register
             : parts.File.Filters.FindRegister(session, key);
-        return parts.Cache.Offer(key, CachedKeyState.Of(stored), writeCount).Register;
+        var state = parts.Cache.Offer(key, CachedKeyState.Of(stored), writeCount);
+        if (!state.IsRecordCached)
+        {
+            CacheSmallRecord(session, key, writeCount);
+        }
+
+        return state.Register;
+    }
+
+    /// <summary>Loads the record that the reader of a register needs next, which saves it a second trip to a reader thread.</summary>
+    private void CacheSmallRecord(ReadSession session, Key key, long writeCount)
+    {
+        try
+        {
+            ReadRecord(session, key, LargeValueTable.MaxInlineSizeBytes, writeCount);
+        }
+        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        {
+            // The register is intact. Whoever reads the record gets this error.
+        }
     }
 }

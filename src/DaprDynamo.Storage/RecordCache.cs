@@ -8,7 +8,8 @@ namespace DaprDynamo.Storage;
 /// record or no register.
 /// <para>
 /// A key is admitted only when a read misses it for the second time. Imports, backups and other scans use each key once, so they
-/// neither evict the keys that are in use nor leave objects that only a full garbage collection can free.
+/// neither evict the keys that are in use nor leave objects that only a full garbage collection can free. Registers are the
+/// exception, because every Paxos phase needs the key again.
 /// </para>
 /// <para>
 /// A commit reaches the write-ahead log or the database before the cache. In between, reads must not go back from the new state to the old
@@ -21,6 +22,9 @@ internal sealed class RecordCache(long maxSizeBytes)
 {
     private const int ShardCount = 16;
 
+    // Writes are counted per group of keys. With one count per shard, most reads from disk would look stale on a busy node.
+    private const int WriteCountsPerShard = 256;
+
     // The estimated overhead of the objects that hold a key and its values.
     private const int RecordOverheadSizeBytes = 600;
 
@@ -31,22 +35,22 @@ internal sealed class RecordCache(long maxSizeBytes)
 
     /// <summary>Looks up a key's committed record and Paxos register in the cache.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="writeCount">The number of writes to the key's cache shard so far. After a miss, pass it to
+    /// <param name="writeCount">The number of writes to the key's group so far. After a miss, pass it to
     /// <see cref="Offer"/> with the state read from disk, so that a concurrent write is detected.</param>
     public CachedKeyState Find(Key key, out long writeCount)
     {
         var shard = ShardOf(key);
         lock (shard)
         {
-            writeCount = shard.WriteCount;
+            writeCount = shard.WriteCountOf(key);
             return shard.Find(key);
         }
     }
 
     /// <summary>
-    /// Caches a key's state that was read after a miss, if the key is cached already or has missed recently. Caches nothing if the state
-    /// may be stale: while the key is being committed, or if its cache shard has been written since <see cref="Find"/> returned
-    /// <paramref name="writeCount"/>.
+    /// Caches a key's state that was read after a miss, if the key is cached already, has missed recently or has a register. Caches nothing
+    /// if the state may be stale: while the key is being committed, or if its group has been written since <see cref="Find"/>
+    /// returned <paramref name="writeCount"/>.
     /// </summary>
     /// <returns>The state that the reader must use: what is cached by now, completed with <paramref name="read"/>.</returns>
     public CachedKeyState Offer(Key key, CachedKeyState read, long writeCount)
@@ -57,8 +61,8 @@ internal sealed class RecordCache(long maxSizeBytes)
             var isRepeatedMiss = shard.Misses.Add(key);
             var cached = shard.Find(key);
             var state = cached.OverlayOn(read);
-            var isCurrent = shard.WriteCount == writeCount && !shard.CommittingKeys.Contains(key);
-            if (isCurrent && (isRepeatedMiss || cached.IsRecordCached || cached.IsRegisterCached))
+            var isCurrent = shard.WriteCountOf(key) == writeCount && !shard.CommittingKeys.Contains(key);
+            if (isCurrent && (isRepeatedMiss || cached.IsRecordCached || state.IsRegisterCached))
             {
                 shard.Set(key, state);
             }
@@ -114,7 +118,7 @@ internal sealed class RecordCache(long maxSizeBytes)
         lock (shard)
         {
             shard.CommittingKeys.Remove(key);
-            shard.WriteCount++;
+            shard.WriteCountOf(key)++;
             if (shard.Contains(key))
             {
                 shard.Set(key, written);
@@ -142,17 +146,18 @@ internal sealed class RecordCache(long maxSizeBytes)
     /// </summary>
     private sealed class Shard(long halfSizeBytes)
     {
+        private readonly long[] _writeCounts = new long[WriteCountsPerShard];
         private Dictionary<Key, CachedKeyState> _youngGeneration = [];
         private Dictionary<Key, CachedKeyState> _oldGeneration = [];
         private long _youngGenerationSizeBytes;
-
-        public long WriteCount { get; set; }
 
         /// <summary>The keys of the commit that is in progress.</summary>
         public HashSet<Key> CommittingKeys { get; } = [];
 
         /// <summary>Remembers about as many keys as the shard can hold.</summary>
         public RecentMisses Misses { get; } = new((int)Math.Clamp(2 * halfSizeBytes / RecordOverheadSizeBytes, 1, int.MaxValue / 2));
+
+        public ref long WriteCountOf(Key key) => ref _writeCounts[key.RingPosition / ShardCount % WriteCountsPerShard];
 
         public bool Contains(Key key) => _youngGeneration.ContainsKey(key) || _oldGeneration.ContainsKey(key);
 
@@ -173,7 +178,11 @@ internal sealed class RecordCache(long maxSizeBytes)
 
         public void Clear()
         {
-            WriteCount++;
+            foreach (ref var count in _writeCounts.AsSpan())
+            {
+                count++;
+            }
+
             _youngGeneration = [];
             _oldGeneration = [];
             _youngGenerationSizeBytes = 0;

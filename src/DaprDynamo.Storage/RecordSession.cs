@@ -33,6 +33,7 @@ internal sealed class RecordSession(
     private RecordCounts _uncommittedCounts = counts;
     private RecordCounts _committedCounts = counts;
     private long _uncommittedGrowthSizeBytes;
+    private bool _storesNewValues;
     private volatile int _repairCount;
 
     /// <summary>The number of repairs of corrupt keys since the store was opened.</summary>
@@ -56,6 +57,7 @@ internal sealed class RecordSession(
         _uncommittedRecordChanges.Clear();
         _uncommittedCounts = _committedCounts;
         _uncommittedGrowthSizeBytes = 0;
+        _storesNewValues = false;
         WrittenSizeBytes = 0;
     }
 
@@ -124,6 +126,7 @@ internal sealed class RecordSession(
     {
         var before = new StoredKey(FindRecord(key), FindRegister(key));
         var after = change(before);
+        var storedNewValues = _storesNewValues;
         if (!ReferenceEquals(before.Record, after.Record))
         {
             PutRecord(key, before.Record, after.Record);
@@ -132,6 +135,12 @@ internal sealed class RecordSession(
         if (!ReferenceEquals(before.Register, after.Register))
         {
             Put(key, CachedKeyState.Of(after.Register), _uncommittedCounts);
+        }
+
+        if (before.Register?.MayHaveProposal == true && SizeBytesOf(after) <= SizeBytesOf(before) + RowOverheadSizeBytes)
+        {
+            // The change only moves or repeats an accepted proposal, which readers of the key may be waiting for.
+            _storesNewValues = storedNewValues;
         }
 
         AddReceipts(after.NewReceipts ?? []);
@@ -200,6 +209,9 @@ internal sealed class RecordSession(
     private static long StoredSizeBytesOf(Key key, StoredRecord? record) =>
         record is null ? 0 : RowOverheadSizeBytes + key.Utf8.Length + record.Versions.ValuesSizeBytes;
 
+    private static long SizeBytesOf(StoredKey stored) =>
+        (stored.Record?.Versions.ValuesSizeBytes ?? 0) + (stored.Register?.Bytes.Length ?? 0);
+
     private void WriteChanges()
     {
         foreach (var (key, changed) in _uncommittedKeys)
@@ -210,6 +222,7 @@ internal sealed class RecordSession(
         log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts)
         {
             GrowthSizeBytes = _uncommittedGrowthSizeBytes,
+            StoresNewValues = _storesNewValues,
         });
         Volatile.Write(ref _committedCounts, _uncommittedCounts);
         foreach (var (key, changed) in _uncommittedKeys)
@@ -235,6 +248,7 @@ internal sealed class RecordSession(
         ref var state = ref CollectionsMarshal.GetValueRefOrAddDefault(_uncommittedKeys, key, out _);
         state = changed.OverlayOn(state);
         _uncommittedCounts = counts;
+        _storesNewValues |= changed.HasValue || changed.SizeBytes > LargeValueTable.MaxInlineSizeBytes;
         WrittenSizeBytes += key.Utf8.Length + changed.SizeBytes;
     }
 

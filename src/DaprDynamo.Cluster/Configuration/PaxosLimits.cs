@@ -12,19 +12,13 @@ public sealed record PaxosLimits
     public int MaxQueuedOperationsPerKey { get; init; } = 10_000;
 
     /// <summary>
-    /// The maximum number of idle keys for which a Paxos proposer keeps its prepared ballot. The next operation on any other key must run
-    /// phase 1 again.
+    /// The maximum number of idle keys for which a Paxos proposer keeps its prepared ballot. The next write of any other key first reads
+    /// it from a majority.
     /// </summary>
     public int MaxIdleQueues { get; init; } = 10_000;
 
     /// <summary>How many in-progress proposals are recovered concurrently.</summary>
     public int MaxConcurrentRecoveries { get; init; } = 256;
-
-    /// <summary>
-    /// How many dots (write IDs) a Paxos proposer may assign under one ballot. It must exceed <see cref="MaxOperationsPerProposal"/>. A
-    /// ballot's dot counters are computed from this number, so changing it for an existing data directory could reuse a dot.
-    /// </summary>
-    public ulong DotsPerBallot { get; init; } = 1_000_000;
 
     /// <summary>
     /// The minimum time for which a replica retains the outcome (receipt) of an idempotent write, so that it recognizes a retry, in

@@ -44,7 +44,7 @@ internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epo
             return rejection;
         }
 
-        if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest
+        if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest or CommitByIdRequest
             && request.RingEpoch > view.RingEpoch + 1)
         {
             // Reject the request, because this node is more than one ring epoch behind the sender. Ring changes may have proceeded without

@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Listing;
 /// and the next page can resume there.
 /// </summary>
 internal sealed class KeyLister(
-    LocalRecords records, TransferLedger ledger, PartitionSpace space, TimeProvider time, CapacityLimits limits)
+    LocalRecords records, PendingProposals pending, TransferLedger ledger, PartitionSpace space, TimeProvider time, CapacityLimits limits)
 {
     /// <summary>The maximum number of keys in a page.</summary>
     internal const int MaxKeysPerPage = 500;
@@ -41,12 +41,30 @@ internal sealed class KeyLister(
 
         try
         {
-            return await ScanAsync(request, deadline, cancellationToken);
+            var pendingKeys = await pending.ListAsync(request.Partitions, cancellationToken);
+            var response = await ScanAsync(request, deadline, cancellationToken);
+            return response is KeysListed page && pendingKeys.Count > 0 ? AddPendingKeys(request, page, pendingKeys) : response;
         }
         catch (StoreException failure)
         {
             return LocalReplica.FailureOf(failure);
         }
+    }
+
+    /// <summary>Adds the pending keys of the page's range. If there are more than fit, the page ends early.</summary>
+    private KeysListed AddPendingKeys(ListKeys request, KeysListed page, List<Key> keys)
+    {
+        var upTo = page.LastCoveredKey(request);
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        ImmutableArray<ListedKey> listed =
+        [
+            .. keys.Where(key => key > request.After && (upTo is null || key <= upTo))
+                .Where(key => request.Prefix is null || key.Utf8.Span.StartsWith(request.Prefix.Utf8.Span))
+                .Order()
+                .Take(request.Limit)
+                .Select(key => new ListedKey(key, SiblingCount: 1, SizeBytes: 0, nowMs)),
+        ];
+        return page with { PendingKeys = listed, ScannedUpTo = listed.Length == request.Limit ? listed[^1].Key : page.ScannedUpTo };
     }
 
     private async Task<PeerResponse> ScanAsync(ListKeys request, Deadline deadline, CancellationToken cancellationToken)

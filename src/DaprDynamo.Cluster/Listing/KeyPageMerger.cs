@@ -39,9 +39,14 @@ internal sealed class KeyPageMerger(PartitionSpace space)
             reports = isKnown ? reports.With(key) : new KeyReports(key, ReportingMemberCount: 1, AllReportsAgree: true);
         }
 
-        // Find the key up to which this member's page is complete. The merged result must end at the lowest such key of all members,
-        // because later keys of this member would be missing from it.
-        var upTo = page.ScannedUpTo ?? (page.Keys.Length >= request.Limit ? page.Keys[^1].Key : null);
+        foreach (var key in page.PendingKeys)
+        {
+            ref var reports = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, key.Key, out var isKnown);
+            reports = (isKnown ? reports : new(key, ReportingMemberCount: 0, AllReportsAgree: false)) with { AllReportsAgree = false };
+        }
+
+        // The merged result ends with the shortest page, because that member's later keys would be missing from it.
+        var upTo = page.LastCoveredKey(request);
         if (upTo is not null && (LastKeyCoveredByAllPages is null || upTo < LastKeyCoveredByAllPages))
         {
             LastKeyCoveredByAllPages = upTo;
@@ -50,7 +55,7 @@ internal sealed class KeyPageMerger(PartitionSpace space)
 
     /// <summary>
     /// Returns the keys up to <see cref="LastKeyCoveredByAllPages"/> in byte order. A key's <c>IsAgreed</c> is true if all members that
-    /// listed its partition reported the key identically.
+    /// listed its partition reported the key identically, and none as pending.
     /// </summary>
     internal IReadOnlyList<(ListedKey Key, bool IsAgreed)> GetSortedKeys()
     {
@@ -77,6 +82,7 @@ internal sealed class KeyPageMerger(PartitionSpace space)
     private readonly record struct KeyReports(ListedKey Key, int ReportingMemberCount, bool AllReportsAgree)
     {
         internal KeyReports With(ListedKey other) =>
-            new(Key, ReportingMemberCount + 1, AllReportsAgree && other with { ChangedAtMs = Key.ChangedAtMs } == Key);
+            new(ReportingMemberCount == 0 ? other : Key, ReportingMemberCount + 1,
+                AllReportsAgree && other with { ChangedAtMs = Key.ChangedAtMs } == Key);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
@@ -111,6 +112,12 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// router reserves the memory and starts the operation again, so such a result never reaches a client.
     /// </summary>
     internal int SizeBytesToReserve { get; init; }
+
+    /// <summary>
+    /// Why the operation stopped after its quorum read, before it changed anything. The router resolves the pending write and starts the
+    /// operation again, so such a result never leaves the node.
+    /// </summary>
+    internal PendingWrite PendingWrite { get; init; }
 
     internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
         new(status, coordinator) { HadNoEffect = true };

@@ -20,6 +20,12 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
     /// contains a write or delete that the summary lacks. If null, the record is always returned, as in release 0.2.0.
     /// </summary>
     public ProposalBasis? ProposerRecordSummary { get; init; }
+
+    /// <summary>Whether the promise is for all keys of the key's partition. All members must support partition ballots.</summary>
+    public bool CoversPartition { get; init; }
+
+    /// <summary>Whether the acceptor should set <see cref="AcceptorResponse.IsPartitionSettled"/>.</summary>
+    public bool InspectsPartition { get; init; }
 }
 
 /// <summary>Paxos phase 2: asks an acceptor to persist a proposal, without showing it to readers.</summary>
@@ -43,6 +49,15 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 /// <param name="ReceiverClockReading">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho ReceiverClockReading)
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
+
+/// <summary>
+/// Like <see cref="CommitRequest"/>, for a replica that has accepted the proposal. If it has not, it rejects the request.
+/// </summary>
+/// <param name="Key">The key.</param>
+/// <param name="Id">The proposal's ID.</param>
+/// <param name="ReceiverClockReading">See <see cref="ClockEcho"/>.</param>
+internal sealed record CommitByIdRequest(Key Key, ProposalId Id, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
 
 /// <summary>

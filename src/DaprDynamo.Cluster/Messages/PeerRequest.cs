@@ -137,6 +137,8 @@ public abstract record PeerRequest
                         3, m?.RequestIds ?? [], CoreTypeCodecs.Hashes, absent: [], isPresent: m is { RequestIds.IsEmpty: false }),
                 ProposerRecordSummary = ProposalBasis.Of(
                     f.OptionalContext(4, m?.ProposerRecordSummary?.Context), f.OptionalContext(5, m?.ProposerRecordSummary?.ValueDots)),
+                CoversPartition = f.Flag(6, m?.CoversPartition),
+                InspectsPartition = f.Flag(7, m?.InspectsPartition),
             })
             ?? VariantField(ref f, 21, m as AcceptRequest, (ref f, m) =>
             {
@@ -170,8 +172,13 @@ public abstract record PeerRequest
                 Receipts = f.List(1, m?.States.Receipts, PeerResponse.PositionedReceiptFields),
                 Registers = f.List(2, m?.States.Registers, PeerResponse.KeyedRegisterFields),
                 HighestDroppedBallotNumber = f.Number(3, m?.States.HighestDroppedBallotNumber),
+                Partition = f.Number(4, m?.States.Partition),
+                PartitionPromise = CoreTypeCodecs.Ballot(ref f, 5, m?.States.PartitionPromise),
             }))
             ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
+            ?? VariantField(ref f, 32, m as CommitByIdRequest, (ref f, m) => new(
+                f.Key(1, m?.Key), new(CoreTypeCodecs.Ballot(ref f, 2, m?.Id.Ballot), f.Number(3, m?.Id.Step)),
+                f.PeerClockReading(4, m?.ReceiverClockReading)))
             ?? throw new InvalidDataException("Unknown request from a peer.");
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
         return m ?? request with { TraceParent = traceParent, RingEpoch = epoch, MaxRecordSizeBytes = maxRecordSizeBytes };

@@ -24,7 +24,15 @@ public abstract record PeerResponse
 
     private static PeerResponse BundleItemFields(ref FieldCodec f, PeerResponse? m) => Fields(ref f, m, mayBeBundle: false);
 
-    private static PeerResponse Fields(ref FieldCodec f, PeerResponse? m, bool mayBeBundle) =>
+    private static PeerResponse Fields(ref FieldCodec f, PeerResponse? m, bool mayBeBundle)
+    {
+        // The flag follows the variant, because a ReplicaRead's field holds nothing but the record.
+        var response = VariantFields(ref f, m, mayBeBundle);
+        var hasPendingProposal = f.Flag(41, (m as ReplicaRead)?.HasPendingProposal);
+        return hasPendingProposal && response is ReplicaRead read ? read with { HasPendingProposal = true } : response;
+    }
+
+    private static PeerResponse VariantFields(ref FieldCodec f, PeerResponse? m, bool mayBeBundle) =>
         VariantField(ref f, 1, m as ReplicaRead, (ref f, m) => new(CoreTypeCodecs.Record(ref f, m?.Versions)))
         ?? VariantField(ref f, 2, m as ReplicaMerged, (ref f, m) => ReplicaMerged.Instance)
         ?? VariantField(ref f, 3, m as OperationCoordinated, (ref f, m) => new(OperationResultFields(ref f, m?.Result)))
@@ -68,9 +76,13 @@ public abstract record PeerResponse
                 Registers = f.List(5, m?.Registers, KeyedRegisterFields),
                 HighestDroppedBallotNumber = f.Number(6, m?.HighestDroppedBallotNumber),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
+                PartitionPromise = CoreTypeCodecs.Ballot(ref f, 8, m?.PartitionPromise),
             })
         ?? VariantField(ref f, 13, m as KeysListed, (ref f, m) =>
-            new(f.List(1, m?.Keys, ListedKeyFields), f.OptionalKey(2, m?.ScannedUpTo)))
+            new(f.List(1, m?.Keys, ListedKeyFields), f.OptionalKey(2, m?.ScannedUpTo))
+            {
+                PendingKeys = f.List(3, m?.PendingKeys, ListedKeyFields),
+            })
         ?? VariantField(ref f, 15, m as ClusterNotFound, (ref f, m) =>
             new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields), f.OptionalText(3, m?.Reason)))
         ?? VariantField(ref f, 16, m as AcceptorResponse, (ref f, m) =>
@@ -81,6 +93,8 @@ public abstract record PeerResponse
                 HasCompletePartitionCopy = f.Flag(5, m?.HasCompletePartitionCopy),
                 Receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
+                TracksPendingProposals = f.Flag(8, m?.TracksPendingProposals),
+                IsPartitionSettled = f.Flag(9, m?.IsPartitionSettled),
             })
         ?? (mayBeBundle
             ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>

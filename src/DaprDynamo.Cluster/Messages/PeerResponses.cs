@@ -8,7 +8,11 @@ namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>The response to <see cref="ReadReplica"/>.</summary>
 /// <param name="Versions">The node's record; empty if it has none.</param>
-internal sealed record ReplicaRead(DottedVersionVectorSet Versions) : PeerResponse;
+internal sealed record ReplicaRead(DottedVersionVectorSet Versions) : PeerResponse
+{
+    /// <summary>Whether the node may hold an accepted but uncommitted proposal for the key, which the record does not show.</summary>
+    public bool HasPendingProposal { get; init; }
+}
 
 /// <summary>The response to a <see cref="ReadReplica"/> whose record exceeds <see cref="PeerRequest.MaxRecordSizeBytes"/>.</summary>
 /// <param name="SizeBytes">The total size of the record's values.</param>
@@ -49,6 +53,12 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
     /// Whether the acceptor stores any receipt (outcome of an idempotent write) for the key. Set only if the request asked for receipts.
     /// </summary>
     public bool HasReceipts { get; init; }
+
+    /// <summary>Whether the acceptor's reads and lists reveal the proposal that it has accepted, also after a restart.</summary>
+    public bool TracksPendingProposals { get; init; }
+
+    /// <summary>Whether no key of the partition has an uncommitted proposal with another ballot than the requested one.</summary>
+    public bool IsPartitionSettled { get; init; }
 }
 
 /// <summary>The response to <see cref="PullReceipts"/>.</summary>
@@ -148,6 +158,9 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
     /// </summary>
     public ulong HighestDroppedBallotNumber { get; init; }
 
+    /// <summary>The ballot that the responder has promised for the whole partition.</summary>
+    public Ballot PartitionPromise { get; init; }
+
     /// <summary>
     /// Whether the partition has receipts (stored outcomes of idempotent writes), which the requester must pull next. Set on the last page
     /// only.
@@ -160,7 +173,14 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
 /// <param name="ScannedUpTo">
 /// If the scan stopped before the limit and before the end of the partitions, the key up to which the list is complete. Otherwise null.
 /// </param>
-internal sealed record KeysListed(ImmutableArray<ListedKey> Keys, Key? ScannedUpTo = null) : PeerResponse;
+internal sealed record KeysListed(ImmutableArray<ListedKey> Keys, Key? ScannedUpTo = null) : PeerResponse
+{
+    /// <summary>The keys of the range that have an uncommitted proposal. Only a read can tell their state.</summary>
+    public ImmutableArray<ListedKey> PendingKeys { get; init; } = [];
+
+    /// <summary>Returns the key up to which the page is complete; null if it reaches the end of the range.</summary>
+    public Key? LastCoveredKey(ListKeys request) => ScannedUpTo ?? (Keys.Length >= request.Limit ? Keys[^1].Key : null);
+}
 
 /// <summary>The response to <see cref="ReadChanges"/>: entries of the responder's change log.</summary>
 /// <param name="FeedId">An ID that changes whenever the responder restarts. Entry numbers are comparable only within one such ID.</param>

@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Logging;
@@ -27,12 +28,13 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
 
     private async Task<OperationResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        var (read, sizeBytesToReserve) = await reads.ReadAsync(operation, cancellationToken);
-        if (sizeBytesToReserve > 0)
+        var outcome = await reads.ReadAsync(operation, cancellationToken);
+        if (FindReasonToStartAgain(operation, outcome) is { } stopped)
         {
-            return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
+            return stopped;
         }
 
+        var read = outcome.Progress;
         var now = node.ClusterTime.Read();
         if (read.Verdict == QuorumVerdict.Reached && !now.CanDetermineExpiry(read.MergedRecord))
         {
@@ -46,6 +48,25 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         }
 
         return ResultOf(operation, read, found, found.IsLive ? OperationStatus.Found : OperationStatus.NotFound);
+    }
+
+    /// <summary>Checks whether the router must first reserve memory or resolve a pending write.</summary>
+    /// <returns>The result that says so; null if the operation can use what it has read.</returns>
+    private OperationResult? FindReasonToStartAgain(RunningOperation operation, QuorumReadOutcome read)
+    {
+        if (read.SizeBytesToReserve > 0)
+        {
+            return OperationResult.NeedsMemory(read.SizeBytesToReserve, node.SelfId);
+        }
+
+        var pending = read.Progress.FindPendingWrite(Majority.Of(operation.PreferenceList.ReplicaIds.Length));
+        return pending == PendingWrite.None || operation.IgnoresPendingWrites || read.Progress.Verdict != QuorumVerdict.Reached
+            ? null
+            : ResultOf(operation, read.Progress, DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached) with
+            {
+                Responders = [],
+                PendingWrite = pending,
+            };
     }
 
     /// <summary>Reads a key and extends the expiry of its values. The values keep their dots, so the renewal creates no sibling.</summary>
@@ -107,11 +128,13 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         ReadProgress? read = null;
         if (write.Expected != Condition.None)
         {
-            (read, var sizeBytesToReserve) = await reads.ReadAsync(operation, cancellationToken);
-            if (sizeBytesToReserve > 0)
+            var readOutcome = await reads.ReadAsync(operation, cancellationToken);
+            if (FindReasonToStartAgain(operation, readOutcome) is { } stopped)
             {
-                return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
+                return stopped;
             }
+
+            read = readOutcome.Progress;
         }
 
         var now = node.ClusterTime.Read();

@@ -72,7 +72,7 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
 
     private async ValueTask<int> EstimateSizeAsync(RunningOperation operation)
     {
-        var measuring = local.ReadSizeAsync(operation.Key);
+        var measuring = local.ReadSizeAsync(operation.Key, operation.Operation.IsLinearizable);
         if (measuring.IsCompleted)
         {
             return await measuring;

@@ -34,7 +34,8 @@ namespace DaprDynamo.Cluster.Operations;
 /// </para>
 /// <para>
 /// An operation first assumes that the key's record is small. If it is not, the operation stops before it loads or changes anything, and
-/// <see cref="ExecuteOnLargeRecordAsync"/> starts it again with memory reserved; see <see cref="RecordMemory"/>.
+/// <see cref="ExecuteOnLargeRecordAsync"/> starts it again with memory reserved; see <see cref="RecordMemory"/>. It also starts
+/// again if its quorum read meets an uncommitted linearizable write; see <see cref="PendingWriteResolver"/>.
 /// </para>
 /// </summary>
 internal sealed class OperationRouter(
@@ -44,6 +45,7 @@ internal sealed class OperationRouter(
     CoordinatorSelector selector,
     LocalCoordinator local,
     OperationForwarder forwarder,
+    PendingWriteResolver pendingWrites,
     IOperationObserver? observer)
 {
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
@@ -126,8 +128,16 @@ internal sealed class OperationRouter(
         try
         {
             var result = await AttemptAsync(operation, origin, cancellationToken);
-            while (result.SizeBytesToReserve > 0)
+            while (result.SizeBytesToReserve > 0 || result.PendingWrite != PendingWrite.None)
             {
+                if (result.PendingWrite != PendingWrite.None)
+                {
+                    var failure = await pendingWrites.ResolveAsync(operation, result, cancellationToken);
+                    operation = operation with { IgnoresPendingWrites = failure is null };
+                    result = failure ?? await AttemptAsync(operation, origin, cancellationToken);
+                    continue;
+                }
+
                 if (origin.IsForwarded && result.SizeBytesToReserve > origin.SenderLimitBytes)
                 {
                     // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
@@ -10,11 +11,25 @@ internal sealed record ChosenProposal(Proposal Proposal, AcceptorRound Acceptors
 
 /// <summary>
 /// Paxos phase 2: asks the acceptors to persist a proposal under the prepared ballot. Once a majority has accepted it, the proposal is
-/// chosen, and takes effect even if this node dies: every later <see cref="PreparePhase"/> finds it. Readers do not see it before
+/// chosen, and takes effect even if this node dies: every later <see cref="PreparePhase"/> finds it. Readers see its write after
 /// <see cref="CommitPhase"/>.
 /// </summary>
 internal sealed class AcceptPhase(AcceptorClient acceptors)
 {
+    // One counter for all keys, because a ballot outlives the proposer's state of a key, and an acceptor takes a repeated ID for a duplicate.
+    private ulong _lastStep;
+
+    /// <summary>Checks that this node can store a record, so that a full disk fails a write before its outcome becomes unknown.</summary>
+    /// <exception cref="StoreFullException">The disk is full.</exception>
+    internal async ValueTask EnsureSpaceAsync(DottedVersionVectorSet proposed)
+    {
+        var hasSpace = await acceptors.HasLocalSpaceForAsync(proposed);
+        if (!hasSpace)
+        {
+            throw new StoreFullException(Acceptor.NoSpaceFailure.Detail);
+        }
+    }
+
     /// <summary>
     /// Proposes the new record and the receipts (stored outcomes of idempotent writes) that a batch has produced. If no write of the batch
     /// succeeded and a majority already stores the record, only the receipts are proposed, so that recording a failed condition does not
@@ -40,7 +55,8 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
         PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, ProposalBasis? basis)
     {
         var inherited = session.State.Leadership!.InheritedReceipts;
-        var id = session.State.AllocateProposalId();
+        var id = new ProposalId(session.State.Leadership.Ballot, Interlocked.Increment(ref _lastStep));
+        session.State.OnProposalInProgress();
         var proposal = new Proposal(id, change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]);
         var accepts = acceptors.Accept(session.Context, new(session.Key, proposal, basis, ReceiverClockReading: default));
         var isChosen = await accepts.WaitForMajorityAsync(session.Context.Deadline);
@@ -49,6 +65,8 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
             return new(proposal, accepts);
         }
 
+        // The local store still holds the value, so the operations must keep their memory.
+        await accepts.WaitForOwnResponseAsync();
         var rival = accepts.HighestRejectingBallot;
         session.State.OnRivalBallotSeen(rival);
         if (rival > id.Ballot)

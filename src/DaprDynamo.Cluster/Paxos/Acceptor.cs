@@ -9,27 +9,45 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// The Paxos acceptor for the keys that this node replicates. It persists every promise and accept before it responds. Only proposers
-/// see an accepted proposal; readers see it once it is committed to the key's record.
+/// The Paxos acceptor for the keys that this node replicates. It persists every promise and accept before it responds. Readers learn only
+/// that a key has an accepted proposal (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
 /// </summary>
 internal sealed class Acceptor(
-    NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers, TombstoneFences fences)
+    NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers, PartitionPromises promises,
+    PendingProposals pending, TombstoneFences fences)
 {
-    private static PeerFailure StaleProposalFailure => new(PeerFailureKind.Stale, "The proposal arrived too late.");
+    /// <summary>The response to a proposal for which <see cref="HasSpaceForAsync"/> is false.</summary>
+    internal static readonly PeerFailure NoSpaceFailure = new(PeerFailureKind.StoreFull, "The disk is full.");
+
+    private static readonly PeerFailure StaleProposalFailure = new(PeerFailureKind.Stale, "The proposal arrived too late.");
 
     /// <summary>
-    /// Handles Paxos phase 1, or a plain read if the request has no ballot. Returns the key's Paxos state (register), its record, and the
-    /// stored outcomes (receipts) of the requested idempotent writes.
+    /// Handles Paxos phase 1, or a plain read if the request has no ballot. Returns the key's register, its record, and the requested
+    /// receipts. Repeating a promise writes nothing.
     /// </summary>
-    /// <param name="request">The request.</param>
-    /// <param name="allocateEpoch">Allocates an actor epoch for this node's own proposer; null for other proposers.</param>
-    internal Task<PeerResponse> PrepareAsync(PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
-        HandleIfReplicaAsync(request.Key, async () =>
+    internal async Task<PeerResponse> PrepareAsync(PrepareRequest request)
+    {
+        if (Admit(request.Key) is not { } replica)
         {
-            // Read the key's Paxos state first, and only then its stored record and its receipts (outcomes of idempotent writes). A
-            // concurrent commit moves a proposal from the Paxos state into the other two, so the opposite order could miss the proposal
-            // everywhere.
-            var response = request.Ballot == Ballot.None ? await ReadAsync(request) : await PromiseAsync(request, allocateEpoch);
+            return NotAReplica();
+        }
+
+        try
+        {
+            await promises.RaiseAsync(replica.Partition, request.CoversPartition ? request.Ballot : Ballot.None);
+
+            // Read the register first, and only then the record and the receipts. A concurrent commit moves a proposal from the register
+            // into the other two, so the opposite order could miss the proposal everywhere.
+            var partitionPromise = promises.ConfirmedFor(replica.Partition);
+            var register = (await registers.ReadAsync(request.Key, CancellationToken.None)).WithPromise(partitionPromise);
+            var response = request.Ballot == Ballot.None || request.Ballot == register.PromisedBallot
+                ? CreateReadResponse(request, replica, register, await records.ReadAsync(request.Key, CancellationToken.None))
+                : await PromiseAsync(request, replica);
+            if (request.InspectsPartition)
+            {
+                response = response with { IsPartitionSettled = !pending.MayExistExceptUnder(replica.Partition, request.Ballot) };
+            }
+
             if (request.RequestIds.IsEmpty || !response.IsGranted)
             {
                 return response;
@@ -37,55 +55,87 @@ internal sealed class Acceptor(
 
             var receipts = await registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
             return response with { Receipts = receipts.Matches, HasReceipts = receipts.KeyHasAnyReceipt };
-        });
+        }
+        catch (StoreException failure)
+        {
+            return LocalReplica.FailureOf(failure);
+        }
+    }
 
     /// <summary>
     /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
     /// write or delete, and then returns the local record, so that the proposer can catch up.
     /// </summary>
-    internal Task<PeerResponse> AcceptAsync(AcceptRequest request) => HandleIfReplicaAsync(request.Key, () =>
-        registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, register, record)));
+    internal async Task<PeerResponse> AcceptAsync(AcceptRequest request)
+    {
+        if (Admit(request.Key) is not { } replica)
+        {
+            return NotAReplica();
+        }
+
+        try
+        {
+            if (request.Basis is not null && !await HasSpaceForAsync(request.Proposal.NewRecord))
+            {
+                return NoSpaceFailure;
+            }
+
+            using var vote = promises.BeginVote();
+            return await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
+        }
+        catch (StoreException failure)
+        {
+            return LocalReplica.FailureOf(failure);
+        }
+    }
+
+    /// <summary>Merges a chosen proposal into the key's record, and stores its receipts.</summary>
+    internal Task<PeerResponse> CommitAsync(CommitRequest request) =>
+        CommitAsync(request.Key, request.Proposal.Id, request.Proposal, request.ReceiverClockReading);
+
+    /// <summary>Commits the proposal that this acceptor has accepted, if it has this ID.</summary>
+    internal Task<PeerResponse> CommitAsync(CommitByIdRequest request) =>
+        CommitAsync(request.Key, request.Id, sent: null, request.ReceiverClockReading);
 
     /// <summary>
-    /// Merges a chosen Paxos proposal into the key's stored record, and stores the outcomes of its idempotent writes (receipts).
+    /// Returns whether a new proposal with this record may be accepted. On a full disk, one with a value may not. Its commit would have to
+    /// use the space that is reserved for deletes, and reads of the key wait for that commit.
     /// </summary>
-    internal Task<PeerResponse> CommitAsync(CommitRequest request) => HandleIfReplicaAsync(request.Key, () =>
-    {
-        var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return registers.ChangeRegisterAndRecordAsync(
-            request.Key, (register, record) => DecideCommit(request, register, record, changedAtMs));
-    });
+    internal async ValueTask<bool> HasSpaceForAsync(DottedVersionVectorSet proposed) =>
+        !proposed.IsLive || node.Disk.State != DiskState.Full || !await records.IsFullAsync();
 
-    private async ValueTask<AcceptorResponse> ReadAsync(PrepareRequest request)
+    private async Task<PeerResponse> CommitAsync(Key key, ProposalId id, Proposal? sent, ClockEcho echo)
     {
-        var register = await registers.ReadAsync(request.Key, CancellationToken.None);
-        var record = await records.ReadAsync(request.Key, CancellationToken.None);
-        var isNeeded = request.ProposerRecordSummary is null
-            || (record is not null && request.ProposerRecordSummary.HasMissedWritesIn(record.Versions));
-        return CreateResponse(isGranted: true, register, isNeeded ? record : null);
-    }
-
-    private ValueTask<AcceptorResponse> PromiseAsync(PrepareRequest request, Func<ulong>? allocateEpoch) =>
-        registers.ChangeAsync(request.Key, (register, record) => DecidePromise(request.Ballot, register, record, allocateEpoch));
-
-    private static RegisterUpdate<AcceptorResponse> DecidePromise(
-        Ballot ballot, Register register, StoredRecord? record, Func<ulong>? allocateEpoch)
-    {
-        var promised = register.Promise(ballot);
-        if (promised is null)
+        if (Admit(key) is not { } replica)
         {
-            return new(register, CreateResponse(isGranted: false, register, record));
+            return NotAReplica();
         }
 
-        if (promised.LocalActorEpoch == 0 && allocateEpoch is not null)
+        try
         {
-            promised = promised with { LocalActorEpoch = allocateEpoch() };
+            var commit = new Commit(key, id, sent, echo, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            using var vote = promises.BeginVote();
+            return await registers.ChangeRegisterAndRecordAsync(key, (register, record) => DecideCommit(commit, replica, register, record));
         }
-
-        return new(promised, CreateResponse(isGranted: true, promised, record));
+        catch (StoreException failure)
+        {
+            return LocalReplica.FailureOf(failure);
+        }
     }
 
-    private RegisterUpdate<PeerResponse> DecideAccept(AcceptRequest request, Register register, StoredRecord? record)
+    private async ValueTask<AcceptorResponse> PromiseAsync(PrepareRequest request, Replica replica)
+    {
+        using var vote = promises.BeginVote();
+        return await registers.ChangeAsync(request.Key, (register, record) =>
+        {
+            var effective = register.WithPromise(promises.EnforcedFor(replica.Partition));
+            var promised = effective.Promise(request.Ballot);
+            var response = CreateResponse(replica, isGranted: promised is not null, promised ?? effective, record);
+            return new RegisterUpdate<AcceptorResponse>(promised ?? register, response);
+        });
+    }
+
+    private RegisterUpdate<PeerResponse> DecideAccept(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
     {
         if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is null)
         {
@@ -95,31 +145,58 @@ internal sealed class Acceptor(
         // Load the record that is checked for writes and deletes that the proposer missed. Merge in the key's in-memory tombstone from
         // TombstoneFences, because a tombstone that is being purged may already be gone from the store.
         var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
+        var effective = register.WithPromise(promises.EnforcedFor(replica.Partition));
         if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
         {
-            return new(register, new AcceptorResponse(IsGranted: false, register.PromisedBallot) { Versions = stored });
+            return new(register, CreateVote(replica, isGranted: false, effective.PromisedBallot) with { Versions = stored });
         }
 
-        var accepted = register.Accept(request.Proposal);
-        return new(accepted ?? register, new AcceptorResponse(IsGranted: accepted is not null, register.PromisedBallot));
+        // A new proposal implies its promise, because phase 1 may have asked only a majority. A repeated one has no basis that would
+        // reveal a reaped delete, so it needs the promise; see Register.Accept.
+        var promised = request.Basis is null ? effective : effective.WithPromise(request.Proposal.Id.Ballot);
+        var accepted = promised.Accept(request.Proposal);
+        return new(accepted ?? register, CreateVote(replica, isGranted: accepted is not null, promised.PromisedBallot));
     }
 
-    private RegisterAndRecordUpdate<PeerResponse> DecideCommit(
-        CommitRequest request, Register register, StoredRecord? record, long changedAtMs)
+    private RegisterAndRecordUpdate<PeerResponse> DecideCommit(Commit commit, Replica replica, Register register, StoredRecord? record)
     {
-        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is not { } change)
+        var promised = Ballot.Max(register.PromisedBallot, promises.EnforcedFor(replica.Partition));
+        var proposal = commit.Sent ?? register.Accepted;
+        if (proposal?.Id != commit.Id)
+        {
+            return new(register, record, CreateVote(replica, isGranted: register.LastCommittedProposalId == commit.Id, promised));
+        }
+
+        if (FilterReapedValues(commit.Key, proposal.NewRecord, commit.Echo) is not { } change)
         {
             return new(register, record, StaleProposalFailure);
         }
 
         return new(
-            register.Commit(request.Proposal.Id, request.Proposal.Receipts),
-            LocalReplica.MergeIntoRecord(record, change, changedAtMs),
-            new AcceptorResponse(IsGranted: true, register.PromisedBallot));
+            register.Commit(proposal.Id, proposal.Receipts),
+            LocalReplica.MergeIntoRecord(record, change, commit.ChangedAtMs),
+            CreateVote(replica, isGranted: true, promised));
     }
 
-    private static AcceptorResponse CreateResponse(bool isGranted, Register register, StoredRecord? record) =>
-        new(isGranted, register.PromisedBallot) { Register = register, Versions = record?.Versions ?? DottedVersionVectorSet.Empty };
+    private static AcceptorResponse CreateVote(Replica replica, bool isGranted, Ballot promised) => new(isGranted, promised)
+    {
+        HasCompletePartitionCopy = replica.HasCompleteCopy,
+        TracksPendingProposals = replica.TracksProposals,
+    };
+
+    private static AcceptorResponse CreateReadResponse(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
+    {
+        var isNeeded = record is not null && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
+        return CreateResponse(replica, isGranted: true, register, isNeeded ? record : null);
+    }
+
+    private static AcceptorResponse CreateResponse(Replica replica, bool isGranted, Register register, StoredRecord? record) =>
+        new(isGranted, register.PromisedBallot)
+        {
+            Register = register,
+            Versions = record?.Versions ?? DottedVersionVectorSet.Empty,
+            HasCompletePartitionCopy = replica.HasCompleteCopy,
+        };
 
     /// <summary>
     /// Removes from a proposed record the values that were deleted and whose tombstone is being reaped, so that a delayed proposal cannot
@@ -129,27 +206,22 @@ internal sealed class Acceptor(
     private DottedVersionVectorSet? FilterReapedValues(Key key, DottedVersionVectorSet change, ClockEcho echo) =>
         node.Clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, change, echo) : null;
 
-    private async Task<PeerResponse> HandleIfReplicaAsync(Key key, Func<ValueTask<PeerResponse>> handle)
+    /// <summary>
+    /// Describes this node's copy of a key's partition; null if it is not a replica. Call it before handling a request. If a transfer
+    /// completed the copy in the meantime, the response would be marked complete although it lacks the transferred data.
+    /// </summary>
+    private Replica? Admit(Key key)
     {
         var view = node.Members.Current;
-        if (!view.IsReplica(node.SelfId, key))
-        {
-            return new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");
-        }
-
-        try
-        {
-            // Check whether the local copy of the partition is complete before handling the request. If a transfer completed it during the
-            // request, the response could be marked complete although it lacks the transferred data.
-            var isComplete = ledger.HasCompleteCopy(view, node.SelfId, view.Settings.Space.PartitionOf(key));
-            var response = await handle();
-            return response is AcceptorResponse registerResponse
-                ? registerResponse with { HasCompletePartitionCopy = isComplete }
-                : response;
-        }
-        catch (StoreException failure)
-        {
-            return LocalReplica.FailureOf(failure);
-        }
+        var partition = view.Settings.Space.PartitionOf(key);
+        return view.IsReplica(node.SelfId, partition)
+            ? new(partition, ledger.HasCompleteCopy(view, node.SelfId, partition), pending.IsTracking(partition))
+            : null;
     }
+
+    private PeerFailure NotAReplica() => new(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");
+
+    private readonly record struct Replica(int Partition, bool HasCompleteCopy, bool TracksProposals);
+
+    private readonly record struct Commit(Key Key, ProposalId Id, Proposal? Sent, ClockEcho Echo, long ChangedAtMs);
 }

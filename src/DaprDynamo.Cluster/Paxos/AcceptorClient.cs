@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -15,32 +16,56 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, ReplicaClient replicas, FailureDetector detector)
 {
-    /// <summary>
-    /// Starts Paxos phase 1 by sending the prepare request to the key's acceptors. A request without a ballot only reads the state
-    /// of a majority.
-    /// </summary>
+    private readonly AcceptorLanes _lanes = new(replicas);
+
+    /// <summary>Starts phase 1, or a plain read if the request has no ballot.</summary>
     /// <param name="context">The key and the deadline.</param>
     /// <param name="request">The request.</param>
-    /// <param name="allocateEpoch">Allocates an actor epoch (the number that keeps this node's write IDs unique) if this node's Paxos state
-    /// for the key has none.</param>
-    internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, Func<ulong>? allocateEpoch = null) =>
-        StartRound(context, request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare, nodeId => nodeId == node.SelfId
-            ? acceptor.PrepareAsync(request, allocateEpoch)
+    /// <param name="asksAll">Whether to ask all acceptors. Otherwise further ones are asked only if a majority needs them.</param>
+    internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, bool asksAll = false)
+    {
+        var phase = request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare;
+        var round = CreateRound(context, phase, nodeId => nodeId == node.SelfId
+            ? acceptor.PrepareAsync(request)
             : replicas.RequestAsync(
                 context.View, nodeId, request with { MaxRecordSizeBytes = context.ReadLimitBytes }, context.Deadline,
-                CancellationToken.None));
+                CancellationToken.None, BundlerFor(context, nodeId, phase, context.IsBatched, context.ReadLimitBytes)));
+        if (asksAll)
+        {
+            return round.SendToAll();
+        }
+
+        var order = replicas.OrderForRead(round.AcceptorIds);
+        if (phase == PaxosPhase.Prepare)
+        {
+            // The proposer needs its own promise, however slow its disk is.
+            order.Remove(node.SelfId);
+            order.Insert(0, node.SelfId);
+        }
+
+        return round.SendToMajority(order, isBundled: context.IsBatched);
+    }
+
+    /// <inheritdoc cref="Acceptor.HasSpaceForAsync"/>
+    internal ValueTask<bool> HasLocalSpaceForAsync(DottedVersionVectorSet proposed) => acceptor.HasSpaceForAsync(proposed);
 
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
-        StartRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
+        CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
             ? acceptor.AcceptAsync(request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
-            : SendAsync(context, nodeId, request));
+            : SendAsync(
+                context, nodeId, request, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, SizeOf(request.Proposal))))
+        .SendToAll();
 
-    /// <summary>Starts to commit a chosen proposal.</summary>
-    internal AcceptorRound Commit(RoundContext context, Proposal proposal) =>
-        StartRound(context, PaxosPhase.Commit, nodeId => nodeId == node.SelfId
+    /// <summary>Starts to commit a chosen proposal on all replicas.</summary>
+    /// <param name="context">The key and the deadline.</param>
+    /// <param name="proposal">The proposal.</param>
+    /// <param name="isAwaited">Whether a client is expected to wait for the commit. If not, it may wait to share a message.</param>
+    internal AcceptorRound Commit(RoundContext context, Proposal proposal, bool isAwaited) =>
+        CreateRound(context, PaxosPhase.Commit, nodeId => nodeId == node.SelfId
             ? acceptor.CommitAsync(new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
-            : SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default)));
+            : CommitRemotelyAsync(context, nodeId, proposal, mayWait: context.IsBatched || !isAwaited))
+        .SendToAll();
 
     /// <summary>Starts to write the result of a linearizable read back to the replicas that lack it.</summary>
     /// <param name="context">The key and the deadline.</param>
@@ -51,7 +76,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         // Build the acceptor response to report for each replica that stores the written-back record. Mark it as granted and complete, so
         // that the replica counts towards the majority even if it has not copied the rest of the partition yet.
         var merged = new AcceptorResponse(IsGranted: true, Ballot.None) { Versions = versions, HasCompletePartitionCopy = true };
-        return StartRound(context, PaxosPhase.WriteBack, MergeAsync);
+        return CreateRound(context, PaxosPhase.WriteBack, MergeAsync).SendToAll();
 
         async Task<PeerResponse> MergeAsync(string nodeId)
         {
@@ -66,33 +91,50 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         }
     }
 
-    private Task<PeerResponse> SendAsync(RoundContext context, string nodeId, ExpiringRequest request) =>
+    private static int SizeOf(Proposal proposal) => (int)proposal.NewRecord.ValuesSizeBytes;
+
+    /// <summary>Sends only the proposal's ID, and the whole proposal if the replica turns out not to have accepted it.</summary>
+    private async Task<PeerResponse> CommitRemotelyAsync(RoundContext context, string nodeId, Proposal proposal, bool mayWait)
+    {
+        if (context.View.AllMembersSupport(Feature.CommitById))
+        {
+            // The replica loads the proposal from its register, so it needs memory for that too.
+            var isLarge = SizeOf(proposal) > Math.Max(context.RecordSizeBytes, node.Options.Capacity.MaxSmallRecordSizeBytes);
+            var response = await SendAsync(
+                isLarge ? context with { RecordSizeBytes = SizeOf(proposal) } : context,
+                nodeId,
+                new CommitByIdRequest(context.Key, proposal.Id, default),
+                BundlerFor(context, nodeId, PaxosPhase.Commit, mayWait, SizeOf(proposal)));
+            if (response is not AcceptorResponse { IsGranted: false })
+            {
+                return response;
+            }
+        }
+
+        return await SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default), bundler: null);
+    }
+
+    /// <summary>Returns the bundler for a request that may wait for others; null if it may not, or concerns a large record.</summary>
+    private RequestBundler? BundlerFor(RoundContext context, string nodeId, PaxosPhase phase, bool mayWait, int sizeBytes)
+    {
+        var isSmall = Math.Max(sizeBytes, context.RecordSizeBytes) <= node.Options.Capacity.MaxSmallRecordSizeBytes;
+        return mayWait && isSmall && context.View.AllMembersSupport(Feature.CommitById) ? _lanes.For(nodeId, phase) : null;
+    }
+
+    private Task<PeerResponse> SendAsync(RoundContext context, string nodeId, ExpiringRequest request, RequestBundler? bundler) =>
         replicas.SendExpiringRequestAsync(
-            context.View, nodeId, WithRecordSize(context, request), context.StartedAt, context.Deadline, CancellationToken.None);
+            context.View, nodeId, WithRecordSize(context, request), context.StartedAt, context.Deadline, CancellationToken.None, bundler);
 
     private static ExpiringRequest WithRecordSize(RoundContext context, ExpiringRequest request) =>
         context.RecordSizeBytes == 0 ? request : request with { MaxRecordSizeBytes = context.RecordSizeBytes };
 
-    private AcceptorRound StartRound(RoundContext context, PaxosPhase phase, Func<string, Task<PeerResponse>> send)
-    {
-        var round = new AcceptorRound(
-            node,
-            detector,
-            context.View,
-            context.Key,
-            isVote: phase is PaxosPhase.Prepare or PaxosPhase.Accept,
-            (nodeId, isHedge) => context.Traces.IsEmpty ? send(nodeId) : SendAndTraceAsync(context.Traces, phase, nodeId, isHedge, send));
-        if (phase == PaxosPhase.Read)
-        {
-            round.SendToMajority(replicas.OrderForRead(round.AcceptorIds));
-        }
-        else
-        {
-            round.SendToAll();
-        }
-
-        return round;
-    }
+    private AcceptorRound CreateRound(RoundContext context, PaxosPhase phase, Func<string, Task<PeerResponse>> send) => new(
+        node,
+        detector,
+        context.View,
+        context.Key,
+        isVote: phase is PaxosPhase.Prepare or PaxosPhase.Accept,
+        (nodeId, isHedge) => context.Traces.IsEmpty ? send(nodeId) : SendAndTraceAsync(context.Traces, phase, nodeId, isHedge, send));
 
     /// <summary>Sends one request, and records it as a call in the trace of every operation that depends on it.</summary>
     private static async Task<PeerResponse> SendAndTraceAsync(
@@ -140,4 +182,7 @@ internal sealed record RoundContext(ClusterView View, Key Key, long StartedAt, D
 
     /// <summary>The size of the largest record that an acceptor may return.</summary>
     internal int ReadLimitBytes { get; init; } = int.MaxValue;
+
+    /// <summary>Whether all operations come from clients' batches, for which fewer messages matter more than latency.</summary>
+    internal bool IsBatched { get; init; }
 }

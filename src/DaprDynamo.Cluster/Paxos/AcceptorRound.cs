@@ -26,6 +26,9 @@ internal sealed class AcceptorRound
     /// </summary>
     internal static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a proposer waits for the remaining acceptors, if their responses can save it a proposal.</summary>
+    private static readonly TimeSpan MaxWaitForAll = TimeSpan.FromMilliseconds(100);
+
     private readonly NodeContext _node;
     private readonly FailureDetector _detector;
     private readonly ClusterView _view;
@@ -40,6 +43,7 @@ internal sealed class AcceptorRound
     // The acceptors that are contacted only if another one fails or is slow, best first.
     private List<string> _spares = [];
     private Deadline _hedgeDeadline = Deadline.Never;
+    private bool _isBundled;
 
     /// <summary>Creates a round of requests to a key's Paxos acceptors.</summary>
     /// <param name="node">The proposing node.</param>
@@ -87,23 +91,31 @@ internal sealed class AcceptorRound
         ? only
         : [.. ReplicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
 
+    /// <summary>Whether any acceptor is suspected to be down.</summary>
+    internal bool HasSuspect => AcceptorIds.Any(IsSuspect);
+
     /// <summary>Sends the request to all acceptors concurrently. Call it or <see cref="SendToMajority"/> once, before waiting.</summary>
-    internal void SendToAll()
+    internal AcceptorRound SendToAll()
     {
         foreach (var nodeId in AcceptorIds)
         {
             Send(nodeId, isHedge: false);
         }
+
+        return this;
     }
 
     /// <summary>
     /// Sends a read to as few acceptors as a majority needs. While the caller waits, further acceptors replace those that fail or are slow.
     /// </summary>
     /// <param name="acceptorIds">All acceptors, in the order in which to contact them. The round takes ownership of the list.</param>
-    internal void SendToMajority(List<string> acceptorIds)
+    /// <param name="isBundled">Whether the requests share messages with others, and so take longer.</param>
+    internal AcceptorRound SendToMajority(List<string> acceptorIds, bool isBundled)
     {
         _spares = acceptorIds;
+        _isBundled = isBundled;
         SendUntilQuorumIsPossible(needed: 1);
+        return this;
     }
 
     /// <summary>Returns an acceptor's response; null if the request to it has failed or is still pending.</summary>
@@ -144,11 +156,23 @@ internal sealed class AcceptorRound
     /// <returns>False if a majority has become impossible, or the deadline has passed.</returns>
     internal Task<bool> WaitForMajorityAsync(Deadline deadline) => WaitForQuorumAsync(needed: 1, deadline);
 
+    /// <summary>Waits briefly until all acceptors have granted the request.</summary>
+    internal Task<bool> WaitBrieflyForAllAsync(Deadline deadline) =>
+        WaitForQuorumAsync(int.MaxValue, deadline.Min(Deadline.After(MaxWaitForAll, _node.Time)));
+
     /// <summary>Waits until the acceptors that have granted the request satisfy <see cref="HasQuorum"/>.</summary>
-    /// <returns>False if that has become impossible, or the deadline has passed.</returns>
-    internal async Task<bool> WaitForQuorumAsync(int needed, Deadline deadline)
+    /// <param name="needed">The quorum size; <see cref="int.MaxValue"/> for all acceptors.</param>
+    /// <param name="deadline">When to stop waiting.</param>
+    /// <param name="interruption">Also ends the wait when it completes; null for none.</param>
+    /// <returns>False if that has become impossible, or the wait has ended.</returns>
+    internal async Task<bool> WaitForQuorumAsync(int needed, Deadline deadline, Task? interruption = null)
     {
         deadline = deadline.Min(_voteDeadline);
+        if (interruption is not null)
+        {
+            _responseSignal.RaiseOnCompletion(interruption);
+        }
+
         while (true)
         {
             await CollectResponsesAsync();
@@ -157,7 +181,7 @@ internal sealed class AcceptorRound
                 return true;
             }
 
-            if (deadline.HasPassed(_node.Time))
+            if (deadline.HasPassed(_node.Time) || interruption?.IsCompleted == true)
             {
                 return false;
             }
@@ -177,18 +201,11 @@ internal sealed class AcceptorRound
     }
 
     /// <summary>
-    /// Waits for one acceptor's response and returns it, without adding it to the collected responses; null if the round did not contact
-    /// that acceptor or has stopped waiting for it.
+    /// Waits for this node's own acceptor, however long its disk takes, without adding the response to the collected ones.
     /// </summary>
-    internal async Task<PeerResponse?> WaitForResponseOfAsync(string nodeId)
-    {
-        if (PendingResponseOf(nodeId) is { } inFlight)
-        {
-            return await inFlight;
-        }
-
-        return CollectedResponseOf(nodeId);
-    }
+    /// <returns>Null if the round did not contact it.</returns>
+    internal async ValueTask<PeerResponse?> WaitForOwnResponseAsync() =>
+        PendingResponseOf(_node.SelfId) is { } inFlight ? await inFlight : CollectedResponseOf(_node.SelfId);
 
     private void Send(string nodeId, bool isHedge)
     {
@@ -218,9 +235,12 @@ internal sealed class AcceptorRound
     {
         var nodeId = _spares[0];
         _spares.RemoveAt(0);
-        _hedgeDeadline = _spares.Count == 0 ? Deadline.Never : Deadline.After(_detector.HedgeDelay(nodeId), _node.Time);
+        var hedgeDelay = _isBundled ? _detector.BundleHedgeDelay(nodeId) : _detector.HedgeDelay(nodeId);
+        _hedgeDeadline = _spares.Count == 0 ? Deadline.Never : Deadline.After(hedgeDelay, _node.Time);
         Send(nodeId, isHedge);
     }
+
+    private bool IsSuspect(string nodeId) => nodeId != _node.SelfId && _detector.IsSuspect(nodeId);
 
     private bool IsQuorumPossible(int needed) =>
         Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.MayGrant(nodeId), needed);
@@ -274,7 +294,7 @@ internal sealed class AcceptorRound
                 AddResponse(nodeId, await response);
                 _pending.RemoveAt(i);
             }
-            else if (isLate && nodeId != _node.SelfId && _detector.IsSuspect(nodeId))
+            else if (isLate && IsSuspect(nodeId))
             {
                 _pending.RemoveAt(i);
             }

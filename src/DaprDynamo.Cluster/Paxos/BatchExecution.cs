@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -15,7 +16,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// (<see cref="QueuedOperation.ProposedWrites"/>).
 /// </summary>
 internal sealed class BatchExecution(
-    NodeContext node, PaxosPhases phases, PaxosSession session, BatchResponder responder, ProposalQueue queue, List<QueuedOperation> batch)
+    NodeContext node, PaxosPhases phases, ActorEpochAllocator counters, PaxosSession session, BatchResponder responder, Random random,
+    List<QueuedOperation> batch)
 {
     /// <summary>
     /// The number of attempts that may fail in the read or prepare phase (<see cref="PaxosSession.ReadOrPrepareFailures"/>) before the
@@ -27,20 +29,19 @@ internal sealed class BatchExecution(
     private const double AttemptsUntilMaxBackoff = 10;
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(50);
 
-    private ProposerState State => queue.State;
+    private ProposerState State => session.State;
 
     internal async Task RunAsync()
     {
         State.GiveUpBallotIfRingChanged(session.View.RingEpoch);
         if (batch.Exists(static queued => queued.IsProposalRecovery))
         {
-            State.OnProposalDiscovered();
+            State.OnProposalInProgress();
         }
 
-        // Shuffle the batch. In arrival order, the clients nearest to this node would win every race for a contended key.
-        queue.Random.Shuffle(CollectionsMarshal.AsSpan(batch));
+        Shuffle();
         for (var attempt = 1; session.ReadOrPrepareFailures < MaxFailedAttempts
-            && session.View.IsReplica(node.SelfId, queue.Key); attempt++)
+            && session.View.IsReplica(node.SelfId, session.Key); attempt++)
         {
             batch.RemoveAll(static queued => queued.IsCompleted);
             var deadline = new Deadline(batch.Count == 0 ? 0 : batch.Max(static queued => queued.Operation.Deadline.Timestamp));
@@ -53,7 +54,8 @@ internal sealed class BatchExecution(
                 break;
             }
 
-            await session.BeginAttemptAsync(CollectRequestIds(), batch.Max(ReadLimitBytesOf), deadline, RecordingTraces());
+            var isBatched = batch.TrueForAll(static queued => queued.Operation.Bundler is not null);
+            await session.BeginAttemptAsync(CollectRequestIds(), batch.Max(ReadLimitBytesOf), deadline, RecordingTraces(), isBatched);
             var isDone = await AttemptAsync();
             if (isDone)
             {
@@ -70,8 +72,7 @@ internal sealed class BatchExecution(
             if (State.Leadership is null)
             {
                 // Back off for a random time before running phase 1 again. Otherwise two proposers could preempt each other forever.
-                var backoff = MaxBackoff * Math.Min(1, attempt / AttemptsUntilMaxBackoff) * queue.Random.NextDouble();
-                await Task.Delay(backoff, node.Time, CancellationToken.None);
+                await Task.Delay(BackoffAfter(attempt), node.Time, CancellationToken.None);
             }
         }
 
@@ -79,6 +80,23 @@ internal sealed class BatchExecution(
     }
 
     private static ImmutableArray<ulong> RequestIdsOf(QueuedOperation queued) => queued.Write?.IdempotencyIdentity.ReceiptLookupIds ?? [];
+
+    /// <summary>In arrival order, the clients nearest to this node would win every race for a contended key.</summary>
+    private void Shuffle()
+    {
+        lock (random)
+        {
+            random.Shuffle(CollectionsMarshal.AsSpan(batch));
+        }
+    }
+
+    private TimeSpan BackoffAfter(int attempt)
+    {
+        lock (random)
+        {
+            return MaxBackoff * Math.Min(1, attempt / AttemptsUntilMaxBackoff) * random.NextDouble();
+        }
+    }
 
     private int ReadLimitBytesOf(QueuedOperation queued) => queued.IsProposalRecovery || queued.WasProposed
         ? int.MaxValue
@@ -144,7 +162,8 @@ internal sealed class BatchExecution(
             return false;
         }
 
-        plan = CreateProposalPlan();
+        var dotCount = batch.Sum(static queued => queued.Write is { } write ? 1 + write.FurtherSiblings.Length : 0);
+        plan = CreateProposalPlan(lastDotCounter: dotCount == 0 ? 0 : await counters.AllocateCountersAsync((ulong)dotCount));
         if (plan.DependsOnExpiry && !session.HasReadFromMajority)
         {
             // Give up the ballot, so that the next attempt reads from a majority. The batch's result now depends on a value's expiry (for
@@ -168,8 +187,9 @@ internal sealed class BatchExecution(
     /// <returns>Whether this node may now propose.</returns>
     private Task<bool> PrepareOrCatchUpAsync()
     {
-        if (State.Leadership is null)
+        if (State.Leadership is null || phases.Ballots.IsOutdated(session.Partition, State.Leadership.Ballot))
         {
+            State.GiveUpBallot();
             return phases.Prepare.RunAsync(session);
         }
 
@@ -180,15 +200,7 @@ internal sealed class BatchExecution(
     /// <returns>Whether the plan is committed; false if the batch must be retried.</returns>
     private async Task<bool> AcceptAndCommitAsync(ProposalPlan plan)
     {
-        if (plan.LastDotCounter > State.Leadership!.MaxCounter)
-        {
-            // Give up the ballot. Each ballot has a fixed range of counters for the dots (unique IDs) of its writes, and too few remain for
-            // this batch. The next attempt prepares a new ballot, with a new range.
-            State.GiveUpBallot();
-            return false;
-        }
-
-        State.OnDotsAssigned(plan.LastDotCounter);
+        await phases.Accept.EnsureSpaceAsync(plan.NewRecord);
         foreach (var (queued, write) in plan.RecordChangingOperations)
         {
             var isStillPending = queued.TryMarkProposed(write);
@@ -209,7 +221,14 @@ internal sealed class BatchExecution(
         // Respond now, without waiting for the commit, to the writes whose condition failed. Their clients get the new ETag early, and can
         // compete for the next write.
         responder.Respond(plan.Results.Where(static result => result.Status == OperationStatus.ConditionFailed), chosen.Acceptors);
-        var committed = await phases.Commit.RunAsync(session, chosen.Proposal);
+        var mayRespondEarly = plan.HasSuccessfulWriteResult && BatchResponder.MayRespondBeforeCommit(session.View, chosen.Acceptors);
+        var committing = phases.Commit.RunAsync(session, chosen.Proposal, isAwaited: !mayRespondEarly);
+        if (mayRespondEarly)
+        {
+            await responder.RespondIfAllAcceptAsync(plan.Results, chosen.Acceptors, committing);
+        }
+
+        var committed = await committing;
         if (committed is null)
         {
             return false;
@@ -219,11 +238,12 @@ internal sealed class BatchExecution(
         return true;
     }
 
-    private ProposalPlan CreateProposalPlan() => ProposalPlan.Of(
+    /// <param name="lastDotCounter">The number before the allocated dot counters; 0 for a plan that will not be proposed.</param>
+    private ProposalPlan CreateProposalPlan(ulong lastDotCounter = 0) => ProposalPlan.Of(
         batch,
         new PlanContext(session.MergedRecord, node.ClusterTime.Read(), session.Actor, session.Receipts.Find)
         {
-            LastDotCounter = State.Leadership?.LastCounter ?? 0,
+            LastDotCounter = lastDotCounter,
             MayFillDotCounterGaps = !State.MayHaveProposalInProgress && batch.TrueForAll(static queued => queued.ProposedWrites.Count == 0),
             CommonFeature = session.View.NewestCommonFeature,
         });

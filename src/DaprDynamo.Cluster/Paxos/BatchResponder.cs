@@ -1,6 +1,8 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -10,14 +12,41 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class BatchResponder(NodeContext node, BackgroundWork background)
 {
+    /// <summary>
+    /// Returns whether a chosen proposal's writes can be acknowledged before the commit, once all replicas have accepted it. Readers then
+    /// depend on the replicas' marks; see <see cref="Core.Quorum.PendingWrite"/>. With an even number of replicas, a read that is sure to
+    /// meet a majority could be too small to resolve a mark.
+    /// </summary>
+    internal static bool MayRespondBeforeCommit(ClusterView view, AcceptorRound accepts) =>
+        view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.AcceptorIds.Length % 2 == 1 && !accepts.HasSuspect;
+
+    /// <summary>
+    /// Acknowledges the successful writes if all replicas accept the proposal before its commit ends. A write whose quorum exceeds a
+    /// majority waits for the commit, because smaller reads must find it. So does a read, which may be resolving a mark.
+    /// </summary>
+    internal async Task RespondIfAllAcceptAsync(IReadOnlyList<PlannedResult> results, AcceptorRound accepts, Task committing)
+    {
+        var haveAllAccepted = await accepts.WaitForQuorumAsync(int.MaxValue, Deadline.Never, interruption: committing);
+        if (haveAllAccepted && accepts.GrantingResponses.All(static grant => grant.TracksPendingProposals))
+        {
+            var majority = Majority.Of(accepts.AcceptorIds.Length);
+            Respond(results.Where(result => result.IsSuccessfulWrite && result.Queued.Operation.WriteQuorum <= majority), accepts);
+        }
+    }
+
     /// <summary>Sends the results to the clients; for a write, only once its write quorum has stored the record.</summary>
     /// <param name="results">The planned results.</param>
-    /// <param name="round">The round that made the results final: the commit, or for reads and rejections an earlier round.</param>
+    /// <param name="round">The round that made the results final: the commit, or an earlier round.</param>
     internal void Respond(IEnumerable<PlannedResult> results, AcceptorRound round)
     {
         var waiting = new List<(QueuedOperation Queued, OperationResult Result)>();
         foreach (var planned in results)
         {
+            if (planned.Queued.IsCompleted)
+            {
+                continue;
+            }
+
             if (planned.Status == OperationStatus.NotServing)
             {
                 planned.Queued.FailWithoutClusterTime(node.SelfId);

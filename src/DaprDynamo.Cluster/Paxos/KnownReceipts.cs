@@ -54,7 +54,7 @@ internal sealed class KnownReceipts
     /// </summary>
     internal static ImmutableArray<Receipt> SelectReceiptsNotOnMajority(Register joined, AcceptorRound round)
     {
-        if (joined.Receipts.IsEmpty)
+        if (joined.Receipts.IsEmpty || round.GrantingResponses.All(grant => grant.Register.Receipts.SequenceEqual(joined.Receipts)))
         {
             return [];
         }

@@ -5,16 +5,9 @@ namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>A ballot that a majority has promised. While it lasts, proposals skip phase 1.</summary>
 /// <param name="RingEpoch">The epoch of the ring whose replicas promised the ballot.</param>
-/// <param name="LastId">The ID of the latest proposal with this ballot; its step is 0 before the first.</param>
-/// <param name="ActorEpoch">The actor epoch of this node's dots for the key.</param>
-/// <param name="LastCounter">
-/// The counter of the latest dot. Each ballot number has its own range of counters. This node persists its own promise before it
-/// proposes, and its next ballot is higher, so a dot is never reused, even if only another replica ever saw it.
-/// </param>
-/// <param name="MaxCounter">The last counter in the ballot's range. A proposer that needs more must prepare a new ballot.</param>
+/// <param name="Ballot">The ballot.</param>
 /// <param name="PreparedAt">The timestamp at which phase 1 completed.</param>
-internal sealed record Leadership(
-    ulong RingEpoch, ProposalId LastId, ulong ActorEpoch, ulong LastCounter, ulong MaxCounter, long PreparedAt)
+internal sealed record Leadership(ulong RingEpoch, Ballot Ballot, long PreparedAt)
 {
     /// <summary>
     /// The receipts (outcomes of idempotent writes) of earlier proposers that phase 1 found on fewer than a majority. This node adds them

@@ -9,13 +9,16 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class PaxosPhases
 {
-    internal PaxosPhases(NodeContext node, RegisterStore registers, AcceptorClient acceptors, ActorEpochAllocator epochs)
+    internal PaxosPhases(NodeContext node, RegisterStore registers, PartitionPromises promises, AcceptorClient acceptors)
     {
-        Read = new ReadPhase(node, registers, acceptors);
+        Ballots = new BallotChooser(node, registers, promises);
+        Read = new ReadPhase(node, registers, acceptors, Ballots);
         Accept = new AcceptPhase(acceptors);
         Commit = new CommitPhase(node, acceptors);
-        Prepare = new PreparePhase(node, registers, acceptors, epochs, Accept, Commit);
+        Prepare = new PreparePhase(node, acceptors, Ballots, Accept, Commit);
     }
+
+    internal BallotChooser Ballots { get; }
 
     internal ReadPhase Read { get; }
 

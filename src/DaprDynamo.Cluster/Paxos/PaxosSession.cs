@@ -25,6 +25,8 @@ internal sealed class PaxosSession(
 
     internal Key Key => key;
 
+    internal int Partition { get; } = view.Settings.Space.PartitionOf(key);
+
     internal ClusterView View => view;
 
     internal ProposerState State => state;
@@ -62,16 +64,16 @@ internal sealed class PaxosSession(
     internal int WithheldSizeBytes { get; private set; }
 
     /// <summary>The writer identity (actor) under which the writes that this node proposes for the key appear in version vectors.</summary>
-    internal Actor Actor => new(node.SelfId, records.StorageGeneration, state.Leadership?.ActorEpoch ?? 0);
+    internal Actor Actor => new(node.SelfId, records.StorageGeneration, Actor.PaxosEpoch);
 
     /// <summary>
     /// Starts a new Paxos attempt by rereading this node's record of the key. Data that an earlier attempt read from other replicas is
     /// discarded, because replicas reject proposals that are based on data that was read too long ago.
     /// </summary>
-    internal async Task BeginAttemptAsync(
-        ImmutableArray<ulong> requestIds, int readLimitBytes, Deadline deadline, ImmutableArray<TracedCalls> traces)
+    internal async ValueTask BeginAttemptAsync(
+        ImmutableArray<ulong> requestIds, int readLimitBytes, Deadline deadline, ImmutableArray<TracedCalls> traces, bool isBatched)
     {
-        Context = new(view, key, node.Time.GetTimestamp(), deadline, traces) { ReadLimitBytes = readLimitBytes };
+        Context = new(view, key, node.Time.GetTimestamp(), deadline, traces) { ReadLimitBytes = readLimitBytes, IsBatched = isBatched };
         WithheldSizeBytes = 0;
         Receipts.RequestIdsToLookUp = requestIds;
 

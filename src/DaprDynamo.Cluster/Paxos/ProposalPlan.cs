@@ -10,7 +10,10 @@ namespace DaprDynamo.Cluster.Paxos;
 /// The result that an operation gets if the Paxos proposal for its batch is committed. Here, the status NotServing means that the cluster
 /// time is unknown.
 /// </summary>
-internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry);
+internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry)
+{
+    internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
+}
 
 /// <summary>
 /// Evaluates a batch of operations on one key, without side effects, to compute the record to propose and each operation's result. The
@@ -37,10 +40,7 @@ internal sealed class ProposalPlan
     /// <summary>The record after all operations of the batch. This is the value that is proposed.</summary>
     internal DottedVersionVectorSet NewRecord { get; private set; }
 
-    /// <summary>The highest counter of the new dots; 0 if there are none.</summary>
-    internal ulong LastDotCounter { get; private set; }
-
-    internal bool HasWrites => LastDotCounter > 0;
+    internal bool HasWrites { get; private set; }
 
     /// <summary>
     /// Whether the plan treats a value as expired, or gives a new value the expiry of the old one. If so, the proposer must first read from
@@ -73,8 +73,7 @@ internal sealed class ProposalPlan
     /// <summary>
     /// Whether any operation of the batch is reported as a successful write, whether this attempt or an earlier one performed it.
     /// </summary>
-    internal bool HasSuccessfulWriteResult =>
-        _results.Exists(static result => result.Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted);
+    internal bool HasSuccessfulWriteResult => _results.Exists(static result => result.IsSuccessfulWrite);
 
     /// <summary>
     /// Whether the key has a value with a TTL while the cluster time is unknown, so that the value may or may not have expired. Such a
@@ -192,7 +191,7 @@ internal sealed class ProposalPlan
         }
 
         var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
-        LastDotCounter = dot.Counter + (ulong)write.FurtherSiblings.Length;
+        HasWrites = true;
         var proposed = new ProposedWrite(dot, write.KeepsExpiry ? NewRecord.ExpiresAtMs : write.ExpiresAtMs);
         var causalContext = NewRecord.Context.With(dot);
         if (_context.MayFillDotCounterGaps)

@@ -24,8 +24,7 @@ internal enum EnqueueResult
 /// <summary>The linearizable operations that wait for one key. Any thread may enqueue; at most one worker dequeues.</summary>
 /// <param name="key">The key.</param>
 /// <param name="limits">The limits of the queue and of a batch.</param>
-/// <param name="random">The worker's source of randomness. It is not thread-safe.</param>
-internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
+internal sealed class ProposalQueue(Key key, PaxosLimits limits)
 {
     private readonly Lock _lock = new();
     private readonly Queue<QueuedOperation> _waiting = new();
@@ -36,8 +35,6 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits, Random random)
     private bool _isEvicted;
 
     internal Key Key => key;
-
-    internal Random Random => random;
 
     internal ProposerState State { get; } = new();
 

@@ -8,7 +8,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// The <see cref="ProposalQueue"/> of each key. Idle queues are kept, so that the next operation on the key can reuse the prepared ballot.
 /// At <see cref="PaxosLimits.MaxIdleQueues"/>, each new queue evicts an old one (second-chance eviction). Thread-safe.
 /// </summary>
-internal sealed class ProposalQueueTable(PaxosLimits limits, Random random)
+internal sealed class ProposalQueueTable(PaxosLimits limits)
 {
     // How many old queues a new queue checks. Only the first checks spare a recently reused queue, so that the limit holds even if
     // all queues are being reused.
@@ -32,7 +32,7 @@ internal sealed class ProposalQueueTable(PaxosLimits limits, Random random)
             return existing;
         }
 
-        var created = new ProposalQueue(key, limits, NewRandom());
+        var created = new ProposalQueue(key, limits);
         var queue = _queues.GetOrAdd(key, created);
         if (queue == created)
         {
@@ -41,14 +41,6 @@ internal sealed class ProposalQueueTable(PaxosLimits limits, Random random)
         }
 
         return queue;
-    }
-
-    private Random NewRandom()
-    {
-        lock (random)
-        {
-            return new(random.Next());
-        }
     }
 
     private void EvictIdleQueues()

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -12,7 +13,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// completes or supersedes them. The key's first live replica starts after one second. Each further replica waits a second longer, so
 /// that they do not preempt each other.
 /// </summary>
-internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers, Proposer proposer, FailureDetector detector)
+internal sealed class ProposalRecovery(
+    NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
@@ -24,7 +26,6 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     /// </summary>
     private static readonly TimeSpan MaxProposerSilence = AcceptorRound.VoteTimeout * 2;
 
-    private readonly SortedSet<int> _partitionsToLoad = [.. Enumerable.Range(0, node.Space.Count)];
     private Dictionary<Key, PendingProposal> _pending = [];
 
     internal async Task RunAsync(CancellationToken stopping)
@@ -55,8 +56,8 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     {
         var now = node.Time.GetTimestamp();
         var view = node.Members.Current;
-        _pending = registers.ProposalsInProgress
-            .Where(pair => view.IsReplica(node.SelfId, pair.Key))
+        _pending = registers.InProgress.ToArray()
+            .Where(pair => pair.Value.Id != ProposalId.None && view.IsReplica(node.SelfId, pair.Key))
             .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
         var due = _pending.Where(pair => IsDue(pair.Value, CountPrecedingLiveReplicas(view, pair.Key)));
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
@@ -90,8 +91,8 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
 
         // Skip the key if its proposal is no longer in progress. Another replica may have recovered it while this node processed earlier
         // keys.
-        var isInProgress = await registers.IsStillInProgressAsync(key, pending.Progress.Id);
-        if (!isInProgress)
+        var hasProposal = await registers.MayHaveProposalAsync(key);
+        if (!hasProposal || !registers.InProgress.Contains(key, pending.Progress.Id))
         {
             return true;
         }
@@ -100,20 +101,19 @@ internal sealed class ProposalRecovery(NodeContext node, RegisterStore registers
     }
 
     /// <summary>
-    /// Adds the proposals that were accepted before the restart to <see cref="RegisterStore.ProposalsInProgress"/>, unless that is done.
+    /// Adds the proposals that were accepted before the restart to <see cref="RegisterStore.InProgress"/>, unless that is done.
     /// </summary>
     private async Task LoadEarlierProposalsAsync(CancellationToken stopping)
     {
-        foreach (var partition in _partitionsToLoad.ToList())
+        for (var partition = 0; partition < node.Space.Count; partition++)
         {
             try
             {
-                await registers.ReadUnsettledAsync(partition, stopping).CountAsync(stopping);
-                _partitionsToLoad.Remove(partition);
+                await proposals.LoadAsync(partition, stopping);
             }
             catch (StoreBusyException)
             {
-                // The store is overloaded or is building its index, which affects all partitions.
+                // The store is overloaded, which affects all partitions.
                 return;
             }
             catch (StoreException)

@@ -16,11 +16,13 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <item><see cref="ReadPhase"/>: a batch that writes nothing reads from a majority, and writes the result back if a majority lacks it. It
 /// continues only to record an expiry, a TTL extension or a receipt (the stored outcome of an idempotent write), or if another proposer may
 /// still be active.</item>
-/// <item><see cref="PreparePhase"/>: a majority promises a ballot, and any proposal left in progress is completed.</item>
+/// <item><see cref="PreparePhase"/>: a majority promises a ballot, and any proposal left in progress is completed. One promise usually
+/// covers the whole partition (<see cref="BallotChooser"/>), so that this step writes nothing.</item>
 /// <item><see cref="AcceptPhase"/>: the conditions are evaluated (<see cref="ProposalPlan"/>), and the new record is proposed together with
 /// the receipts of its requests. The proposal is chosen once a majority has persisted it.</item>
-/// <item><see cref="CommitPhase"/>: the replicas merge the record and store the receipts. Only then are successful writes acknowledged
-/// (<see cref="BatchResponder"/>).</item>
+/// <item><see cref="CommitPhase"/>: the replicas merge the record and store the receipts. Successful writes are acknowledged as soon as
+/// all replicas have accepted the proposal, or a majority has committed it (<see cref="BatchResponder"/>). The key's next batch waits for
+/// the commit.</item>
 /// </list>
 /// As in Multi-Paxos, the ballot is reused until it is lost or the ring changes, so later writes usually run steps 3 and 4 only. Before it
 /// evaluates a condition, the proposer then checks with a majority that it has missed no unconditional write or delete.
@@ -46,22 +48,31 @@ internal sealed class Proposer(
     LocalReplica local,
     LocalRecords records,
     PaxosPhases phases,
+    ActorEpochAllocator counters,
     BackgroundWork background,
     Random random)
 {
-    private readonly ProposalQueueTable _queues = new(node.Options.Paxos, random);
+    private readonly ProposalQueueTable _queues = new(node.Options.Paxos);
+    private readonly BatchResponder _responder = new(node, background);
 
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
     internal async Task<OperationResult> ExecuteAsync(RunningOperation operation)
     {
         var queued = new QueuedOperation(operation);
         Enqueue(queued);
-        var timeout = new TaskCompletionSource();
-        node.TimeoutTimer.CompleteAt(operation.Deadline, timeout);
-        _ = FailAfterAsync(timeout.Task, queued);
-        var result = await queued.Result;
-        timeout.TrySetResult();
-        return result;
+        var responded = new ResponseSignal(node.TimeoutTimer);
+        responded.RaiseOnCompletion(queued.Result);
+        if (!queued.IsCompleted)
+        {
+            await responded.WaitAsync(operation.Deadline);
+        }
+
+        if (!queued.IsCompleted)
+        {
+            queued.Fail(OperationStatus.QuorumNotReached, node.SelfId);
+        }
+
+        return await queued.Result;
     }
 
     /// <summary>
@@ -76,15 +87,6 @@ internal sealed class Proposer(
         Enqueue(queued);
         var result = await queued.Result;
         return result.Status is OperationStatus.Found or OperationStatus.NotFound;
-    }
-
-    private async Task FailAfterAsync(Task timeout, QueuedOperation queued)
-    {
-        await timeout;
-        if (!queued.IsCompleted)
-        {
-            queued.Fail(OperationStatus.QuorumNotReached, node.SelfId);
-        }
     }
 
     /// <summary>Queues an operation for a worker, or fails it as overloaded.</summary>
@@ -139,7 +141,7 @@ internal sealed class Proposer(
             {
                 using var lease = ringEpochs.AcquireViewLease();
                 var session = new PaxosSession(node, local, records, lease.View, queue.Key, queue.State);
-                await new BatchExecution(node, phases, session, new BatchResponder(node, background), queue, batch).RunAsync();
+                await new BatchExecution(node, phases, counters, session, _responder, random, batch).RunAsync();
             }
             catch (Exception failure)
             {

@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// record.</item>
 /// <item><see cref="MayHaveProposalInProgress"/> is true from sending or discovering a proposal until a majority has committed a
 /// proposal. Until then no operation may be answered from a read, because the unfinished proposal could still be chosen.</item>
-/// <item>Losing this object is always safe: the next operation runs phase 1, and dots derive from the ballot, which is durable.</item>
+/// <item>Losing this object is always safe: the next operation runs phase 1, and steps and dots come from node-wide counters.</item>
 /// </list>
 /// </summary>
 internal sealed class ProposerState
@@ -20,8 +20,8 @@ internal sealed class ProposerState
 
     internal bool MayHaveProposalInProgress { get; private set; }
 
-    /// <summary>The highest ballot number that an acceptor has reported when rejecting one of this proposer's requests.</summary>
-    internal ulong HighestRivalBallotNumber { get; private set; }
+    /// <summary>The highest ballot that an acceptor has reported when rejecting one of this proposer's requests.</summary>
+    internal Ballot HighestRivalBallot { get; private set; }
 
     /// <summary>Gives up the ballot if the ring has changed, because promises hold only for the ring whose replicas gave them.</summary>
     internal void GiveUpBallotIfRingChanged(ulong ringEpoch)
@@ -32,9 +32,10 @@ internal sealed class ProposerState
         }
     }
 
-    internal void OnProposalDiscovered() => MayHaveProposalInProgress = true;
+    /// <summary>Records that a proposal is about to be sent, or that another one may be unfinished.</summary>
+    internal void OnProposalInProgress() => MayHaveProposalInProgress = true;
 
-    internal void OnRivalBallotSeen(Ballot rival) => HighestRivalBallotNumber = Math.Max(HighestRivalBallotNumber, rival.Number);
+    internal void OnRivalBallotSeen(Ballot rival) => HighestRivalBallot = Ballot.Max(HighestRivalBallot, rival);
 
     internal void OnPrepared(Leadership leadership) => Leadership = leadership;
 
@@ -45,23 +46,6 @@ internal sealed class ProposerState
     internal void OnNoReceiptsFound() => Leadership = Leadership is null ? null : Leadership with { MayLackReceipts = false };
 
     /// <summary>
-    /// Marks dot counters as used, so that they are never assigned again, even if their writes end up not being proposed or chosen. Call it
-    /// before the dots are recorded in the queued operations.
-    /// </summary>
-    /// <param name="lastCounter">The highest counter of the dots; 0 if there are none.</param>
-    internal void OnDotsAssigned(ulong lastCounter) =>
-        Leadership = Leadership! with { LastCounter = Math.Max(Leadership.LastCounter, lastCounter) };
-
-    /// <summary>Records that a proposal is about to be sent, and returns its ID.</summary>
-    internal ProposalId AllocateProposalId()
-    {
-        var leadership = Leadership ?? throw new InvalidOperationException("A proposal needs a prepared ballot.");
-        Leadership = leadership with { LastId = leadership.LastId.Next };
-        MayHaveProposalInProgress = true;
-        return Leadership.LastId;
-    }
-
-    /// <summary>
     /// Records that a majority has committed the latest proposal, so the stored request outcomes (receipts) that it inherited from earlier
     /// proposers need not be proposed again. If this node is not part of that majority, its local record is outdated, so it gives up its
     /// ballot and must run phase 1 again.
@@ -70,7 +54,14 @@ internal sealed class ProposerState
     internal void OnCommitted(bool isCommittedLocally)
     {
         MayHaveProposalInProgress = false;
-        Leadership = isCommittedLocally ? Leadership! with { InheritedReceipts = [] } : null;
+        if (!isCommittedLocally)
+        {
+            GiveUpBallot();
+        }
+        else if (!Leadership!.InheritedReceipts.IsEmpty)
+        {
+            Leadership = Leadership with { InheritedReceipts = [] };
+        }
     }
 
     /// <summary>Gives up the prepared ballot, so that the next proposal must run phase 1.</summary>

@@ -16,6 +16,7 @@ internal sealed class LocalReplica(
     HintStore hints,
     TombstoneFences fences,
     LostRecordLedger losses,
+    PendingProposals pending,
     RecordMemory memory)
 {
     private int _backgroundMergesInFlight;
@@ -102,6 +103,7 @@ internal sealed class LocalReplica(
             return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying this partition.");
         }
 
+        var hasPendingProposal = await pending.MayExistForAsync(key);
         SizedRecord stored;
         try
         {
@@ -126,15 +128,22 @@ internal sealed class LocalReplica(
 
         var versions = stored.Record?.Versions ?? DottedVersionVectorSet.Empty;
         return view.IsReplica(node.SelfId, key)
-            ? new ReplicaRead(versions)
+            ? new ReplicaRead(versions) { HasPendingProposal = hasPendingProposal }
             : await AddHintsAsync(key, versions, maxSizeBytes, cancellationToken);
     }
 
     /// <summary>Returns the size of a key's stored values. A small record is loaded too, so that the cache can serve it next.</summary>
-    internal async ValueTask<int> ReadSizeAsync(Key key)
+    /// <param name="key">The key.</param>
+    /// <param name="isForPaxos">Whether the register is needed next. The store can load both in one step.</param>
+    internal async ValueTask<int> ReadSizeAsync(Key key, bool isForPaxos)
     {
         try
         {
+            if (isForPaxos)
+            {
+                await store.ReadRegisterAsync(key, CancellationToken.None);
+            }
+
             var stored = await store.ReadUpToAsync(key, memory.SmallSizeBytes, CancellationToken.None);
             return stored.SizeBytes;
         }

@@ -38,7 +38,7 @@ internal sealed class ReplicaClient(
         _staleViewDetected.WaitAsync(timeout, cancellationToken);
 
     /// <summary>Creates a bundler through which concurrent operations share their messages.</summary>
-    internal RequestBundler NewBundler() => new(node, detector, transport);
+    internal RequestBundler NewBundler(bool buffersWhileSending = false) => new(node, detector, transport, buffersWhileSending);
 
     internal Task<PeerResponse> ReadAsync(
         ClusterView view, string nodeId, Key key, Deadline deadline, CancellationToken cancellationToken) => nodeId == node.SelfId

@@ -14,7 +14,14 @@ namespace DaprDynamo.Cluster.Peers;
 /// bundled requests must therefore be safe to repeat.
 /// </para>
 /// </summary>
-internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport)
+/// <param name="node">This node.</param>
+/// <param name="detector">Receives the result of each message.</param>
+/// <param name="transport">Sends the messages.</param>
+/// <param name="buffersWhileSending">
+/// Whether a message in flight also counts as a scope. As in a group commit, a lone request then leaves at once, and those that arrive
+/// before its response share the next message.
+/// </param>
+internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport, bool buffersWhileSending)
 {
     /// <summary>
     /// The longest time that a request is buffered for bundling, even if a <see cref="BeginBuffering"/> scope is still open.
@@ -165,6 +172,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
 
         var latestDeadline = new Deadline(calls.Max(static call => call.Deadline.Timestamp));
         var bundle = new RequestBundle([.. calls.Select(static call => call.Request)]) { SenderId = node.SelfId };
+        using var inFlight = BufferWhileSending();
         var response = await SendToPeerAsync(calls[0].Target, bundle, latestDeadline);
 
         // Buffer outgoing requests while the responses are handed to their callers. Each caller resumes synchronously and may send its next
@@ -223,7 +231,13 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
         }
     }
 
-    private async Task SendAloneAsync(Call call) => call.Complete(await SendToPeerAsync(call.Target, call.Request, call.Deadline));
+    private async Task SendAloneAsync(Call call)
+    {
+        using var inFlight = BufferWhileSending();
+        call.Complete(await SendToPeerAsync(call.Target, call.Request, call.Deadline));
+    }
+
+    private BufferingScope? BufferWhileSending() => buffersWhileSending ? BeginBuffering() : null;
 
     private async Task<PeerResponse> SendToPeerAsync(MemberRecord target, PeerRequest request, Deadline deadline)
     {
@@ -248,6 +262,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     {
         MergeReplica merge => merge.Versions.ValuesSizeBytes,
         StoreHint hint => hint.Versions.ValuesSizeBytes,
+        AcceptRequest accept => accept.Proposal.NewRecord.ValuesSizeBytes,
         CoordinateOperation forwarded => forwarded.Operation.ValuesSizeBytes,
         _ => 0,
     };

@@ -21,7 +21,14 @@ internal sealed record TransferPage(KeyStates States, PeerRequest? Next, bool Is
     internal static TransferPage? Of(PeerRequest request, PeerResponse response) => (request, response) switch
     {
         (PullRecords pull, RecordsPulled page) => new(
-            new() { Records = page.Records, Registers = page.Registers, HighestDroppedBallotNumber = page.HighestDroppedBallotNumber },
+            new()
+            {
+                Records = page.Records,
+                Registers = page.Registers,
+                HighestDroppedBallotNumber = page.HighestDroppedBallotNumber,
+                Partition = pull.Partition,
+                PartitionPromise = page.PartitionPromise,
+            },
             RequestAfter(pull, page),
             page.MayLackRecords),
         (PullReceipts pull, ReceiptsPulled page) => new(new() { Receipts = page.Receipts }, RequestAfter(pull, page), IsIncomplete: false),

@@ -13,7 +13,8 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// of concurrent reads, and delays them while client latency is high.
 /// </summary>
 internal sealed class TransferSource(
-    NodeContext node, RingEpochTracker epochs, TransferLedger ledger, LocalRecords records, RegisterStore registers)
+    NodeContext node, RingEpochTracker epochs, TransferLedger ledger, LocalRecords records, RegisterStore registers,
+    PartitionPromises promises)
 {
     private static readonly TimeSpan DelayUnderClientLoad = TimeSpan.FromMilliseconds(20);
 
@@ -145,6 +146,7 @@ internal sealed class TransferSource(
             MayLackRecords = hasCorrupt || ledger.IncompleteCopies.ContainsKey(request.Partition),
             Registers = [.. pageRegisters],
             HighestDroppedBallotNumber = registers.HighestDroppedBallotNumber,
+            PartitionPromise = promises.EnforcedFor(request.Partition),
         };
 
         async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadAsync(Key? after)

@@ -5,8 +5,8 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// Allocates the epochs of this node's actors (see <see cref="Actor"/>). Epochs are reserved on disk in blocks before they are used, so
-/// that none is reused after a crash, and an allocation needs no I/O.
+/// Allocates the epochs of this node's actors (see <see cref="Actor"/>), and the dot counters of its linearizable writes. The numbers are
+/// reserved on disk in blocks before they are used, so that none is reused after a crash, and an allocation needs no I/O.
 /// </summary>
 internal sealed class ActorEpochAllocator
 {
@@ -53,17 +53,29 @@ internal sealed class ActorEpochAllocator
     {
         lock (_lock)
         {
-            if (_highestReservedEpoch - _lastAllocatedEpoch > _limits.MinSpareActorEpochs)
+            return HasSpare(count: 0) ? Task.CompletedTask : JoinReservation();
+        }
+    }
+
+    /// <summary>Allocates consecutive dot counters, which are higher than all earlier ones.</summary>
+    /// <returns>The number before the first of them.</returns>
+    internal async ValueTask<ulong> AllocateCountersAsync(ulong count)
+    {
+        while (true)
+        {
+            Task reservation;
+            lock (_lock)
             {
-                return Task.CompletedTask;
+                if (HasSpare(count))
+                {
+                    _lastAllocatedEpoch += count;
+                    return _lastAllocatedEpoch - count;
+                }
+
+                reservation = JoinReservation();
             }
 
-            if (_pendingReservation.IsCompleted)
-            {
-                _pendingReservation = ReserveAsync();
-            }
-
-            return _pendingReservation;
+            await reservation;
         }
     }
 
@@ -83,6 +95,18 @@ internal sealed class ActorEpochAllocator
             _lastAllocatedEpoch++;
             return _lastAllocatedEpoch;
         }
+    }
+
+    private bool HasSpare(ulong count) => _highestReservedEpoch - _lastAllocatedEpoch > _limits.MinSpareActorEpochs + count;
+
+    private Task JoinReservation()
+    {
+        if (_pendingReservation.IsCompleted)
+        {
+            _pendingReservation = ReserveAsync();
+        }
+
+        return _pendingReservation;
     }
 
     private async Task ReserveAsync()

@@ -35,6 +35,11 @@ internal sealed class InProgressProposalTable
         }
     }
 
+    /// <summary>Adds a key whose register is corrupt, without a proposal ID. The register's repair corrects the entry.</summary>
+    internal void AddUnknown(Key key) => _progressByKey.TryAdd(key, default);
+
+    internal bool Contains(Key key) => _progressByKey.ContainsKey(key);
+
     internal bool Contains(Key key, ProposalId id) => _progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id;
 
     internal KeyValuePair<Key, ProposalProgress>[] ToArray() => _progressByKey.IsEmpty ? [] : _progressByKey.ToArray();

@@ -80,6 +80,9 @@ internal sealed class LocalRecords(
         }
     }
 
+    /// <inheritdoc cref="IRecordStore.IsFullAsync"/>
+    internal ValueTask<bool> IsFullAsync() => store.IsFullAsync(CancellationToken.None);
+
     /// <inheritdoc cref="IRecordStore.HasRecordAsync"/>
     internal ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) => store.HasRecordAsync(key, cancellationToken);
 

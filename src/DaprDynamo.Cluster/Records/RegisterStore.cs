@@ -23,7 +23,6 @@ internal sealed class RegisterStore
     private readonly IRecordStore _store;
     private readonly LocalRecords _records;
     private readonly AsyncSerializer _droppedBallotSaveLock = new();
-    private readonly InProgressProposalTable _inProgress = new();
     private ulong _highestDroppedBallotNumber;
     private ulong _persistedHighestDroppedBallotNumber;
 
@@ -47,9 +46,9 @@ internal sealed class RegisterStore
 
     /// <summary>
     /// Each key's accepted but uncommitted Paxos proposal. Only keys whose Paxos state has been accessed since the node started
-    /// are included. An entry may be outdated; see <see cref="IsStillInProgressAsync"/>.
+    /// are included. An entry may be outdated; see <see cref="MayHaveProposalAsync"/>.
     /// </summary>
-    internal KeyValuePair<Key, ProposalProgress>[] ProposalsInProgress => _inProgress.ToArray();
+    internal InProgressProposalTable InProgress { get; } = new();
 
     internal static async Task<RegisterStore> OpenAsync(
         IRecordStore store, LocalRecords records, ReceiptRetention retention, CancellationToken cancellationToken)
@@ -59,22 +58,22 @@ internal sealed class RegisterStore
     }
 
     /// <summary>
-    /// Checks an entry of <see cref="ProposalsInProgress"/> against the stored register, and corrects it. An accept that completes after
-    /// its own commit leaves an outdated entry, which can happen whenever the two share an fsync.
+    /// Looks for an uncommitted proposal in a key's register, and corrects <see cref="InProgress"/>. An accept that completes after its own
+    /// commit leaves an outdated entry there, which can happen whenever the two share an fsync.
     /// </summary>
-    /// <returns>False if the proposal has been committed, or replaced by a newer one.</returns>
-    internal async ValueTask<bool> IsStillInProgressAsync(Key key, ProposalId id)
+    /// <returns>True if there is one, or if the register is unreadable.</returns>
+    internal async ValueTask<bool> MayHaveProposalAsync(Key key)
     {
         try
         {
-            _inProgress.Update(key, await ReadAsync(key, CancellationToken.None));
+            var register = await ReadAsync(key, CancellationToken.None);
+            InProgress.Update(key, register);
+            return register.Accepted is not null;
         }
         catch (StoreException)
         {
-            // Trust the entry, because the register is unreadable. The proposer reports the failure if it persists.
+            return true;
         }
-
-        return _inProgress.Contains(key, id);
     }
 
     /// <summary>
@@ -144,7 +143,7 @@ internal sealed class RegisterStore
             throw;
         }
 
-        _inProgress.Update(key, transaction.Update.Register);
+        InProgress.Update(key, transaction.Update.Register);
         if (transaction.HasChanged)
         {
             _records.IncrementChangeCount();
@@ -161,7 +160,7 @@ internal sealed class RegisterStore
     {
         var transaction = new RegisterAndRecordTransaction<TResult>(this, key, decide);
         await _records.UpdateRecordAndRegisterAsync(key, transaction.Apply);
-        _inProgress.Update(key, transaction.Update.Register);
+        InProgress.Update(key, transaction.Update.Register);
         return transaction.Update.Result;
     }
 
@@ -271,7 +270,7 @@ internal sealed class RegisterStore
         }
         else if (register.Accepted is not null)
         {
-            _inProgress.Update(key, register);
+            InProgress.Update(key, register);
         }
 
         return new(key, register);

@@ -152,7 +152,8 @@ internal sealed class QuorumRead
     {
         if (response is ReplicaRead read)
         {
-            Progress = Progress.WithResponse(new MemberVersions(nodeId, read.Versions, _preferenceList.ReplicaIds.Contains(nodeId)));
+            var isReplica = _preferenceList.ReplicaIds.Contains(nodeId);
+            Progress = Progress.WithResponse(new(nodeId, read.Versions, isReplica) { HasPendingProposal = read.HasPendingProposal });
             return;
         }
 

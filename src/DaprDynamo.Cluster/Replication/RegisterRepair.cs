@@ -17,8 +17,8 @@ namespace DaprDynamo.Cluster.Replication;
 /// Their registers and records then contain every proposal that can have been chosen.
 /// <para>
 /// If a majority of the registers is corrupt, a chosen but uncommitted proposal may be permanently lost. The register is then rebuilt from
-/// the intact ones, and an error is logged for the operator. Acknowledged writes are safe even then, because they have been committed to
-/// the key's stored values.
+/// the intact ones, and an error is logged for the operator. An acknowledged write is either committed, or in every register. So the repair
+/// keeps a surviving proposal unless the records prove it outdated, although it cannot tell whether that proposal was chosen.
 /// </para>
 /// </summary>
 internal sealed class RegisterRepair(
@@ -26,7 +26,7 @@ internal sealed class RegisterRepair(
 {
     /// <summary>
     /// How many ballot numbers a repair skips if a key's Paxos state is corrupt on a majority of its replicas. The latest ballot may then
-    /// be lost, and new ballots must exceed it, so that no ballot or write ID (dot) is reused.
+    /// be lost, and new ballots must exceed it, so that no ballot is reused.
     /// </summary>
     private const ulong BallotsSkippedIfMajorityCorrupt = 1_000_000;
 
@@ -57,11 +57,10 @@ internal sealed class RegisterRepair(
         }
 
         var restored = Register.Empty.Promise(fence)!.Merge(first.MergedRegister).Merge(second.MergedRegister).InvalidateBallots();
-        if (first.IsMajorityCorrupt)
+        if (first.IsMajorityCorrupt && restored.Accepted?.IsSupersededBy(second.MergedRecord) != false)
         {
-            // Discard any accepted proposal from the rebuilt Paxos state, by recording an empty commit with the ballot that was just
-            // promised. A majority of the replicas had corrupt Paxos state, which may have held a newer proposal, so keeping the surviving
-            // older proposal could make it look chosen. Every replica that later merges this state discards that proposal too.
+            // The lost registers may have proved that a surviving proposal is outdated. An empty commit with the new ballot discards it,
+            // also on every replica that merges this state later.
             restored = restored.Commit(new(fence, Step: 0), receipts: []);
         }
 

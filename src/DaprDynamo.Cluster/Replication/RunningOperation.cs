@@ -26,6 +26,9 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// <summary>The coordinator's reservation for a large record or value; null if the operation has none.</summary>
     internal MemoryLease? Memory { get; init; }
 
+    /// <summary>Whether the writes that were acknowledged before the operation began are known to be committed.</summary>
+    internal bool IgnoresPendingWrites { get; init; }
+
     internal Key Key => Operation.Key;
 
     /// <summary>The key's replicas and their fallbacks.</summary>

@@ -26,6 +26,9 @@ public readonly record struct Ballot(ulong Number, ulong ProposerId) : IComparab
     /// </summary>
     public bool HasMaxProposerId => ProposerId == ulong.MaxValue;
 
+    /// <summary>Returns the higher of two ballots.</summary>
+    public static Ballot Max(Ballot left, Ballot right) => left > right ? left : right;
+
     /// <summary>Orders ballots by number, then proposer.</summary>
     public int CompareTo(Ballot other) => Number == other.Number ? ProposerId.CompareTo(other.ProposerId) : Number.CompareTo(other.Number);
 

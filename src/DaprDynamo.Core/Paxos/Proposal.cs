@@ -12,4 +12,16 @@ namespace DaprDynamo.Core.Paxos;
 /// already stores that record: the proposal then only carries receipts, or supersedes earlier proposals.</param>
 /// <param name="Receipts">The outcomes of the idempotent requests in this proposal, plus earlier outcomes that may not be stored on a
 /// majority yet.</param>
-public sealed record Proposal(ProposalId Id, DottedVersionVectorSet NewRecord, ImmutableArray<Receipt> Receipts);
+public sealed record Proposal(ProposalId Id, DottedVersionVectorSet NewRecord, ImmutableArray<Receipt> Receipts)
+{
+    /// <summary>
+    /// Returns whether a record has a linearizable write that this proposal does not build on. The proposal is then either not chosen, or
+    /// already part of that record.
+    /// </summary>
+    public bool IsSupersededBy(DottedVersionVectorSet record)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        var linearizable = record.Context.Ranges.Where(static range => range.Actor.Epoch == Actor.PaxosEpoch);
+        return !NewRecord.Context.Descends(VersionVector.FromRanges(linearizable));
+    }
+}

@@ -5,14 +5,11 @@ namespace DaprDynamo.Core.Paxos;
 /// that the chosen proposals before it produced.
 /// </summary>
 /// <param name="Ballot">The ballot.</param>
-/// <param name="Step">The position in the ballot's sequence, from 1.</param>
+/// <param name="Step">Orders the proposals of one ballot. It starts above 0, and may skip numbers.</param>
 public readonly record struct ProposalId(Ballot Ballot, ulong Step) : IComparable<ProposalId>
 {
     /// <summary>The value for "no proposal", which is lower than the ID of every real proposal.</summary>
     public static readonly ProposalId None;
-
-    /// <summary>The ID of the next proposal with the same ballot.</summary>
-    public ProposalId Next => this with { Step = Step + 1 };
 
     /// <summary>Orders proposals by ballot, then step.</summary>
     public int CompareTo(ProposalId other) => Ballot == other.Ballot ? Step.CompareTo(other.Step) : Ballot.CompareTo(other.Ballot);

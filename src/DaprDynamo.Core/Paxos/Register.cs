@@ -24,13 +24,6 @@ public sealed record Register
     public Proposal? Accepted { get; init; }
 
     /// <summary>
-    /// The actor epoch (<c>Actor.Epoch</c>) for the writes that this node proposes for the key. It is part of each write's unique ID, and
-    /// prevents the node from reusing an ID. It is 0 until the node first runs Paxos phase 1 for the key. Other nodes that receive this
-    /// register ignore the value.
-    /// </summary>
-    public ulong LocalActorEpoch { get; init; }
-
-    /// <summary>
     /// The receipts (stored outcomes of idempotent writes) from the latest committed proposal that contained receipts. They are kept so
     /// that the next proposer can propose them again if the commit reached only a minority. Older receipts are kept only in a separate
     /// receipt store, so that a register does not grow with its key's history.
@@ -45,6 +38,9 @@ public sealed record Register
     /// deleted.</param>
     public static Register ForKeyWithoutRegister(ulong ballotNumberFloor) =>
         ballotNumberFloor == 0 ? Empty : new() { PromisedBallot = Ballot.HighestWithNumber(ballotNumberFloor) };
+
+    /// <summary>Returns the state that has promised at least this ballot, such as the ballot of the key's partition.</summary>
+    public Register WithPromise(Ballot ballot) => Promise(ballot) ?? this;
 
     /// <summary>Phase 1: promises a ballot.</summary>
     /// <returns>The next state; null if a higher ballot is promised.</returns>
@@ -102,7 +98,7 @@ public sealed record Register
         var accepted = Accepted is null || other.Accepted?.Id > Accepted.Id ? other.Accepted : Accepted;
         return this with
         {
-            PromisedBallot = other.PromisedBallot > PromisedBallot ? other.PromisedBallot : PromisedBallot,
+            PromisedBallot = Ballot.Max(other.PromisedBallot, PromisedBallot),
             LastCommittedProposalId = committed,
             Accepted = accepted?.Id > committed ? accepted : null,
             Receipts = ReceiptsAfterCommit(other.LastCommittedProposalId, other.Receipts),

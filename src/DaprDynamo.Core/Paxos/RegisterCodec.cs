@@ -6,7 +6,7 @@ namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
 /// Serializes Paxos registers, to store them on disk and to send them to peers. Layout: format (1 byte), promised ballot, committed
-/// proposal ID, actor epoch, receipts, and the accepted proposal, if any, with its record last. The caller adds a checksum.
+/// proposal ID, a retired number, receipts, and the accepted proposal, if any, with its record last. The caller adds a checksum.
 /// </summary>
 public static class RegisterCodec
 {
@@ -44,11 +44,13 @@ public static class RegisterCodec
         try
         {
             var offset = 1;
+            var promised = ReadBallot(bytes.Span, ref offset);
+            var committed = ReadProposalId(bytes.Span, ref offset);
+            _ = Varint.Read(bytes.Span, ref offset);
             return new Register
             {
-                PromisedBallot = ReadBallot(bytes.Span, ref offset),
-                LastCommittedProposalId = ReadProposalId(bytes.Span, ref offset),
-                LocalActorEpoch = Varint.Read(bytes.Span, ref offset),
+                PromisedBallot = promised,
+                LastCommittedProposalId = committed,
                 Receipts = ReadReceipts(bytes.Span, ref offset),
                 Accepted = offset == bytes.Length ? null : ReadProposal(bytes, offset),
             };
@@ -71,7 +73,7 @@ public static class RegisterCodec
         to.Write([format]);
         Write(to, register.PromisedBallot);
         Write(to, register.LastCommittedProposalId);
-        Varint.Write(to, register.LocalActorEpoch);
+        Varint.Write(to, 0);
         Write(to, register.Receipts, format);
         if (register.Accepted is { } accepted)
         {

@@ -7,7 +7,11 @@ namespace DaprDynamo.Core.Quorum;
 /// <param name="NodeId">The ID of the responding member.</param>
 /// <param name="Versions">The member's record of the key; empty if it has none.</param>
 /// <param name="IsReplica">True for one of the key's replicas; false for a fallback.</param>
-public readonly record struct MemberVersions(string NodeId, DottedVersionVectorSet Versions, bool IsReplica);
+public readonly record struct MemberVersions(string NodeId, DottedVersionVectorSet Versions, bool IsReplica)
+{
+    /// <summary>Whether the member holds an accepted but uncommitted Paxos proposal for the key.</summary>
+    public bool HasPendingProposal { get; init; }
+}
 
 /// <summary>
 /// The immutable state of a quorum read: the responses so far, their merged record, and the replicas that need read repair. It only makes
@@ -80,6 +84,26 @@ public sealed record ReadProgress
 
     /// <summary>The IDs of the replicas whose response differs from the merged record, and which therefore need read repair.</summary>
     public IEnumerable<string> StaleReplicaIds => Responses.Where(IsStale).Select(response => response.NodeId);
+
+    /// <summary>Decides what the read must do about uncommitted proposals.</summary>
+    /// <param name="majority">The size of a majority of the key's replicas.</param>
+    public PendingWrite FindPendingWrite(int majority)
+    {
+        var replicaCount = 0;
+        var pendingCount = 0;
+        foreach (var response in Responses)
+        {
+            replicaCount += response.IsReplica ? 1 : 0;
+            pendingCount += response is { IsReplica: true, HasPendingProposal: true } ? 1 : 0;
+        }
+
+        return pendingCount switch
+        {
+            0 => PendingWrite.None,
+            _ when pendingCount < replicaCount => PendingWrite.ReadAgain,
+            _ => pendingCount < majority ? PendingWrite.TryToCommit : PendingWrite.MustCommit,
+        };
+    }
 
     /// <summary>Creates the state of a read that has no responses yet.</summary>
     /// <exception cref="ArgumentOutOfRangeException">An argument is less than 1.</exception>

@@ -11,9 +11,12 @@ namespace DaprDynamo.Core.Versioning;
 /// </summary>
 /// <param name="NodeId">The node's ID.</param>
 /// <param name="Generation">A random number, generated when the node's data directory is created.</param>
-/// <param name="Epoch">The actor epoch: a number from 1 that the node allocates, unique within the generation.</param>
+/// <param name="Epoch">A number from 1 that the node allocates, unique within the generation; or <see cref="PaxosEpoch"/>.</param>
 public readonly record struct Actor(string NodeId, ulong Generation, ulong Epoch) : IComparable<Actor>
 {
+    /// <summary>The epoch of all linearizable writes. They need no other, because one durable counter numbers them for all keys.</summary>
+    public const ulong PaxosEpoch = 0;
+
     /// <summary>Orders actors by node ID, generation and epoch. The order has no causal meaning.</summary>
     public int CompareTo(Actor other)
     {

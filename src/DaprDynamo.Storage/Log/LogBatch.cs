@@ -18,6 +18,8 @@ namespace DaprDynamo.Storage.Log;
 /// <item>Each Paxos register: the same layout, with the highest bit of the key size set, and 0 for epoch and time.</item>
 /// <item>Each receipt (stored outcome of an idempotent write): the same layout, with the second highest bit of the key size set, no key,
 /// and the key's hash in the epoch field.</item>
+/// <item>A record whose content is the end of the key's previous register in the same log, as when a proposal is committed, has the third
+/// highest bit of the key size set, and omits the content.</item>
 /// </list>
 /// </summary>
 /// <param name="Checksum">The batch's checksum.</param>
@@ -40,6 +42,7 @@ internal sealed record LogBatch(
     // is free because a key has at most 1,024 bytes.
     private const ushort RegisterFlag = 0x8000;
     private const ushort ReceiptFlag = 0x4000;
+    private const ushort OmittedContentFlag = 0x2000;
 
     /// <summary>Returns the encoded size of a batch with these changes, in bytes.</summary>
     public static long SizeBytesOf(LogChanges changes)
@@ -52,7 +55,7 @@ internal sealed record LogBatch(
 
         foreach (var (key, state) in changes.Keys)
         {
-            sizeBytes += state.IsRecordCached ? SizeBytesOf(key, BytesOf(state.Record)) : 0;
+            sizeBytes += state.IsRecordCached ? SizeBytesOf(key, IsRecordLogged(changes, key, state) ? [] : BytesOf(state.Record)) : 0;
             sizeBytes += state.IsRegisterCached ? SizeBytesOf(key, BytesOf(state.Register)) : 0;
         }
 
@@ -79,8 +82,9 @@ internal sealed record LogBatch(
         {
             if (state.IsRecordCached)
             {
+                var mark = IsRecordLogged(changes, key, state) ? OmittedContentFlag : default;
                 Write(
-                    ref rest, key.Utf8.Span, mark: 0, state.Record?.ActorEpoch ?? 0, state.Record?.ChangedAtMs ?? 0, BytesOf(state.Record));
+                    ref rest, key.Utf8.Span, mark, state.Record?.ActorEpoch ?? 0, state.Record?.ChangedAtMs ?? 0, BytesOf(state.Record));
             }
 
             if (state.IsRegisterCached)
@@ -111,8 +115,13 @@ internal sealed record LogBatch(
         && Crc32C.Of(bytes[4..sizeBytes]) == BinaryPrimitives.ReadUInt32LittleEndian(bytes);
 
     /// <summary>Decodes the batch at the start of the bytes. Returns false if there is no intact batch of the given log.</summary>
+    /// <param name="bytes">The rest of the log.</param>
+    /// <param name="log">The number of the log.</param>
+    /// <param name="registers">Each key's latest register in the log's earlier batches. This batch's are added.</param>
+    /// <param name="batch">The batch.</param>
     /// <exception cref="InvalidDataException">The checksum is correct, but the content is malformed.</exception>
-    public static bool TryRead(ReadOnlySpan<byte> bytes, ulong log, [NotNullWhen(true)] out LogBatch? batch)
+    public static bool TryRead(
+        ReadOnlySpan<byte> bytes, ulong log, Dictionary<Key, ReadOnlyMemory<byte>> registers, [NotNullWhen(true)] out LogBatch? batch)
     {
         batch = null;
         if (!StartsWithBatch(bytes, log))
@@ -126,8 +135,10 @@ internal sealed record LogBatch(
         for (var rest = bytes[HeaderSizeBytes..sizeBytes]; rest.Length > 0;)
         {
             var markedSizeBytes = BinaryPrimitives.ReadUInt16LittleEndian(rest);
-            var keyEnd = EntryHeaderSizeBytes + (markedSizeBytes & ~(RegisterFlag | ReceiptFlag));
-            var end = keyEnd + BinaryPrimitives.ReadInt32LittleEndian(rest[2..]);
+            var keyEnd = EntryHeaderSizeBytes + (markedSizeBytes & ~(RegisterFlag | ReceiptFlag | OmittedContentFlag));
+            var contentSizeBytes = BinaryPrimitives.ReadInt32LittleEndian(rest[2..]);
+            var isOmitted = (markedSizeBytes & OmittedContentFlag) != 0;
+            var end = keyEnd + (isOmitted ? 0 : contentSizeBytes);
             var epoch = BinaryPrimitives.ReadUInt64LittleEndian(rest[6..]);
             var changedAtMs = BinaryPrimitives.ReadInt64LittleEndian(rest[14..]);
             if (markedSizeBytes == ReceiptFlag)
@@ -137,9 +148,14 @@ internal sealed record LogBatch(
             else
             {
                 // Copy the content, so that a long-lived record does not keep the whole log in memory.
-                var content = rest[keyEnd..end].ToArray();
-                var state = (markedSizeBytes & RegisterFlag) != 0 ? DecodeRegister(content) : DecodeRecord(content, epoch, changedAtMs);
-                keys.Add(new(Key.FromUtf8(rest[EntryHeaderSizeBytes..keyEnd]), state));
+                var key = Key.FromUtf8(rest[EntryHeaderSizeBytes..keyEnd]);
+                var content = isOmitted ? CopyEnd(registers.GetValueOrDefault(key), contentSizeBytes) : rest[keyEnd..end].ToArray();
+                var isRegister = (markedSizeBytes & RegisterFlag) != 0;
+                keys.Add(new(key, isRegister ? DecodeRegister(content) : DecodeRecord(content, epoch, changedAtMs)));
+                if (isRegister)
+                {
+                    registers[key] = content;
+                }
             }
 
             rest = rest[end..];
@@ -157,6 +173,13 @@ internal sealed record LogBatch(
             receipts);
         return true;
     }
+
+    private static bool IsRecordLogged(LogChanges changes, Key key, CachedKeyState state) =>
+        state is { IsRegisterCached: true, Record: not null } && BytesOf(changes.Logged?.Find(key).Register).EndsWith(BytesOf(state.Record));
+
+    private static byte[] CopyEnd(ReadOnlyMemory<byte> register, int sizeBytes) => sizeBytes <= register.Length
+        ? register[^sizeBytes..].ToArray()
+        : throw new InvalidDataException("A record refers to a proposal that is not in the log.");
 
     private static CachedKeyState DecodeRegister(byte[] content) =>
         CachedKeyState.Of(content.Length == 0 ? null : new StoredRegister(content));
@@ -179,7 +202,8 @@ internal sealed record LogBatch(
         BinaryPrimitives.WriteUInt64LittleEndian(rest[6..], epoch);
         BinaryPrimitives.WriteInt64LittleEndian(rest[14..], changedAtMs);
         key.CopyTo(rest[EntryHeaderSizeBytes..]);
-        content.CopyTo(rest[(EntryHeaderSizeBytes + key.Length)..]);
-        rest = rest[(EntryHeaderSizeBytes + key.Length + content.Length)..];
+        var written = mark == OmittedContentFlag ? [] : content;
+        written.CopyTo(rest[(EntryHeaderSizeBytes + key.Length)..]);
+        rest = rest[(EntryHeaderSizeBytes + key.Length + written.Length)..];
     }
 }

@@ -15,11 +15,16 @@ internal readonly record struct LogChanges(
     /// <summary>The estimated number of bytes by which the changed records enlarge the database; negative if they free space.</summary>
     public long GrowthSizeBytes { get; init; }
 
+    /// <summary>Whether the commit brings new values, which must leave the disk's reserve free. Committing a proposal does not.</summary>
+    public bool StoresNewValues { get; init; }
+
+    /// <summary>The memtable of the log to which the commit is appended; null to encode all records in full.</summary>
+    public MemTable? Logged { get; init; }
+
     /// <summary>Writes this commit's changes directly to the SQLite database, bypassing the store's write-ahead log.</summary>
     public void WriteTo(WriteSession session)
     {
-        session.ProtectDiskReserve(
-            storesValues: Keys.Values.Any(static state => state.HasValue || state.SizeBytes > LargeValueTable.MaxInlineSizeBytes));
+        session.ProtectDiskReserve(StoresNewValues);
         session.WriteRecordsAndRegisters(Keys, Counts);
         session.WriteKeyIndex(Keys);
         session.PutReceipts(Receipts);

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Disk;
 
@@ -199,7 +200,8 @@ internal sealed class LogFiles(
     private void ReadBatches(ulong number, List<LogBatch> batches)
     {
         var bytes = _files[number % 2]!.Read().AsSpan();
-        for (; LogBatch.TryRead(bytes, number, out var batch); bytes = bytes[batch.SizeBytes..])
+        var registers = new Dictionary<Key, ReadOnlyMemory<byte>>();
+        for (; LogBatch.TryRead(bytes, number, registers, out var batch); bytes = bytes[batch.SizeBytes..])
         {
             if (batches is [.., var last, var failed] && failed.Checksum != batch.PreviousChecksum
                 && last.Checksum == batch.PreviousChecksum)

@@ -229,7 +229,8 @@ internal sealed class WriteAheadLog
             Rotate();
         }
 
-        if (!_files.TryAppend(changes, (int)sizeBytes))
+        var appended = changes with { Logged = _memTables.Current };
+        if (!_files.TryAppend(appended, (int)LogBatch.SizeBytesOf(appended)))
         {
             return false;
         }

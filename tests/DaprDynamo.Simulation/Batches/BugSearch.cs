@@ -54,7 +54,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.SkipsKeysWhileTheRingChanges, nameof(ListingsAreComplete)),
         new(InjectedBug.TellsNoEnds, nameof(ValuesExpireOnTime)),
         new(InjectedBug.UncoversWhatWasReplaced, nameof(ValuesExpireOnTime)),
-        new(InjectedBug.ReusesDotsAfterEviction, $"{nameof(PaxosRegisterMonitor)}: a dot is reused"),
+        new(InjectedBug.ReusesDotsAfterRestart, $"{nameof(PaxosRegisterMonitor)}: a dot is reused"),
         new(InjectedBug.IgnoresUnconditionalDeletes, nameof(IfMatchIsHonored)),
         new(InjectedBug.ForgetsNewestReceipts, nameof(NothingIsInvented)),
         new(InjectedBug.RenewsDespiteMismatch, nameof(IfMatchIsHonored)),

@@ -71,7 +71,7 @@ internal sealed partial class SimulatedStore(
         cancellationToken);
 
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken) =>
-        Read(() => _paxos.ReadRegisterAsync(key), cancellationToken);
+        Read(() => disk.DurableStore.ReadRegisterAsync(key, CancellationToken.None), cancellationToken);
 
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>
@@ -178,9 +178,9 @@ internal sealed partial class SimulatedStore(
         Read(() => disk.DurableStore.CountHintsAsync(CancellationToken.None), cancellationToken);
 
     public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken) =>
-        bug is InjectedBug.ForgetsIncompleteCopies or InjectedBug.CountsWithoutItsDisk && name == "transfer"
+        IsMetadataForgotten(name)
             ? ValueTask.FromResult<byte[]?>(null)
-        : Read(() => disk.DurableStore.ReadMetadataAsync(name, CancellationToken.None), cancellationToken);
+            : Read(() => disk.DurableStore.ReadMetadataAsync(name, CancellationToken.None), cancellationToken);
 
     public async ValueTask WriteMetadataAsync(
         string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) => await Change<bool>(
@@ -232,6 +232,13 @@ internal sealed partial class SimulatedStore(
         _earlyWriteAcks.UndoRecentChanges();
         _earlyPromiseAcks.UndoRecentChanges();
     }
+
+    private bool IsMetadataForgotten(string name) => bug switch
+    {
+        InjectedBug.ForgetsIncompleteCopies or InjectedBug.CountsWithoutItsDisk => name == "transfer",
+        InjectedBug.ReusesDotsAfterRestart => name == "epochs-reserved",
+        _ => false,
+    };
 
     private ValueTask<T> Read<T>(Func<ValueTask<T>> read, CancellationToken cancellationToken)
     {

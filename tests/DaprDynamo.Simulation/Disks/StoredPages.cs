@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Storage;
 
 namespace DaprDynamo.Simulation.Disks;
@@ -22,6 +24,12 @@ internal static class StoredPages
         ResultOf(store.CountHintsAsync(CancellationToken.None)).Keys.Order(StringComparer.Ordinal);
 
     internal static StoredRecord? RecordOf(MemoryRecordStore store, Key key) => ResultOf(store.ReadAsync(key, CancellationToken.None));
+
+    /// <summary>Returns the record of the key's accepted but uncommitted proposal; empty if there is none.</summary>
+    internal static DottedVersionVectorSet ProposedRecordOf(MemoryRecordStore store, Key key) =>
+        ResultOf(store.ReadRegisterAsync(key, CancellationToken.None)) is { Bytes.IsEmpty: false } stored
+            ? RegisterCodec.Decode(stored.Bytes).Accepted?.NewRecord ?? DottedVersionVectorSet.Empty
+            : DottedVersionVectorSet.Empty;
 
     // Returns the result of an in-memory store's call, which always completes synchronously.
     internal static T ResultOf<T>(ValueTask<T> answer) => answer.AsTask().GetAwaiter().GetResult();

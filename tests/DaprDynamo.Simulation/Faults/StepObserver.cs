@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
 
@@ -52,7 +53,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
         PrepareRequest { Ballot.Number: 0 } => ProtocolStep.Read,
         PrepareRequest => ProtocolStep.Prepare,
         AcceptRequest => ProtocolStep.Accept,
-        CommitRequest => ProtocolStep.Commit,
+        _ when request.IsCommit() => ProtocolStep.Commit,
         MergeReplica { Cause: MergeCause.Write } => ProtocolStep.Write,
         MergeReplica => ProtocolStep.CatchUp,
         PullRecords or PushPaxosState => ProtocolStep.Transfer,

@@ -117,8 +117,8 @@ internal static class BugWorkloads
             { Lists = new ListOptions(Ms(10), PageLimit: 10) },
         InjectedBug.TellsNoEnds => Baseline(seed).WithWriteWorkload(everyMs: 100, blindShare: 0).WithExpiry(share: 1),
         InjectedBug.UncoversWhatWasReplaced => Baseline(seed).WithWriteWorkload(everyMs: 100, blindShare: 0).WithExpiry(share: 0.5),
-        InjectedBug.ReusesDotsAfterEviction =>
-            Baseline(seed).WithLinearizableOperations(keys: 20).WithImmediateProposerEviction().WithMessageLoss(0.3),
+        InjectedBug.ReusesDotsAfterRestart =>
+            Baseline(seed).WithLinearizableOperations(keys: 20).WithMessageLoss(0.3).With(FaultKind.Crash, everyMs: 300, maxForMs: 100),
         InjectedBug.IgnoresUnconditionalDeletes =>
             Baseline(seed).WithLinearizableOperations(keys: 1, operations: 1_500).WithUnconditionalDeletes(),
         InjectedBug.ForgetsNewestReceipts => Baseline(seed).WithLinearizableOperations().WithIdempotentRetries().WithMessageLoss(0.2),

@@ -19,7 +19,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// </para>
 /// <para>
 /// A hint counts as a copy, because it is synced before it is acknowledged, and is deleted only once its owner has stored the record. If
-/// the owner already had the record, only a surplus copy is lost.
+/// the owner already had the record, only a surplus copy is lost. An accepted proposal counts as a copy of a linearizable write.
 /// </para>
 /// </summary>
 internal sealed class CopyCountMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
@@ -73,6 +73,8 @@ internal sealed class CopyCountMonitor(Simulator simulator, SimulatedCluster clu
                 .ToList();
             var replicas = ring.NewRing.PreferenceListOf(cluster.Settings.Space.PartitionOf(key.Key)).ReplicaIds;
             var kept = cluster.Nodes.Where(node => replicas.Contains(node.NodeId)).Select(node => RecordOn(node, key.Key)).ToList();
+            var heldOrProposed = held
+                .Zip(cluster.Nodes, (record, node) => record.Merge(StoredPages.ProposedRecordOf(node.Disk.DurableStore, key.Key))).ToList();
             foreach (var write in key)
             {
                 if (WriteIndex.DotOf(write) is { } dot)
@@ -80,7 +82,7 @@ internal sealed class CopyCountMonitor(Simulator simulator, SimulatedCluster clu
                     Check(
                         write,
                         dot,
-                        held.Count(versions => versions.Context.Contains(dot)),
+                        (write.IsLinearizableWrite ? heldOrProposed : held).Count(versions => versions.Context.Contains(dot)),
                         kept.Count(versions => versions.Context.Contains(dot)),
                         hasCrashed);
                 }

@@ -156,8 +156,8 @@ internal enum InjectedBug
     /// <summary>When a value expires, the value that it had replaced reappears.</summary>
     UncoversWhatWasReplaced,
 
-    /// <summary>A proposer tracks the dots of uncommitted proposals only in memory, and reuses them after its state is evicted.</summary>
-    ReusesDotsAfterEviction,
+    /// <summary>A proposer counts the dots of its proposals only in memory, and reuses uncommitted ones after a restart.</summary>
+    ReusesDotsAfterRestart,
 
     /// <summary>
     /// A Paxos acceptor detects conflicting writes only by comparing causal contexts. It therefore misses an unconditional delete, which

@@ -50,7 +50,6 @@ internal static class LinearizableWorkloadGenerator
             MaxQueuedOperationsPerKey = random.Pick([3, defaults.MaxQueuedOperationsPerKey, defaults.MaxQueuedOperationsPerKey]),
             MaxIdleQueues = random.Pick([0, 2, defaults.MaxIdleQueues]),
             MaxConcurrentRecoveries = random.Pick([2, defaults.MaxConcurrentRecoveries]),
-            DotsPerBallot = random.Pick([(ulong)maxBatch + 2, defaults.DotsPerBallot]),
             ReceiptRetentionMs = random.Pick([random.Next(20_000, 40_000), defaults.ReceiptRetentionMs]),
             ReceiptsPerPage = random.Pick([4, defaults.ReceiptsPerPage]),
         };

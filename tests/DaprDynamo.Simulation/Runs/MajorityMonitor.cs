@@ -59,7 +59,9 @@ internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster clus
                     && engine.Admin.HasCompleteCopy(partition))
                 .ToDictionary(
                     node => node.NodeId,
-                    node => StoredPages.RecordOf(node.Disk.DurableStore, key.Key)?.Versions ?? DottedVersionVectorSet.Empty);
+                    node => (
+                        Record: StoredPages.RecordOf(node.Disk.DurableStore, key.Key)?.Versions ?? DottedVersionVectorSet.Empty,
+                        Proposed: StoredPages.ProposedRecordOf(node.Disk.DurableStore, key.Key)));
             var serving = view.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
             foreach (var write in key)
             {
@@ -85,8 +87,10 @@ internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster clus
                 }
 
                 bool IsMajority(IReadOnlyCollection<string> owners, bool hasIt) =>
-                    owners.Count(id =>
-                        completeCopies.TryGetValue(id, out var held) && held.Context.Contains(dot) == hasIt) * 2 > owners.Count;
+                    owners.Count(id => completeCopies.TryGetValue(id, out var held) && Holds(held) == hasIt) * 2 > owners.Count;
+
+                bool Holds((DottedVersionVectorSet Record, DottedVersionVectorSet Proposed) copy) =>
+                    copy.Record.Context.Contains(dot) || (write.IsLinearizableWrite && copy.Proposed.Context.Contains(dot));
             }
         }
 

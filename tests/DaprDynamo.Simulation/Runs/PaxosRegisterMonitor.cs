@@ -6,6 +6,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
 
@@ -23,6 +24,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private readonly Dictionary<(string NodeId, Key Key), (ProposalId Id, TimeSpan Since)> _uncommittedProposals = [];
     private readonly Dictionary<(Key Key, Dot Dot), ReadOnlyMemory<byte>> _proposedValues = [];
+    private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly List<string> _violations = [];
 
     internal RegisterLog Log { get; } = new();
@@ -69,19 +71,25 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void RecordCommits(string proposerId, PeerRequest request)
     {
-        if (request is CommitRequest commit)
+        foreach (var part in request.Unbundle())
         {
-            var where = string.Create(CultureInfo.InvariantCulture, $"{proposerId}'s commit at {simulator.Now.TotalSeconds:F3} s");
-            Log.RecordChosen(commit.Key, commit.Proposal.NewRecord, where);
-        }
-        else if (request is RequestBundle bundle)
-        {
-            foreach (var part in bundle.Requests)
+            switch (part)
             {
-                RecordCommits(proposerId, part);
+                case AcceptRequest accept:
+                    _proposals[(accept.Key, accept.Proposal.Id)] = accept.Proposal;
+                    break;
+                case CommitRequest commit:
+                    RecordChosen(proposerId, commit.Key, commit.Proposal);
+                    break;
+                case CommitByIdRequest commit:
+                    RecordChosen(proposerId, commit.Key, _proposals[(commit.Key, commit.Id)]);
+                    break;
             }
         }
     }
+
+    private void RecordChosen(string proposerId, Key key, Proposal proposal) => Log.RecordChosen(
+        key, proposal.NewRecord, string.Create(CultureInfo.InvariantCulture, $"{proposerId}'s commit at {simulator.Now.TotalSeconds:F3} s"));
 
     private void RecordChange(string nodeId, Key key, StoredKey before, StoredKey after)
     {
@@ -96,6 +104,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
                 + $"{register?.Receipts.Length} receipts, for {key}: {after.Record?.Versions}");
             if (register is { Accepted.NewRecord: var proposed })
             {
+                _proposals.TryAdd((key, register.Accepted.Id), register.Accepted);
                 Log.RecordProposal(key, proposed);
                 CheckDotsAreUnique(nodeId, key, proposed);
             }

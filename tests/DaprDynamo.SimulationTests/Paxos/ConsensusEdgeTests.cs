@@ -6,6 +6,7 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -132,7 +133,7 @@ public class ConsensusEdgeTests
         var isCut = false;
         FailRequests(scenario, (from, _, request) =>
         {
-            isCut |= from == b.NodeId && request is CommitRequest;
+            isCut |= from == b.NodeId && request.IsCommit();
             return from == b.NodeId && isCut;
         });
         Assert.Equal(OperationStatus.QuorumNotReached, scenario.Execute(b, write).Status);
@@ -211,7 +212,7 @@ public class ConsensusEdgeTests
         // Two writes with one ETag share a proposal, which a and c accept. The loser gets 412 with the winner's value.
         var isCut = false;
         FailRequests(scenario, (from, to, request) =>
-            from == a.NodeId && request is AcceptRequest or CommitRequest or PrepareRequest && (isCut || to == b.NodeId));
+            from == a.NodeId && (request is AcceptRequest or PrepareRequest || request.IsCommit()) && (isCut || to == b.NodeId));
         scenario.Cluster.Network.OnResponseSending = (_, request, _) =>
         {
             isCut |= request is AcceptRequest;

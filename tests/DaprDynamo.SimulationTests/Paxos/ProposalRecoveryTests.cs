@@ -44,7 +44,7 @@ public sealed class ProposalRecoveryTests : IDisposable
         _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is AcceptRequest);
         foreach (var node in _scenario.Cluster.Nodes)
         {
-            Put(node, Scenario.SomeKey, new Register { PromisedBallot = ballot, Accepted = ProposalOf(ballot, "value") });
+            Put(node, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });
             SendPrepare(_scenario, node, ballot);
         }
 
@@ -63,7 +63,7 @@ public sealed class ProposalRecoveryTests : IDisposable
         var ballot = new Ballot(1, 1);
         var last = _scenario.PreferenceList[2];
         var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PrepareRequest);
-        Put(last, Scenario.SomeKey, new Register { PromisedBallot = ballot, Accepted = ProposalOf(ballot, "value") });
+        Put(last, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });
         SendPrepare(_scenario, last, ballot);
         _scenario.RunUntil(() => RegisterAt(last, Scenario.SomeKey)!.PromisedBallot > ballot, "the recovery begins");
         _scenario.Run(TimeSpan.FromSeconds(1));

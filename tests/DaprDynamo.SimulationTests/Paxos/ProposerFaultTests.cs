@@ -5,6 +5,7 @@ using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -33,7 +34,7 @@ public class ProposerFaultTests
 
         // Nodes a and c accept the second write, but a and b commit it. Its receipt is therefore in neither b's promise nor c's store.
         Action? reconnect = null;
-        network.OnRequestSending = (_, _, request) => reconnect ??= request is CommitRequest
+        network.OnRequestSending = (_, _, request) => reconnect ??= request.IsCommit()
             ? network.Conditions.Cut(new HashSet<string> { a.NodeId }, new HashSet<string> { c.NodeId })
             : null;
         Assert.Equal(OperationStatus.Written, WriteLinearizable(scenario, a, TheKey, "second", Condition.None).Status);
@@ -74,7 +75,7 @@ public class ProposerFaultTests
             {
                 network.Conditions.Isolate(new HashSet<string> { a.NodeId });
             }
-            else if (request is CommitRequest)
+            else if (request.IsCommit())
             {
                 network.Conditions.Isolate(null);
                 network.OnRequestSending = null;
@@ -88,9 +89,10 @@ public class ProposerFaultTests
     }
 
     [Fact]
-    public void Writes_get_unique_dots_even_after_a_ballot_exhausts_its_reserved_dots()
+    public void Writes_get_unique_dots_across_reserved_blocks_of_counters()
     {
-        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxOperationsPerProposal = 2, DotsPerBallot = 3 } }, nodes: 3);
+        var capacity = Engine.Capacity with { ActorEpochsPerBlock = 3, MinSpareActorEpochs = 1 };
+        using var scenario = Scenario.Start(Engine with { Capacity = capacity }, nodes: 3);
 
         var results = Enumerable.Range(0, 10)
             .Select(i => WriteLinearizable(scenario, scenario.PreferenceList[0], TheKey, $"{i}", Condition.None)).ToList();
@@ -178,7 +180,7 @@ public class ProposerFaultTests
         WriteLinearizable(scenario, leader, TheKey, "kept", Condition.None);
         scenario.Run(TimeSpan.FromSeconds(1));
         var stale = RegisterAt(scenario.PreferenceList[2], TheKey)!;
-        var superseded = ProposalOf(stale.PromisedBallot, "superseded") with { Id = stale.LastCommittedProposalId.Next };
+        var superseded = ProposalOf(stale.PromisedBallot, "superseded") with { Id = new(stale.PromisedBallot, Step: 1_000) };
         Put(scenario.PreferenceList[2], TheKey, stale with { Accepted = superseded });
         scenario.PreferenceList.Take(2).ToList().ForEach(node => Put(node, TheKey, StoredRegister.Corrupt));
 
@@ -205,7 +207,7 @@ public class ProposerFaultTests
         scenario.Cluster.Network.Conditions.AddLatency(leader.NodeId, TimeSpan.FromMilliseconds(100));
         scenario.Cluster.Network.OnRequestSending = (from, _, request) =>
         {
-            if (from == leader.NodeId && request is CommitRequest)
+            if (from == leader.NodeId && request.IsCommit())
             {
                 scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
             }

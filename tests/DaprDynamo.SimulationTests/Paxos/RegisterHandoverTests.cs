@@ -7,6 +7,7 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
@@ -60,7 +61,7 @@ public class RegisterHandoverTests
     {
         using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = int.MaxValue }, nodes: 3);
         var (proposer, corrupt, key) = (scenario.PreferenceList[0], scenario.PreferenceList[2], Scenario.SomeKey);
-        scenario.Cluster.Network.Conditions.Block((_, to, request) => to == corrupt.NodeId && request is CommitRequest);
+        scenario.Cluster.Network.Conditions.Block((_, to, request) => to == corrupt.NodeId && request.IsCommit());
         WriteLinearizable(scenario, proposer, key, "decided", Condition.None);
         scenario.Run(TimeSpan.FromMilliseconds(100));
         Put(corrupt, key, StoredRegister.Corrupt);

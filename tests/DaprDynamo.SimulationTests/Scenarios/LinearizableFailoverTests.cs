@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -31,8 +32,10 @@ public class LinearizableFailoverTests
         var leader = scenario.PreferenceList[0];
         var other = scenario.PreferenceList[1];
         var first = Write(scenario, leader, "first", Condition.NoValue);
+        scenario.RunUntil(() => scenario.IsConverged(Scenario.SomeKey), "the first write is committed");
         var heal = IsolateBeforeCommit(scenario, leader);
-        Assert.Equal(OperationStatus.QuorumNotReached, Write(scenario, leader, "second", IfMatch(first)).Status);
+        Write(scenario, leader, "second", IfMatch(first));
+        Assert.Equal(["first"], Scenario.ValuesOf(Scenario.StoredAt(other)));
 
         var refused = WriteWithRetries(scenario, other, "third", IfMatch(first));
 
@@ -181,7 +184,7 @@ public class LinearizableFailoverTests
         var network = scenario.Cluster.Network;
         network.OnRequestSending = (from, _, request) =>
         {
-            if (from == node.NodeId && request is CommitRequest)
+            if (from == node.NodeId && request.IsCommit())
             {
                 network.Conditions.Isolate(new HashSet<string> { node.NodeId });
             }

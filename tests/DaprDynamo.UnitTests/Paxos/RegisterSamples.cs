@@ -19,13 +19,11 @@ internal static class RegisterSamples
         from committed in Ids()
         from accepted in Ids()
         from hasAccepted in Gen.Elements(true, false)
-        from epoch in Gen.Choose(0, 3)
         select new Register
         {
             PromisedBallot = hasAccepted && accepted.Ballot > promised ? accepted.Ballot : promised,
             LastCommittedProposalId = committed,
             Accepted = hasAccepted && accepted > committed ? ProposalOf(accepted) : null,
-            LocalActorEpoch = (ulong)epoch,
             Receipts = [.. Enumerable.Range(0, (int)((3 * committed.Ballot.Number) + committed.Step)).Select(ReceiptOf)],
         }).ToArbitrary();
 

@@ -77,7 +77,7 @@ public class RegisterTests
     [Fact]
     public void Merge_is_commutative_associative_and_idempotent() =>
         Prop.ForAll(Registers(), Registers(), Registers(), (a, b, c) =>
-            AreSame(a.Merge(b) with { LocalActorEpoch = 0 }, b.Merge(a) with { LocalActorEpoch = 0 })
+            AreSame(a.Merge(b), b.Merge(a))
             && AreSame(a.Merge(b).Merge(c), a.Merge(b.Merge(c)))
             && AreSame(a.Merge(a), a)
             && AreSame(a.Merge(b).Merge(b), a.Merge(b))).CheckSeeded();
@@ -87,9 +87,8 @@ public class RegisterTests
         Prop.ForAll(Registers(), Registers(), (a, b) =>
         {
             var both = a.Merge(b);
-            return both.LocalActorEpoch == a.LocalActorEpoch
-                && ((Register[])[a, b])
-                    .All(one => both.PromisedBallot >= one.PromisedBallot && both.LastCommittedProposalId >= one.LastCommittedProposalId
+            return ((Register[])[a, b])
+                .All(one => both.PromisedBallot >= one.PromisedBallot && both.LastCommittedProposalId >= one.LastCommittedProposalId
                     && (one.Accepted is null || both.Accepted?.Id >= one.Accepted.Id || both.LastCommittedProposalId >= one.Accepted.Id)
                     && one.Receipts.All(both.Receipts.Contains));
         }).CheckSeeded();
@@ -130,8 +129,8 @@ public class RegisterTests
         {
             var read = RegisterCodec.Decode(RegisterCodec.Encode(register));
             return AreSame(read, register)
-                && (read.PromisedBallot, read.LastCommittedProposalId, read.LocalActorEpoch, read.Accepted?.Id)
-                    == (register.PromisedBallot, register.LastCommittedProposalId, register.LocalActorEpoch, register.Accepted?.Id)
+                && (read.PromisedBallot, read.LastCommittedProposalId, read.Accepted?.Id)
+                    == (register.PromisedBallot, register.LastCommittedProposalId, register.Accepted?.Id)
                 && read.Receipts.SequenceEqual(register.Receipts)
                 && (read.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty)
                     .Equals(register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty);

@@ -29,7 +29,7 @@ public sealed class LogBatchTests
     [Fact]
     public void Batch_reads_back_as_it_was_written()
     {
-        Assert.True(LogBatch.TryRead([.. _bytes, 1, 2, 3], Log, out var batch));
+        Assert.True(LogBatch.TryRead([.. _bytes, 1, 2, 3], Log, [], out var batch));
 
         Assert.Equal(
             (_checksum, 5u, _bytes.Length, new RecordCounts(4, 3, 2)),
@@ -49,7 +49,7 @@ public sealed class LogBatchTests
         var bytes = new byte[LogBatch.SizeBytesOf(ChangesOf(keys))];
         Write(bytes, keys);
 
-        Assert.True(LogBatch.TryRead(bytes, Log, out var batch));
+        Assert.True(LogBatch.TryRead(bytes, Log, [], out var batch));
 
         var read = batch.Keys
             .GroupBy(pair => pair.Key, pair => pair.Value)
@@ -64,18 +64,18 @@ public sealed class LogBatchTests
     public void Log_batch_without_Paxos_state_is_encoded_as_in_earlier_releases() => Assert.Equal(0xD40BBC45u, _checksum);
 
     [Fact]
-    public void Batch_left_over_from_another_write_ahead_log_is_not_read() => Assert.False(LogBatch.TryRead(_bytes, Log + 1, out _));
+    public void Batch_left_over_from_another_write_ahead_log_is_not_read() => Assert.False(LogBatch.TryRead(_bytes, Log + 1, [], out _));
 
     [Fact]
     public void Truncated_batch_is_not_read() =>
-        Assert.All(Enumerable.Range(0, _bytes.Length), size => Assert.False(LogBatch.TryRead(_bytes.AsSpan(0, size), Log, out _)));
+        Assert.All(Enumerable.Range(0, _bytes.Length), size => Assert.False(LogBatch.TryRead(_bytes.AsSpan(0, size), Log, [], out _)));
 
     [Fact]
     public void Batch_with_a_flipped_bit_is_not_read() => Assert.All(Enumerable.Range(0, _bytes.Length), at =>
     {
         var flipped = _bytes.ToArray();
         flipped[at] ^= (byte)(1 << (at % 8));
-        Assert.False(LogBatch.TryRead(flipped, Log, out _));
+        Assert.False(LogBatch.TryRead(flipped, Log, [], out _));
     });
 
     private static uint Write(byte[] bytes, Dictionary<Key, CachedKeyState> keys) =>

@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Records;
+
+/// <summary>
+/// Tells readers for which keys this replica holds an accepted but uncommitted proposal, whose write may already be acknowledged. Ask
+/// before reading the record, because a commit moves the write there and then clears the mark. After a restart, each partition's
+/// proposals are loaded from the store's index. Thread-safe.
+/// </summary>
+internal sealed class PendingProposals(RegisterStore registers, IRecordIndex index, PartitionSpace space)
+{
+    private readonly bool[] _isLoaded = new bool[space.Count];
+
+    /// <summary>Returns whether all proposals of a partition are known, and would be found again after a restart.</summary>
+    internal bool IsTracking(int partition) => Volatile.Read(ref _isLoaded[partition]) && IsIndexed(partition);
+
+    /// <summary>Returns whether a key has a proposal, or may have one because its register is unreadable.</summary>
+    internal ValueTask<bool> MayExistForAsync(Key key) => Volatile.Read(ref _isLoaded[space.PartitionOf(key)])
+        && !registers.InProgress.Contains(key)
+            ? new(false)
+            : registers.MayHaveProposalAsync(key);
+
+    /// <summary>Returns the keys of some partitions that may have a proposal, in any order.</summary>
+    /// <exception cref="StoreException">The proposals from before a restart could not be loaded.</exception>
+    internal async ValueTask<List<Key>> ListAsync(ImmutableArray<int> partitions, CancellationToken cancellationToken)
+    {
+        foreach (var partition in partitions)
+        {
+            await LoadAsync(partition, cancellationToken);
+        }
+
+        return [.. registers.InProgress.ToArray().Select(static pair => pair.Key).Where(key => partitions.Contains(space.PartitionOf(key)))];
+    }
+
+    /// <summary>Returns whether a partition may have a proposal with another ballot than this one.</summary>
+    internal bool MayExistExceptUnder(int partition, Ballot ballot) => !Volatile.Read(ref _isLoaded[partition])
+        || Array.Exists(registers.InProgress.ToArray(), pair => pair.Value.Id.Ballot != ballot && space.PartitionOf(pair.Key) == partition);
+
+    /// <summary>
+    /// Loads a partition's proposals from before the restart, unless that is done or the store is building its index. No write is
+    /// acknowledged before its commit during that time; see <see cref="IsTracking"/>.
+    /// </summary>
+    internal async ValueTask LoadAsync(int partition, CancellationToken cancellationToken)
+    {
+        if (Volatile.Read(ref _isLoaded[partition]) || !IsIndexed(partition))
+        {
+            return;
+        }
+
+        await foreach (var page in registers.ReadUnsettledAsync(partition, cancellationToken))
+        {
+            foreach (var (corruptKey, _) in page.Where(static pair => pair.Value is null))
+            {
+                registers.InProgress.AddUnknown(corruptKey);
+            }
+        }
+
+        Volatile.Write(ref _isLoaded[partition], true);
+    }
+
+    private bool IsIndexed(int partition) => index.SummaryOf(partition) is not null;
+}

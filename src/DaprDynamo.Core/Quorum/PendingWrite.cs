@@ -1,0 +1,20 @@
+namespace DaprDynamo.Core.Quorum;
+
+/// <summary>
+/// What a quorum read must do about the Paxos proposals that its replicas have accepted but not committed. A write is acknowledged before
+/// its commit only if every replica has accepted it, and a replica drops its mark only when it, or a majority, has the write in its record.
+/// </summary>
+public enum PendingWrite
+{
+    /// <summary>No responding replica has such a proposal.</summary>
+    None,
+
+    /// <summary>Some have one and others do not, so a second read finds every write that was acknowledged before the first.</summary>
+    ReadAgain,
+
+    /// <summary>All have one, but they are no majority. The read promises no intersection, so it succeeds even without the commit.</summary>
+    TryToCommit,
+
+    /// <summary>All have one, and they are a majority. The read would be stale unless the proposal is committed first.</summary>
+    MustCommit,
+}
