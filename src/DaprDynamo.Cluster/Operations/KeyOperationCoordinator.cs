@@ -60,13 +60,14 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         }
 
         var pending = read.Progress.FindPendingWrite(Majority.Of(operation.PreferenceList.ReplicaIds.Length));
-        return pending == PendingWrite.None || operation.IgnoresPendingWrites || read.Progress.Verdict != QuorumVerdict.Reached
-            ? null
-            : ResultOf(operation, read.Progress, DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached) with
-            {
-                Responders = [],
-                PendingWrite = pending,
-            };
+        if (pending == PendingWrite.None || operation.FirstRead is not null || read.Progress.Verdict != QuorumVerdict.Reached)
+        {
+            return null;
+        }
+
+        // After a commit, the second read needs nothing of the first, which may be seconds old by then.
+        var kept = pending == PendingWrite.ReadAgain ? read.Progress.MergedRecord : DottedVersionVectorSet.Empty;
+        return ResultOf(operation, read.Progress, kept, OperationStatus.QuorumNotReached) with { Responders = [], PendingWrite = pending };
     }
 
     /// <summary>Reads a key and extends the expiry of its values. The values keep their dots, so the renewal creates no sibling.</summary>

@@ -133,7 +133,7 @@ internal sealed class OperationRouter(
                 if (result.PendingWrite != PendingWrite.None)
                 {
                     var failure = await pendingWrites.ResolveAsync(operation, result, cancellationToken);
-                    operation = operation with { IgnoresPendingWrites = failure is null };
+                    operation = operation with { FirstRead = failure is null ? result.Versions : null };
                     result = failure ?? await AttemptAsync(operation, origin, cancellationToken);
                     continue;
                 }

@@ -125,7 +125,7 @@ internal sealed class QuorumRead
             }
         }
 
-        var result = Progress;
+        var result = _operation.FirstRead is { } first ? Progress.WithEarlierRead(first) : Progress;
         if (HasBackgroundWork)
         {
             startRepair(this, _operation);

@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Replication;
 
@@ -26,8 +27,11 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// <summary>The coordinator's reservation for a large record or value; null if the operation has none.</summary>
     internal MemoryLease? Memory { get; init; }
 
-    /// <summary>Whether the writes that were acknowledged before the operation began are known to be committed.</summary>
-    internal bool IgnoresPendingWrites { get; init; }
+    /// <summary>
+    /// What to merge into the quorum read after the first one met a pending write; null in the first attempt. The second read ignores
+    /// pending writes, and may ask other replicas than the one that had committed.
+    /// </summary>
+    internal DottedVersionVectorSet? FirstRead { get; init; }
 
     internal Key Key => Operation.Key;
 

@@ -9,7 +9,7 @@ public enum PendingWrite
     /// <summary>No responding replica has such a proposal.</summary>
     None,
 
-    /// <summary>Some have one and others do not, so a second read finds every write that was acknowledged before the first.</summary>
+    /// <summary>Only some have one. This read and a second one together find every write that was acknowledged before.</summary>
     ReadAgain,
 
     /// <summary>All have one, but they are no majority. The read promises no intersection, so it succeeds even without the commit.</summary>

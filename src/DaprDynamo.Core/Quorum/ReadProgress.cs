@@ -129,6 +129,9 @@ public sealed record ReadProgress
         };
     }
 
+    /// <summary>Merges the result of an earlier read of the same operation.</summary>
+    public ReadProgress WithEarlierRead(DottedVersionVectorSet earlier) => this with { MergedRecord = MergedRecord.Merge(earlier) };
+
     /// <summary>Records a member's failure. It is ignored if the member has already responded.</summary>
     public ReadProgress WithFailure(string nodeId) =>
         FailedNodeIds.Contains(nodeId) || HasResponded(nodeId) ? this : this with { FailedNodeIds = FailedNodeIds.Add(nodeId) };
