@@ -51,7 +51,13 @@ internal static class HuntCommand
             seed =>
             {
                 Interlocked.Add(ref shown, hunt.RunWithBug(seed) is null ? 0 : 1);
-                Interlocked.Add(ref failedWithout, hunt.RunWithoutBug(seed).Count == 0 ? 0 : 1);
+                var violations = hunt.RunWithoutBug(seed);
+                if (violations is [var violation, ..])
+                {
+                    Interlocked.Increment(ref failedWithout);
+                    Console.WriteLine($"Seed {seed} fails without the bug: {violation}");
+                }
+
                 return true;
             },
             cancellationToken);

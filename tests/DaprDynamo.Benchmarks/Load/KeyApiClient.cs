@@ -104,8 +104,8 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     /// <inheritdoc/>
     public async Task<int> OverwriteBatchAsync()
     {
-        var operations = OperationsOf(NextBatch(), key => $$"""{"put":"{{SessionKeyOf(key)}}","value":{{value}},"overwrite":true}""");
-        var reply = await client.SendAsync(WireRequest.ForBatch(operations));
+        var operations = OperationsOf(NextBatch(), key => $$"""{"put":"{{SessionKeyOf(key)}}","value":{{value}}}""");
+        var reply = await client.SendAsync(WireRequest.ForBatch(operations, $"?overwrite=true&{SessionTtl}"));
         return reply is { Status: 200 } && reply.Text.Contains("\"status\":5", StringComparison.Ordinal)
             ? RequestStatistics.NoResponseStatus
             : reply?.Status ?? RequestStatistics.NoResponseStatus;

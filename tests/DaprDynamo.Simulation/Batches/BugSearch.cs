@@ -62,6 +62,18 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.LogsNoHintsOrRepairs, "MirrorsEqualTheStore"),
         new(InjectedBug.StallsAtRenewedKeys, "MirrorsEqualTheStore"),
         new(InjectedBug.ReportsNewKeysAsDeleted, nameof(EventsAreReal)),
+        new(InjectedBug.HidesPendingWrites, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ListsNoPendingKeys, nameof(ListingsAreComplete)),
+        new(InjectedBug.ForgetsPendingWritesOnRestart, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ReadsMarkAfterRecord, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.RespondsBeforeAllAccept, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.RespondsEarlyAboveMajority, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ReusesStepsAfterEviction, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ForgetsPartitionPromises, nameof(PartitionPromiseMonitor)),
+        new(InjectedBug.CopiesNoPartitionPromises, nameof(PartitionPromiseMonitor)),
+        new(InjectedBug.ReadsBeforePromising, nameof(PartitionPromiseMonitor)),
+        new(InjectedBug.SkipsReadBeforeCondition, nameof(IfMatchIsHonored)),
+        new(InjectedBug.TrustsMajorityAfterTakeover, nameof(RivalProposalMonitor)),
     ];
 
     /// <summary>Runs one seed with the bug injected.</summary>

@@ -6,8 +6,8 @@ namespace DaprDynamo.Simulation.Checkers;
 
 /// <summary>
 /// Checks that an operation with If-Match affects only the values that its ETag identifies. A TTL renewal must not extend any other value,
-/// such as another client's lock. The operation must also not succeed after a majority has acknowledged an unconditional write or delete
-/// that removed those values.
+/// such as another client's lock. The operation must also not succeed, or even be proposed, after a majority has acknowledged an
+/// unconditional write or delete that removed those values.
 /// </summary>
 internal sealed class IfMatchIsHonored : IChecker
 {
@@ -50,9 +50,10 @@ internal sealed class IfMatchIsHonored : IChecker
     {
         var keepsMajorities = run is { UsesStrictQuorums: true, DisksReplaced: 0, StorageGenerationsStarted: 0 }
             && !ReadsSeeAcknowledgedWrites.MayReadsMissWrites(run);
-        var hasTakenEffect = conditional.IsAcknowledgedDelete || conditional.IsAcknowledgedRenewal
-            || run.Writes[conditional.Key].Writes.Any(write => ReferenceEquals(write.Entry, conditional));
-        if (!keepsMajorities || !hasTakenEffect)
+        var mayTakeEffect = conditional.IsAcknowledgedDelete || conditional.IsAcknowledgedRenewal
+            || run.Writes[conditional.Key].Writes.Any(write => ReferenceEquals(write.Entry, conditional))
+            || (conditional.Operation is WriteKey { Value: { } value } && run.Registers.WasProposed(conditional.Key, value));
+        if (!keepsMajorities || !mayTakeEffect)
         {
             return [];
         }
@@ -63,6 +64,6 @@ internal sealed class IfMatchIsHonored : IChecker
             where removal.Result!.Responders.Length * 2 > run.Quorum.Replicas
             let removed = removal.SentContext ?? (removal.IsAcknowledgedDelete ? removal.Result!.CausalContext : VersionVector.Empty)
             where named.Any(removed.Contains)
-            select $"{conditional} took effect, though {removal} had removed its value before it began.";
+            select $"{conditional} was proposed, though {removal} had removed its value before it began.";
     }
 }

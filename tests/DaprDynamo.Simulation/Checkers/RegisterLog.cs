@@ -1,3 +1,4 @@
+using System.Text;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -12,6 +13,7 @@ internal sealed class RegisterLog
     private readonly Dictionary<Key, List<VersionVector>> _deletes = [];
     private readonly Dictionary<Key, List<(TimeSpan At, VersionVector Context)>> _reaped = [];
     private readonly Dictionary<(Key Key, Dot Dot), ObservedSibling> _chosen = [];
+    private readonly HashSet<(Key Key, string Value)> _proposedValues = [];
 
     /// <summary>The values that proposers have announced as chosen, once for each dot.</summary>
     internal IEnumerable<ObservedSibling> ChosenValues => _chosen.Values;
@@ -40,6 +42,7 @@ internal sealed class RegisterLog
         foreach (var sibling in change.Siblings)
         {
             _supersededContexts.TryAdd((key, sibling.Dot), change.Context.Without(sibling.Dot));
+            _proposedValues.Add((key, Encoding.UTF8.GetString(sibling.Value.Span)));
         }
     }
 
@@ -65,6 +68,9 @@ internal sealed class RegisterLog
 
     /// <summary>Returns the causal context that a proposed write supersedes; null if no proposal of the write was observed.</summary>
     internal VersionVector? ContextSupersededBy(Key key, Dot dot) => _supersededContexts.GetValueOrDefault((key, dot));
+
+    /// <summary>Whether a replica has accepted or stored a value, so that a recovery could have completed its write.</summary>
+    internal bool WasProposed(Key key, ReadOnlyMemory<byte> value) => _proposedValues.Contains((key, Encoding.UTF8.GetString(value.Span)));
 
     /// <summary>Whether a delete with exactly this causal context was proposed.</summary>
     internal bool WasDeleteProposed(Key key, VersionVector context) => _deletes.GetValueOrDefault(key)?.Contains(context) == true;

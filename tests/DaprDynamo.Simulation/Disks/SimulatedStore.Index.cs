@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Runs;
 
 namespace DaprDynamo.Simulation.Disks;
 
@@ -24,7 +25,7 @@ internal sealed partial class SimulatedStore : IRecordIndex
     ValueTask<DuePage> IRecordIndex.ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken) => ReadIndex(
         index => query.Partition == disk.UnreadablePartition
             ? throw new StoreCorruptException("The simulated disk returned an I/O error.")
-            : index.ReadDueKeysAsync(query, CancellationToken.None),
+            : ReadDueKeysAsync(index, query),
         cancellationToken);
 
     async ValueTask<VerifiedPage> IRecordIndex.VerifyRecordsAsync(
@@ -35,6 +36,11 @@ internal sealed partial class SimulatedStore : IRecordIndex
     }
 
     ValueTask<VerifiedPage> IRecordIndex.VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) => default;
+
+    private ValueTask<DuePage> ReadDueKeysAsync(IRecordIndex index, DueQuery query) =>
+        bug == InjectedBug.ForgetsPendingWritesOnRestart && query.Kind == DueKind.Register
+            ? new(new DuePage([], NextAtMs: long.MaxValue))
+            : index.ReadDueKeysAsync(query, CancellationToken.None);
 
     private ValueTask<T> ReadIndex<T>(Func<IRecordIndex, ValueTask<T>> read, CancellationToken cancellationToken) => Read(
         () => disk switch

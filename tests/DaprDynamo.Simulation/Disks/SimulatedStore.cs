@@ -199,7 +199,7 @@ internal sealed partial class SimulatedStore(
     public async ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken)
     {
         if (bug is InjectedBug.KeepsItsGenerationWithoutItsDisk or InjectedBug.OverlooksThatItsDiskIsOlder
-            or InjectedBug.ForgetsDiskMarks)
+            or InjectedBug.ForgetsDiskMarks or InjectedBug.ReusesDotsAfterRestart)
         {
             return;
         }
@@ -237,6 +237,7 @@ internal sealed partial class SimulatedStore(
     {
         InjectedBug.ForgetsIncompleteCopies or InjectedBug.CountsWithoutItsDisk => name == "transfer",
         InjectedBug.ReusesDotsAfterRestart => name == "epochs-reserved",
+        InjectedBug.ForgetsPartitionPromises => name.StartsWith(PartitionPromises.MetadataPrefix, StringComparison.Ordinal),
         _ => false,
     };
 

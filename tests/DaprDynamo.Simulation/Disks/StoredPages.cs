@@ -27,9 +27,13 @@ internal static class StoredPages
 
     /// <summary>Returns the record of the key's accepted but uncommitted proposal; empty if there is none.</summary>
     internal static DottedVersionVectorSet ProposedRecordOf(MemoryRecordStore store, Key key) =>
+        RegisterOf(store, key).Accepted?.NewRecord ?? DottedVersionVectorSet.Empty;
+
+    /// <summary>Returns the key's register; an empty one if it is missing or corrupt.</summary>
+    internal static Register RegisterOf(MemoryRecordStore store, Key key) =>
         ResultOf(store.ReadRegisterAsync(key, CancellationToken.None)) is { Bytes.IsEmpty: false } stored
-            ? RegisterCodec.Decode(stored.Bytes).Accepted?.NewRecord ?? DottedVersionVectorSet.Empty
-            : DottedVersionVectorSet.Empty;
+            ? RegisterCodec.Decode(stored.Bytes)
+            : Register.Empty;
 
     // Returns the result of an in-memory store's call, which always completes synchronously.
     internal static T ResultOf<T>(ValueTask<T> answer) => answer.AsTask().GetAwaiter().GetResult();

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
@@ -24,6 +25,8 @@ internal sealed class FaultyTransport(
     private readonly int _skippedPartition = space.PartitionOf(Key.FromText("key-1"));
 
     private readonly Dictionary<(ulong Epoch, int Partition), string> _firstSources = [];
+
+    private readonly Dictionary<ProposalId, TaskCompletionSource<PeerResponse>> _firstGrants = [];
 
     private int _pulledPageCount;
 
@@ -63,8 +66,22 @@ internal sealed class FaultyTransport(
                 synced with { Records = FaultyGossip.WithoutRemovals(synced.Records, known) },
             (InjectedBug.ForgetsDiskMarks or InjectedBug.OverlooksThatItsDiskIsOlder, Ping, Pong pong) =>
                 FaultyGossip.WithoutWatermarks(pong),
+            (InjectedBug.RespondsBeforeAllAccept, AcceptRequest accept, _) => await CountAsAcceptedAsync(accept, response),
             _ => response,
         };
+    }
+
+    /// <summary>Replaces one acceptor's failure with the other's grant. A true majority has then accepted the proposal, but not all.</summary>
+    private Task<PeerResponse> CountAsAcceptedAsync(AcceptRequest accept, PeerResponse response)
+    {
+        var isFirst = _firstGrants.TryAdd(accept.Proposal.Id, new());
+        var other = _firstGrants[accept.Proposal.Id];
+        if (response is not PeerFailure || !isFirst)
+        {
+            other.TrySetResult(response);
+        }
+
+        return response is PeerFailure ? other.Task : Task.FromResult(response);
     }
 
     private RecordsPulled EmptyEveryFourthPage(RecordsPulled page)

@@ -13,7 +13,7 @@ using DaprDynamo.Simulation.Runs;
 namespace DaprDynamo.Simulation.Nodes;
 
 /// <summary>Injects a <see cref="InjectedBug"/> by altering how a node handles its peers' requests.</summary>
-internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk, InjectedBug bug) : IPeerRequestHandler
+internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk, TimeProvider time, InjectedBug bug) : IPeerRequestHandler
 {
     public async Task<PeerResponse> HandleAsync(
         PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => (bug, request) switch
@@ -60,6 +60,18 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 await node.HandleAsync(read with { ProposerRecordSummary = basis with { ValueDots = null } }, deadline, cancellationToken),
             (InjectedBug.IgnoresUnconditionalDeletes, AcceptRequest { Basis: { } basis } accept) =>
                 await node.HandleAsync(accept with { Basis = basis with { ValueDots = null } }, deadline, cancellationToken),
+            (InjectedBug.ReadsMarkAfterRecord, ReadReplica) => await ReadMarkLaterAsync(request, deadline, cancellationToken),
+            (InjectedBug.RespondsEarlyAboveMajority, CoordinateOperation { Operation: WriteKey { IsLinearizable: true } write } forwarded) =>
+                await node.HandleAsync(forwarded with { Operation = write with { Quorum = 2 } }, deadline, cancellationToken),
+            (InjectedBug.ReusesStepsAfterEviction, AcceptRequest accept)
+                when StoredPages.RegisterOf(disk.DurableStore, accept.Key).LastCommittedProposalId.Ballot == accept.Proposal.Id.Ballot =>
+                new AcceptorResponse(IsGranted: true, accept.Proposal.Id.Ballot)
+                {
+                    HasCompletePartitionCopy = true,
+                    TracksPendingProposals = true,
+                },
+            (InjectedBug.ReadsBeforePromising, PrepareRequest { CoversPartition: true } prepare) =>
+                await ReadAndThenPromiseAsync(prepare, deadline, cancellationToken),
             (InjectedBug.LetsGoAtSwitch, _) => await DropPartitionsAndHandleAsync(request, deadline, cancellationToken),
             _ => AlterResponse(request, await node.HandleAsync(request, deadline, cancellationToken)),
         };
@@ -76,6 +88,13 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
         (InjectedBug.TellsNoEnds, ReadReplica, ReplicaRead read) => new ReplicaRead(
             DottedVersionVectorSet.FromParts(
                 read.Versions.Context, [.. read.Versions.Siblings.Select(sibling => new Sibling(sibling.Dot, sibling.Value))])),
+        (InjectedBug.HidesPendingWrites, ReadReplica, ReplicaRead read) => new ReplicaRead(read.Versions),
+        (InjectedBug.ListsNoPendingKeys, ListKeys, KeysListed listed) => listed with { PendingKeys = [] },
+        (InjectedBug.CopiesNoPartitionPromises, PullRecords, RecordsPulled page) => page with { PartitionPromise = Ballot.None },
+        (InjectedBug.SkipsReadBeforeCondition, PrepareRequest { CoversPartition: true }, AcceptorResponse promise) =>
+            promise with { Versions = DottedVersionVectorSet.Empty },
+        (InjectedBug.TrustsMajorityAfterTakeover, PrepareRequest { InspectsPartition: true }, AcceptorResponse promise) =>
+            promise with { Register = promise.Register with { Accepted = null }, IsPartitionSettled = true },
         _ => response,
     };
 
@@ -166,6 +185,27 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
 
         return response;
     }
+
+    private async Task<PeerResponse> ReadMarkLaterAsync(PeerRequest read, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var first = await node.HandleAsync(read, deadline, cancellationToken);
+        await PauseAsync();
+        var second = await node.HandleAsync(read, deadline, cancellationToken);
+        return (first, second) is (ReplicaRead record, ReplicaRead mark) ? mark with { Versions = record.Versions } : second;
+    }
+
+    private async Task<PeerResponse> ReadAndThenPromiseAsync(PrepareRequest prepare, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var read = await node.HandleAsync(prepare with { Ballot = Ballot.None, CoversPartition = false }, deadline, cancellationToken);
+        await PauseAsync();
+        var promise = await node.HandleAsync(prepare, deadline, cancellationToken);
+        return (read, promise) is (AcceptorResponse earlier, AcceptorResponse { IsGranted: true } grant)
+            ? earlier with { Promised = grant.Promised, Register = earlier.Register.WithPromise(grant.Promised) }
+            : promise;
+    }
+
+    /// <summary>Widens the window of a race, as a thread that loses its processor would.</summary>
+    private Task PauseAsync() => Task.Delay(TimeSpan.FromMilliseconds(40), time);
 
     private async Task<ClockEcho> NowAsync(Deadline deadline) =>
         ((Pong)await node.HandleAsync(Ping.Instance, deadline, CancellationToken.None)).Clock;

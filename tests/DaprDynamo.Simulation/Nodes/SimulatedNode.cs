@@ -233,7 +233,7 @@ internal sealed class SimulatedNode(
     {
         InjectedBug.None => engine,
         var bug when FaultyChangeSource.Injects(bug) => new FaultyChangeSource(engine, disk, bug),
-        var bug => new FaultyRequestHandler(engine, disk, bug),
+        var bug => new FaultyRequestHandler(engine, disk, Clock!, bug),
     };
 
     private IReplicaTransport TransportOf(SimulatedProcess process, TimeProvider clock)

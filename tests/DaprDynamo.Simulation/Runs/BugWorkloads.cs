@@ -118,7 +118,8 @@ internal static class BugWorkloads
         InjectedBug.TellsNoEnds => Baseline(seed).WithWriteWorkload(everyMs: 100, blindShare: 0).WithExpiry(share: 1),
         InjectedBug.UncoversWhatWasReplaced => Baseline(seed).WithWriteWorkload(everyMs: 100, blindShare: 0).WithExpiry(share: 0.5),
         InjectedBug.ReusesDotsAfterRestart =>
-            Baseline(seed).WithLinearizableOperations(keys: 20).WithMessageLoss(0.3).With(FaultKind.Crash, everyMs: 300, maxForMs: 100),
+            Baseline(seed).WithLinearizableOperations().WithSlowClients()
+                .With([FaultKind.CrashWhileWriting, FaultKind.CrashAll], everyMs: 200, maxForMs: 20),
         InjectedBug.IgnoresUnconditionalDeletes =>
             Baseline(seed).WithLinearizableOperations(keys: 1, operations: 1_500).WithUnconditionalDeletes(),
         InjectedBug.ForgetsNewestReceipts => Baseline(seed).WithLinearizableOperations().WithIdempotentRetries().WithMessageLoss(0.2),
@@ -130,6 +131,29 @@ internal static class BugWorkloads
             Baseline(seed).WithWriteWorkload(everyMs: 300, blindShare: 0).WithTtlRenewals().WithMirrors(MirrorGuarantee.Healthy),
         InjectedBug.ReportsNewKeysAsDeleted =>
             Baseline(seed).WithWriteWorkload(everyMs: 100, keys: 100).WithMirrors(MirrorGuarantee.Healthy),
+        InjectedBug.HidesPendingWrites => Baseline(seed).WithPendingWrites(),
+        InjectedBug.ListsNoPendingKeys =>
+            Baseline(seed).WithPendingWrites(keys: 200) with { Lists = new ListOptions(Ms(1), PageLimit: 500) },
+        InjectedBug.ForgetsPendingWritesOnRestart =>
+            Baseline(seed).WithPendingWrites(keys: 40, clients: 40, minSyncMs: 30).With(FaultKind.CrashAll, everyMs: 1_500, maxForMs: 20)
+                .WithSlowClients(thinkMs: 300) with
+            { Nodes = 3 },
+        InjectedBug.ReadsMarkAfterRecord => Baseline(seed).WithPendingWrites(keys: 3),
+        InjectedBug.RespondsBeforeAllAccept => Baseline(seed).WithPendingWrites().WithOverload(),
+        InjectedBug.RespondsEarlyAboveMajority =>
+            Baseline(seed).WithPendingWrites().WithOverload() with { Quorum = new QuorumSettings(3, 1, 3) },
+        InjectedBug.ReusesStepsAfterEviction => Baseline(seed).WithPendingWrites().WithImmediateProposerEviction(),
+        InjectedBug.ForgetsPartitionPromises =>
+            Baseline(seed).WithLinearizableOperations(keys: 100).WithSlowClients().With(FaultKind.Crash, everyMs: 300, maxForMs: 100),
+        InjectedBug.CopiesNoPartitionPromises =>
+            Baseline(seed).WithLinearizableOperations(keys: 100).WithReadShare(0.9).WithSlowClients(thinkMs: 300)
+                .With(FaultKind.DiskLost, everyMs: 6_000, maxForMs: 100) with
+            { Partitions = 32 },
+        InjectedBug.ReadsBeforePromising => Baseline(seed).WithCompetingProposers(keys: 3),
+        InjectedBug.SkipsReadBeforeCondition => Baseline(seed).WithLinearizableOperations(keys: 2).WithUnconditionalDeletes(share: 0.4)
+            .WithImmediateProposerEviction().WithOverload(),
+        InjectedBug.TrustsMajorityAfterTakeover =>
+            Baseline(seed).WithCompetingProposers(keys: 20).WithReadShare(0.6),
         _ => throw new ArgumentOutOfRangeException(nameof(bug), bug, "There is no workload for this bug."),
     };
 }

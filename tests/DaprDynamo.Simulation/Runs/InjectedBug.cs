@@ -191,4 +191,40 @@ internal enum InjectedBug
     /// the write, it reports the key as deleted.
     /// </summary>
     ReportsNewKeysAsDeleted,
+
+    /// <summary>A replica's response to a read does not mark the key's uncommitted proposal.</summary>
+    HidesPendingWrites,
+
+    /// <summary>A replica's list omits the keys that have only an uncommitted proposal.</summary>
+    ListsNoPendingKeys,
+
+    /// <summary>After a restart, a replica does not know which keys have an uncommitted proposal.</summary>
+    ForgetsPendingWritesOnRestart,
+
+    /// <summary>A replica reads a key's record first and its mark second, so a commit in between hides the write from both.</summary>
+    ReadsMarkAfterRecord,
+
+    /// <summary>A proposer acknowledges a write before its commit, although only a majority has accepted it.</summary>
+    RespondsBeforeAllAccept,
+
+    /// <summary>A proposer acknowledges a write before its commit, although its quorum exceeds a majority.</summary>
+    RespondsEarlyAboveMajority,
+
+    /// <summary>A proposer counts steps per key, so after an eviction acceptors take a new proposal for a duplicate of an old one.</summary>
+    ReusesStepsAfterEviction,
+
+    /// <summary>An acceptor loses the promises for its partitions when it restarts.</summary>
+    ForgetsPartitionPromises,
+
+    /// <summary>A transfer copies the registers of a partition, but not its promise.</summary>
+    CopiesNoPartitionPromises,
+
+    /// <summary>An acceptor reads a key before it promises the partition, and so misses a proposal that it accepts in between.</summary>
+    ReadsBeforePromising,
+
+    /// <summary>A proposer that holds the partition's ballot checks a condition against its own record only.</summary>
+    SkipsReadBeforeCondition,
+
+    /// <summary>After a takeover, a strong read overlooks a proposal that only one other replica holds.</summary>
+    TrustsMajorityAfterTakeover,
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Simulation.Checkers;
+using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -158,13 +159,23 @@ internal sealed partial class SimulationRun
 
             // A restored node can hold the right records before it has finished copying them.
             var isRefilling = _cluster.Nodes.Any(node => node.Engine?.Admin.GetHealth(node.NodeId) is { IsRefilling: true });
-            converged = isRingStable && !isRefilling && _auditor.ReadsInFlight == 0 && Differences(moment).Count == 0;
+            converged = isRingStable && !isRefilling && _auditor.ReadsInFlight == 0 && Differences(moment).Count == 0
+                && !HasProposalOnAllReplicas();
             if (!converged)
             {
                 _simulator.Schedule(PollInterval, null, Look);
             }
         }
     }
+
+    /// <summary>Returns whether an acknowledged write may still be in no record, although the records are equal.</summary>
+    private bool HasProposalOnAllReplicas() => Enumerable.Range(0, _options.Partitions).Any(partition =>
+    {
+        var replicaIds = _cluster.View.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
+        var stores = _cluster.Nodes.Where(node => replicaIds.Contains(node.NodeId)).Select(node => node.Disk.DurableStore).ToList();
+        return stores is [var first, ..] && StoredPages.RegistersOf(first, partition)
+            .Any(pair => stores.TrueForAll(store => StoredPages.RegisterOf(store, pair.Key).Accepted is not null));
+    });
 
     /// <summary>
     /// Runs the cluster without client requests for longer than the maximum message delay and the tombstone grace period.

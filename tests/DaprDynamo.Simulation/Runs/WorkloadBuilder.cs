@@ -142,6 +142,33 @@ internal static class WorkloadBuilder
             },
         };
 
+    /// <summary>Mixes linearizable writes with quorum reads, on disks that are slow enough for reads to meet uncommitted writes.</summary>
+    internal static RunOptions WithPendingWrites(this RunOptions run, int keys = 8, int clients = 8, double minSyncMs = 0.2) => run with
+    {
+        Disks = run.Disks with { MinSyncDelay = Ms(minSyncMs), MaxSyncDelay = Ms(40) },
+        Engine = run.Engine with { HeartbeatTimeoutMs = 1_000 },
+        Clients = run.Clients with
+        {
+            Clients = clients,
+            Keys = keys,
+            Operations = 40 * clients,
+            GetShare = 0.6,
+            ThinkTimeMean = Ms(5),
+            Linearizable = new LinearizableOptions { KeyShare = 1, Share = 0.5, OverwriteShare = 1, RetryProbability = 0 },
+        },
+    };
+
+    /// <summary>Loses messages so that several replicas propose for the same partitions.</summary>
+    internal static RunOptions WithCompetingProposers(this RunOptions run, int keys) =>
+        run.WithLinearizableOperations(keys).WithSlowClients().WithMessageLoss(0.3);
+
+    internal static RunOptions WithReadShare(this RunOptions run, double share) =>
+        run with { Clients = run.Clients with { GetShare = share } };
+
+    /// <summary>Spreads the operations over more time, so that they outlast several faults.</summary>
+    internal static RunOptions WithSlowClients(this RunOptions run, double thinkMs = 100) =>
+        run with { Clients = run.Clients with { ThinkTimeMean = Ms(thinkMs) } };
+
     /// <summary>Makes Paxos proposers evict a key's in-memory state as soon as no operation is queued for it.</summary>
     internal static RunOptions WithImmediateProposerEviction(this RunOptions run) =>
         run with { Engine = run.Engine with { Paxos = new PaxosLimits { MaxIdleQueues = 0 } } };
@@ -150,7 +177,7 @@ internal static class WorkloadBuilder
     /// Adds many unconditional deletes and delays some messages, so that deletes reach the Paxos proposer late. No message is lost, so the
     /// proposer keeps its ballot.
     /// </summary>
-    internal static RunOptions WithUnconditionalDeletes(this RunOptions run) => run with
+    internal static RunOptions WithUnconditionalDeletes(this RunOptions run, double share = 1) => run with
     {
         Engine = run.Engine with { TombstoneGraceMs = 20_000, HeartbeatTimeoutMs = 1_000 },
         Network = run.Network with { StragglerProbability = 0.15, MaxStragglerDelay = Ms(400) },
@@ -159,7 +186,7 @@ internal static class WorkloadBuilder
             Clients = 2,
             GetShare = 0,
             CreateShare = 0,
-            DeleteShare = 1,
+            DeleteShare = share,
             ThinkTimeMean = Ms(30),
             MinTimeout = Ms(1_000),
             MaxTimeout = Ms(2_000),

@@ -20,7 +20,7 @@ public sealed class MissedRenewalTests : IDisposable
     {
         var leader = _scenario.PreferenceList[0];
         _first = _scenario.Execute(leader, Write(Condition.NoValue) with { ExpiresAtMs = leader.Engine!.ClusterTimeMs!.Value + 300 });
-        _scenario.RunUntil(() => _scenario.IsConverged(Scenario.SomeKey), "the write is committed");
+        _scenario.RunUntil(() => _scenario.Cluster.Nodes.All(static node => Scenario.StoredAt(node).IsLive), "the write is committed");
         _renewedToMs = _first.Versions.ExpiresAtMs + 60_000;
         _scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
         _scenario.Execute(_scenario.PreferenceList[1], new ReadKey(Scenario.SomeKey, null) { ExtendExpiryToMs = _renewedToMs });

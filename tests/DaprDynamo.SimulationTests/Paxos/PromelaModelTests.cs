@@ -3,38 +3,51 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Paxos;
 
-/// <summary>Has Spin explore every interleaving of the model of one register through a join and a leave.</summary>
+/// <summary>Has Spin explore every interleaving of the models of Paxos. Each model's header says what it checks.</summary>
 [Trait("Check", "Release")]
 public class PromelaModelTests
 {
-    private static readonly string Model =
-        Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.Simulation", "Models", "register.pml");
+    private static readonly string Models = Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.Simulation", "Models");
 
-    [Fact]
-    public async Task At_most_one_value_is_chosen_through_a_join_and_a_leave()
+    [Theory]
+    [InlineData("register.pml")]
+    [InlineData("pending.pml")]
+    [InlineData("partition.pml")]
+    public async Task Assertions_hold_in_every_interleaving(string model)
     {
-        var report = await VerifyAsync();
+        var report = await VerifyAsync(model);
 
         Assert.Contains("errors: 0", report, StringComparison.Ordinal);
 
         // A search that ran out of memory or depth reports no errors either, and neither does a model that never reaches its assertion.
-        Assert.DoesNotMatch(@"Search not completed|depth too small|register\.pml:\d+, state", report);
+        Assert.DoesNotMatch(@"Search not completed|depth too small|\.pml:\d+, state \d+, ""(?!-end-)", report);
     }
 
     [Theory]
-    [InlineData("NO_FENCE")]
-    [InlineData("NO_RECHECK")]
-    [InlineData("NO_REGISTER_HANDOFF")]
-    public async Task Two_values_are_chosen_if_a_rule_is_removed(string macro) =>
-        Assert.Contains("assertion violated ((chosen==0)", await VerifyAsync($"-D{macro}"), StringComparison.Ordinal);
+    [InlineData("register.pml", "NO_FENCE")]
+    [InlineData("register.pml", "NO_RECHECK")]
+    [InlineData("register.pml", "NO_REGISTER_HANDOFF")]
+    [InlineData("pending.pml", "ACK_ON_MAJORITY")]
+    [InlineData("pending.pml", "RECORD_BEFORE_MARK")]
+    [InlineData("pending.pml", "NO_SECOND_READ")]
+    [InlineData("pending.pml", "FIRST_READ_DROPPED")]
+    [InlineData("pending.pml", "NO_COMMIT_WAIT")]
+    [InlineData("partition.pml", "NO_BARRIER")]
+    [InlineData("partition.pml", "NO_PROMISE_COPY")]
+    [InlineData("partition.pml", "NO_READ")]
+    [InlineData("partition.pml", "MAJORITY_READ")]
+    public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
+        Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
 
-    private static async Task<string> VerifyAsync(params string[] definitions)
+    private static async Task<string> VerifyAsync(string model, params string[] definitions)
     {
         Needs.Spin();
         using var folder = new TempFolder();
-        await RunAsync(Programs.Spin!, [.. definitions, "-a", Model]);
+        await RunAsync(Programs.Spin!, [.. definitions, "-a", Path.Combine(Models, model)]);
         await RunAsync(Programs.Gcc!, ["-O1", "-DSAFETY", "-DCOLLAPSE", "-DMEMLIM=1024", "-o", "pan", "pan.c"]);
-        return await RunAsync(Path.Combine(folder.Path, "pan"), []);
+
+        // -E ignores blocked processes, because any request may be lost.
+        return await RunAsync(Path.Combine(folder.Path, "pan"), ["-E"]);
 
         async Task<string> RunAsync(string program, string[] arguments)
         {

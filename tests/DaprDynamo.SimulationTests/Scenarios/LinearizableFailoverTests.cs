@@ -32,7 +32,7 @@ public class LinearizableFailoverTests
         var leader = scenario.PreferenceList[0];
         var other = scenario.PreferenceList[1];
         var first = Write(scenario, leader, "first", Condition.NoValue);
-        scenario.RunUntil(() => scenario.IsConverged(Scenario.SomeKey), "the first write is committed");
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(static node => Scenario.StoredAt(node).IsLive), "the write is committed");
         var heal = IsolateBeforeCommit(scenario, leader);
         Write(scenario, leader, "second", IfMatch(first));
         Assert.Equal(["first"], Scenario.ValuesOf(Scenario.StoredAt(other)));

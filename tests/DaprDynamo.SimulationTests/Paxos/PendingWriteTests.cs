@@ -1,0 +1,158 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+/// <summary>Tests writes that are acknowledged before their commit.</summary>
+public sealed class PendingWriteTests
+{
+    private static readonly StorageNodeOptions Engine = new();
+
+    [Theory]
+    [InlineData("get")]
+    [InlineData("list")]
+    [InlineData("read of all replicas")]
+    [InlineData("create")]
+    [InlineData("delete")]
+    public void Write_that_no_replica_has_committed_is_seen_after_all_nodes_lose_power(string access)
+    {
+        using var scenario = Scenario.Start(Engine);
+        AcknowledgeAndLosePower(scenario);
+        Start(scenario, scenario.Cluster.Nodes);
+        var at = scenario.PreferenceList[^1];
+        Assert.All(scenario.Cluster.Nodes, node => Assert.True(Scenario.StoredAt(node).IsEmpty));
+
+        var isSeen = access switch
+        {
+            "get" => Scenario.ValuesOf(scenario.Get(at).Versions) is ["pending"],
+            "list" => ListKeys(scenario, at).Keys is [{ SizeBytes: 7 }],
+            "read of all replicas" => scenario.Get(at, quorum: 3) is { Status: OperationStatus.Found, Responders.Length: 3 },
+            "create" => scenario.Execute(at, WriteKey.Create(Scenario.SomeKey, null, "2"u8.ToArray())).Status
+                == OperationStatus.AlreadyExists,
+            _ => scenario.Delete(at).Status == OperationStatus.Deleted,
+        };
+
+        Assert.True(isSeen);
+    }
+
+    [Fact]
+    public void Uncommitted_write_is_read_without_its_proposer()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        AcknowledgeAndLosePower(scenario);
+        Start(scenario, [.. scenario.PreferenceList.Skip(1)]);
+
+        Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(scenario.PreferenceList[2]).Versions));
+    }
+
+    [Fact]
+    public void Read_without_a_majority_returns_the_committed_state()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var survivor = scenario.PreferenceList[2];
+        scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.IsCommit());
+        Assert.Equal(OperationStatus.Written, Overwrite(scenario).Status);
+        scenario.PreferenceList.Take(2).ToList().ForEach(static node => node.Crash());
+
+        Assert.Equal(OperationStatus.NotFound, scenario.Get(survivor, quorum: 1).Status);
+    }
+
+    [Fact]
+    public void Proposal_that_only_some_replicas_hold_makes_no_read_wait_for_Paxos()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        scenario.Put(scenario.PreferenceList[0], "old", VersionVector.Empty, quorum: 3);
+        scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request is AcceptRequest);
+        Assert.Equal(OperationStatus.QuorumNotReached, Overwrite(scenario).Status);
+
+        Assert.Equal(["old"], Scenario.ValuesOf(scenario.Get(scenario.PreferenceList[0]).Versions));
+    }
+
+    [Fact]
+    public void Uncommitted_write_survives_the_corruption_of_most_registers()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        scenario.ExpectError("corrupt on most of its replicas");
+        AcknowledgeAndLosePower(scenario);
+        scenario.PreferenceList.Take(2).ToList().ForEach(static node => Put(node, Scenario.SomeKey, StoredRegister.Corrupt));
+        Start(scenario, scenario.Cluster.Nodes);
+
+        scenario.Run(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(scenario.PreferenceList[0]).Versions));
+    }
+
+    [Theory]
+    [InlineData("a quorum above the majority")]
+    [InlineData("a replica that does not accept")]
+    [InlineData("a replica that builds its index")]
+    [InlineData("an even number of replicas")]
+    [InlineData("a ring change")]
+    public void Write_waits_for_its_commit_with(string reason)
+    {
+        var quorum = reason == "an even number of replicas" ? new QuorumSettings(2, 1, 2) : null;
+        using var scenario = Scenario.Start(Engine, quorum: quorum);
+        var last = scenario.PreferenceList[2];
+        last.Disk.IsBuildingIndex = reason == "a replica that builds its index";
+        if (reason == "a ring change")
+        {
+            scenario.HoldRingChangeAtSwitch(scenario.Join());
+        }
+
+        scenario.Cluster.Network.Conditions.Block((_, to, request) =>
+            request.IsCommit() || (reason == "a replica that does not accept" && to == last.NodeId && request is AcceptRequest));
+
+        var result = Overwrite(scenario, quorum: reason == "a quorum above the majority" ? 3 : null);
+
+        Assert.Equal(OperationStatus.QuorumNotReached, result.Status);
+    }
+
+    [Fact]
+    public void Full_disks_reject_a_write_before_it_is_proposed_so_that_the_key_stays_readable()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        Overwrite(scenario);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        scenario.PreferenceList.ToList().ForEach(static node => node.Disk.IsFull = true);
+        scenario.Run(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(OperationStatus.StoreFull, Overwrite(scenario).Status);
+        Assert.Equal(OperationStatus.Found, scenario.Get(scenario.PreferenceList[1]).Status);
+    }
+
+    private static OperationResult Overwrite(Scenario scenario, int? quorum = null) =>
+        scenario.Execute(scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
+
+    /// <summary>Crashes all nodes after a write's response, while it is only in their registers.</summary>
+    private static void AcknowledgeAndLosePower(Scenario scenario)
+    {
+        var proposer = scenario.PreferenceList[0];
+        var unblock = scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.IsCommit());
+        Assert.Equal(OperationStatus.Written, Overwrite(scenario).Status);
+        scenario.Cluster.Nodes.ToList().ForEach(static node => node.Crash());
+        unblock();
+
+        // The proposer's own commit needs no message, so undo it.
+        Put(proposer, Scenario.SomeKey, RegisterAt(scenario.PreferenceList[1], Scenario.SomeKey)!);
+        proposer.Disk.DropRecords(static _ => true);
+    }
+
+    private static void Start(Scenario scenario, IReadOnlyList<SimulatedNode> nodes)
+    {
+        nodes.ToList().ForEach(static node => node.Start());
+        scenario.RunUntil(() => nodes.All(static node => node.Engine is { NotServingReason: null }), "the nodes serve");
+    }
+
+    private static KeyPage ListKeys(Scenario scenario, SimulatedNode at) => scenario.Invoke(at, static node => node.Engine!.Keys.ListKeysAsync(
+        prefix: null, after: null, limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!),
+        CancellationToken.None));
+}
