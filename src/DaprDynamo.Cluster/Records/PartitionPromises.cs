@@ -22,7 +22,7 @@ internal sealed class PartitionPromises
     private const int BallotSizeBytes = 2 * sizeof(ulong);
 
     private readonly IRecordStore _store;
-    private readonly LocalRecords _records;
+    private readonly Action _onChanged;
     private readonly Lock _lock = new();
     private readonly AsyncSerializer _saveLock = new();
     private readonly OperationBarrier _votes = new();
@@ -31,16 +31,16 @@ internal sealed class PartitionPromises
     private readonly Ballot[][] _enforced;
     private readonly Ballot[][] _confirmed;
 
-    private PartitionPromises(IRecordStore store, LocalRecords records, Ballot[][] blocks)
+    private PartitionPromises(IRecordStore store, Action onChanged, Ballot[][] blocks)
     {
         _store = store;
-        _records = records;
+        _onChanged = onChanged;
         _enforced = blocks;
         _confirmed = [.. blocks];
     }
 
     internal static async Task<PartitionPromises> OpenAsync(
-        IRecordStore store, LocalRecords records, int partitionCount, CancellationToken cancellationToken)
+        IRecordStore store, Action onChanged, int partitionCount, CancellationToken cancellationToken)
     {
         var blocks = new Ballot[Math.Max(1, partitionCount / PartitionsPerBlock)][];
         for (var block = 0; block < blocks.Length; block++)
@@ -49,7 +49,7 @@ internal sealed class PartitionPromises
             blocks[block] = saved is null ? new Ballot[Math.Min(partitionCount, PartitionsPerBlock)] : Decode(saved);
         }
 
-        return new(store, records, blocks);
+        return new(store, onChanged, blocks);
     }
 
     /// <summary>Returns the promise that a vote must respect. Call <see cref="BeginVote"/> first.</summary>
@@ -113,7 +113,7 @@ internal sealed class PartitionPromises
         var ballots = Volatile.Read(ref _enforced[block]);
         await _votes.WaitForEarlierAsync();
         await _store.WriteMetadataAsync(NameOf(block), Encode(ballots), CancellationToken.None);
-        _records.IncrementChangeCount();
+        _onChanged();
         Volatile.Write(ref _confirmed[block], ballots);
         return true;
     }

@@ -64,7 +64,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.ReportsNewKeysAsDeleted, nameof(EventsAreReal)),
         new(InjectedBug.HidesPendingWrites, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.ListsNoPendingKeys, nameof(ListingsAreComplete)),
-        new(InjectedBug.ForgetsPendingWritesOnRestart, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ForgetsPendingWritesOnRestart, nameof(PaxosRegisterMonitor)),
         new(InjectedBug.ReadsMarkAfterRecord, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.RespondsBeforeAllAccept, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.RespondsEarlyAboveMajority, nameof(ReadsSeeAcknowledgedWrites)),

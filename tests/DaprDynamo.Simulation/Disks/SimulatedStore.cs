@@ -75,7 +75,10 @@ internal sealed partial class SimulatedStore(
 
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRegister>>> ReadRegistersAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>
-        Read(() => disk.DurableStore.ReadRegistersAsync(partition, after, limit, CancellationToken.None), cancellationToken);
+        // Hide the registers from the scrubber too, which would find the proposals a few seconds later.
+        bug == InjectedBug.ForgetsPendingWritesOnRestart
+            ? new([])
+            : Read(() => disk.DurableStore.ReadRegistersAsync(partition, after, limit, CancellationToken.None), cancellationToken);
 
     public ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null) => Read(

@@ -135,9 +135,7 @@ internal static class BugWorkloads
         InjectedBug.ListsNoPendingKeys =>
             Baseline(seed).WithPendingWrites(keys: 200) with { Lists = new ListOptions(Ms(1), PageLimit: 500) },
         InjectedBug.ForgetsPendingWritesOnRestart =>
-            Baseline(seed).WithPendingWrites(keys: 40, clients: 40, minSyncMs: 30).With(FaultKind.CrashAll, everyMs: 1_500, maxForMs: 20)
-                .WithSlowClients(thinkMs: 300) with
-            { Nodes = 3 },
+            Baseline(seed).WithPendingWrites(keys: 200).With(FaultKind.CrashAll, everyMs: 500, maxForMs: 20),
         InjectedBug.ReadsMarkAfterRecord => Baseline(seed).WithPendingWrites(keys: 3),
         InjectedBug.RespondsBeforeAllAccept => Baseline(seed).WithPendingWrites().WithOverload(),
         InjectedBug.RespondsEarlyAboveMajority =>
@@ -146,8 +144,8 @@ internal static class BugWorkloads
         InjectedBug.ForgetsPartitionPromises =>
             Baseline(seed).WithLinearizableOperations(keys: 100).WithSlowClients().With(FaultKind.Crash, everyMs: 300, maxForMs: 100),
         InjectedBug.CopiesNoPartitionPromises =>
-            Baseline(seed).WithLinearizableOperations(keys: 100).WithReadShare(0.9).WithSlowClients(thinkMs: 300)
-                .With(FaultKind.DiskLost, everyMs: 6_000, maxForMs: 100) with
+            Baseline(seed).WithLinearizableOperations(keys: 200, operations: 60).WithReadShare(0).WithSlowClients(thinkMs: 1_000)
+                .With(FaultKind.DiskLost, everyMs: 4_000, maxForMs: 100) with
             { Partitions = 32 },
         InjectedBug.ReadsBeforePromising => Baseline(seed).WithCompetingProposers(keys: 3),
         InjectedBug.SkipsReadBeforeCondition => Baseline(seed).WithLinearizableOperations(keys: 2).WithUnconditionalDeletes(share: 0.4)

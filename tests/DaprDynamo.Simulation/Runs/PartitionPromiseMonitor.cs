@@ -1,5 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
@@ -22,7 +23,13 @@ internal sealed class PartitionPromiseMonitor(Simulator simulator, SimulatedClus
     private readonly Dictionary<PeerRequest, Ballot> _bindingWhenSent = new(ReferenceEqualityComparer.Instance);
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    internal IEnumerable<string> Violations => _violations.Concat(
+        from promise in _binding
+        let node = cluster.Find(promise.Key.NodeId)!
+        where HasLostAtMostOneDisk && StoredPromiseOf(node, promise.Key.Partition) < promise.Value
+        select $"{nameof(PartitionPromiseMonitor)}: {node.NodeId} has lost the promise {promise.Value} for partition {promise.Key.Partition}.");
+
+    private bool HasLostAtMostOneDisk => cluster.NodesIncludingRetired.Count(node => node.DisksReplaced > 0) <= 1;
 
     internal void Start()
     {
@@ -32,6 +39,12 @@ internal sealed class PartitionPromiseMonitor(Simulator simulator, SimulatedClus
             cluster.Network.OnRequestSending += OnRequest;
             cluster.Network.OnResponseSending += OnResponse;
         }
+    }
+
+    private Ballot StoredPromiseOf(SimulatedNode node, int partition)
+    {
+        var promises = PartitionPromises.OpenAsync(node.Disk.DurableStore, onChanged: static () => { }, options.Partitions, default);
+        return promises.GetAwaiter().GetResult().ConfirmedFor(partition);
     }
 
     private void OnRequest(string from, string to, PeerRequest request)
@@ -66,7 +79,7 @@ internal sealed class PartitionPromiseMonitor(Simulator simulator, SimulatedClus
         }
 
         var binding = _bindingWhenSent.GetValueOrDefault(request);
-        if (grant.Promised < binding && cluster.NodesIncludingRetired.Count(node => node.DisksReplaced > 0) <= 1)
+        if (grant.Promised < binding && HasLostAtMostOneDisk)
         {
             Report(prepare, $"{from} reported {grant.Promised}, though it had promised {binding} for the partition");
         }

@@ -143,15 +143,15 @@ internal static class WorkloadBuilder
         };
 
     /// <summary>Mixes linearizable writes with quorum reads, on disks that are slow enough for reads to meet uncommitted writes.</summary>
-    internal static RunOptions WithPendingWrites(this RunOptions run, int keys = 8, int clients = 8, double minSyncMs = 0.2) => run with
+    internal static RunOptions WithPendingWrites(this RunOptions run, int keys = 8) => run with
     {
-        Disks = run.Disks with { MinSyncDelay = Ms(minSyncMs), MaxSyncDelay = Ms(40) },
+        Disks = run.Disks with { MaxSyncDelay = Ms(40) },
         Engine = run.Engine with { HeartbeatTimeoutMs = 1_000 },
         Clients = run.Clients with
         {
-            Clients = clients,
+            Clients = 8,
             Keys = keys,
-            Operations = 40 * clients,
+            Operations = 300,
             GetShare = 0.6,
             ThinkTimeMean = Ms(5),
             Linearizable = new LinearizableOptions { KeyShare = 1, Share = 0.5, OverwriteShare = 1, RetryProbability = 0 },

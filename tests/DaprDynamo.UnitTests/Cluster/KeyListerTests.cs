@@ -89,9 +89,8 @@ public sealed class KeyListerTests : IAsyncDisposable
         Assert.Equal(PeerFailureKind.Overloaded, Assert.IsType<PeerFailure>(response).Kind);
     }
 
-    private async Task<KeyLister> CreateListerAsync(int maxDeleted) => new(
-        new LocalRecords(_store, Space, _time, new ClusterTime(_time), new(), new()),
-        await TransferLedger.OpenAsync(_store, CancellationToken.None), Space, _time, new() { MaxTombstonesSkippedPerPage = maxDeleted });
+    private Task<KeyLister> CreateListerAsync(int maxDeleted) =>
+        KeyListers.CreateAsync(_store, Space, _time, new() { MaxTombstonesSkippedPerPage = maxDeleted });
 
     private async Task<List<string>> ListAllAsync(string? prefix, int limit, int maxDeleted)
     {

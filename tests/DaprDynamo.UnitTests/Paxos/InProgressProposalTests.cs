@@ -24,7 +24,7 @@ public class InProgressProposalTests
     public void Proposal_needs_recovery_if_a_higher_ballot_may_hide_that_it_was_chosen()
     {
         Assert.Equal(First, FindInProgress(ThreeReplicas, ("a", First), ("b", Second), ("c", null)));
-        Assert.Null(FindInProgress(ThreeReplicas, ("a", First), ("b", First.Next), ("c", null)));
+        Assert.Null(FindInProgress(ThreeReplicas, ("a", First), ("b", First with { Step = First.Step + 1 }), ("c", null)));
     }
 
     [Fact]

@@ -106,7 +106,7 @@ internal sealed class RegisterModel(int seed)
 
     private void Propose(Proposer proposer, DottedVersionVectorSet known, bool isNew)
     {
-        var id = proposer.LastProposalId!.Value.Next;
+        var id = proposer.LastProposalId!.Value with { Step = proposer.LastProposalId.Value.Step + 1 };
         proposer.LastProposalId = id;
         var dot = new Dot(RegisterSamples.Writer, ++_lastId);
         var change = isNew ? DeleteOrOverwrite(known, dot) : known;

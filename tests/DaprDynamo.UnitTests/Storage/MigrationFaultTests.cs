@@ -76,9 +76,7 @@ public sealed class MigrationFaultTests : IDisposable
         _folder.Execute($"UPDATE records SET seal = {RowChecksum.Unreadable} WHERE key = CAST('k/00000' AS BLOB)");
         await using var store = Open();
         var time = new TimerCountingTime();
-        var lister = new KeyLister(
-            new LocalRecords(store, OnePartition, time, new ClusterTime(time), new(), new()),
-            await TransferLedger.OpenAsync(store, None), OnePartition, time, new() { MaxKeysPerListScan = 10 });
+        var lister = await Cluster.KeyListers.CreateAsync(store, OnePartition, time, new() { MaxKeysPerListScan = 10 });
         using var beforeFirstScan = new ManualResetEventSlim();
         using var afterFirstScan = new ManualResetEventSlim();
         Task[] blockingReads = [BlockReaderUntilAsync(beforeFirstScan), Task.CompletedTask];

@@ -1,0 +1,22 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Listing;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace DaprDynamo.UnitTests.Cluster;
+
+internal static class KeyListers
+{
+    /// <summary>Creates a lister of a store that belongs to no node.</summary>
+    internal static async Task<KeyLister> CreateAsync(IRecordStore store, PartitionSpace space, TimeProvider time, CapacityLimits limits)
+    {
+        var records = new LocalRecords(store, space, time, new ClusterTime(time), new(), new());
+        var retention = new ReceiptRetention(store.Receipts, new(), time, NullLogger.Instance);
+        var registers = await RegisterStore.OpenAsync(store, records, retention, CancellationToken.None);
+        var ledger = await TransferLedger.OpenAsync(store, CancellationToken.None);
+        return new(records, new PendingProposals(registers, store.Index, space), ledger, space, time, limits);
+    }
+}
