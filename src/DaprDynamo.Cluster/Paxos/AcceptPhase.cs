@@ -16,7 +16,7 @@ internal sealed record ChosenProposal(Proposal Proposal, AcceptorRound Acceptors
 /// </summary>
 internal sealed class AcceptPhase(AcceptorClient acceptors)
 {
-    // One counter for all keys, because a ballot outlives the proposer's state of a key, and an acceptor takes a repeated ID for a duplicate.
+    // One counter for all keys: a ballot outlives the proposer's state of a key, and acceptors take a repeated ID for a duplicate.
     private ulong _lastStep;
 
     /// <summary>Checks that this node can store a record, so that a full disk fails a write before its outcome becomes unknown.</summary>

@@ -43,7 +43,8 @@ internal sealed class BallotChooser(NodeContext node, RegisterStore registers, P
         var own = await registers.ReadAsync(session.Key, CancellationToken.None);
         var highest = Ballot.Max(Ballot.Max(own.PromisedBallot, promises.EnforcedFor(session.Partition)), session.State.HighestRivalBallot);
         var isSettled = own.Accepted is null && !session.State.MayHaveProposalInProgress;
-        var shared = isSettled && session.View.AllMembersSupport(Feature.PartitionBallots) ? ChooseShared(session.Partition, highest) : null;
+        var mayShare = isSettled && session.View.AllMembersSupport(Feature.PartitionBallots);
+        var shared = mayShare ? ChooseShared(session.Partition, highest) : null;
         return shared ?? new(new(highest.Number + 1, node.NextProposerId()), BallotKind.NewForKey);
     }
 

@@ -18,7 +18,8 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
     /// meet a majority could be too small to resolve a mark.
     /// </summary>
     internal static bool MayRespondBeforeCommit(ClusterView view, AcceptorRound accepts) =>
-        view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.AcceptorIds.Length % 2 == 1 && !accepts.HasSuspect;
+        view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.AcceptorIds.Length % 2 == 1
+        && !accepts.HasSuspect;
 
     /// <summary>
     /// Acknowledges the successful writes if all replicas accept the proposal before its commit ends. A write whose quorum exceeds a

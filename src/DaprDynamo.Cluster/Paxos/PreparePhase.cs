@@ -16,7 +16,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <see cref="SharedBallot"/>.
 /// </para>
 /// </summary>
-internal sealed class PreparePhase(NodeContext node, AcceptorClient acceptors, BallotChooser ballots, AcceptPhase accept, CommitPhase commit)
+internal sealed class PreparePhase(
+    NodeContext node, AcceptorClient acceptors, BallotChooser ballots, AcceptPhase accept, CommitPhase commit)
 {
     /// <summary>Obtains promises, then completes any proposal that an earlier proposer left in progress.</summary>
     /// <returns>Whether this node may now propose.</returns>

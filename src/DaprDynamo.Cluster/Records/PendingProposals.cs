@@ -31,7 +31,8 @@ internal sealed class PendingProposals(RegisterStore registers, IRecordIndex ind
             await LoadAsync(partition, cancellationToken);
         }
 
-        return [.. registers.InProgress.ToArray().Select(static pair => pair.Key).Where(key => partitions.Contains(space.PartitionOf(key)))];
+        var keys = registers.InProgress.ToArray().Select(static pair => pair.Key);
+        return [.. keys.Where(key => partitions.Contains(space.PartitionOf(key)))];
     }
 
     /// <summary>Returns whether a partition may have a proposal with another ballot than this one.</summary>

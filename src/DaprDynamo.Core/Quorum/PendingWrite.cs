@@ -12,7 +12,7 @@ public enum PendingWrite
     /// <summary>Only some have one. This read and a second one together find every write that was acknowledged before.</summary>
     ReadAgain,
 
-    /// <summary>All have one, but they are no majority. The read promises no intersection, so it succeeds even without the commit.</summary>
+    /// <summary>All have one, but they are no majority. The read promises no intersection, so it succeeds without the commit.</summary>
     TryToCommit,
 
     /// <summary>All have one, and they are a majority. The read would be stale unless the proposal is committed first.</summary>

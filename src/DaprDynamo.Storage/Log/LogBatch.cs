@@ -175,7 +175,8 @@ internal sealed record LogBatch(
     }
 
     private static bool IsRecordLogged(LogChanges changes, Key key, CachedKeyState state) =>
-        state is { IsRegisterCached: true, Record: not null } && BytesOf(changes.Logged?.Find(key).Register).EndsWith(BytesOf(state.Record));
+        state is { IsRegisterCached: true, Record: not null }
+        && BytesOf(changes.Logged?.Find(key).Register).EndsWith(BytesOf(state.Record));
 
     private static byte[] CopyEnd(ReadOnlyMemory<byte> register, int sizeBytes) => sizeBytes <= register.Length
         ? register[^sizeBytes..].ToArray()

@@ -71,7 +71,7 @@ internal sealed class FaultyTransport(
         };
     }
 
-    /// <summary>Replaces one acceptor's failure with the other's grant. A true majority has then accepted the proposal, but not all.</summary>
+    /// <summary>Replaces one acceptor's failure with the other's grant. Only a majority has then accepted the proposal.</summary>
     private Task<PeerResponse> CountAsAcceptedAsync(AcceptRequest accept, PeerResponse response)
     {
         var isFirst = _firstGrants.TryAdd(accept.Proposal.Id, new());

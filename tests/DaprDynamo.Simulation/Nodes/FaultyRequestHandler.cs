@@ -61,8 +61,8 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.IgnoresUnconditionalDeletes, AcceptRequest { Basis: { } basis } accept) =>
                 await node.HandleAsync(accept with { Basis = basis with { ValueDots = null } }, deadline, cancellationToken),
             (InjectedBug.ReadsMarkAfterRecord, ReadReplica) => await ReadMarkLaterAsync(request, deadline, cancellationToken),
-            (InjectedBug.RespondsEarlyAboveMajority, CoordinateOperation { Operation: WriteKey { IsLinearizable: true } write } forwarded) =>
-                await node.HandleAsync(forwarded with { Operation = write with { Quorum = 2 } }, deadline, cancellationToken),
+            (InjectedBug.RespondsEarlyAboveMajority, CoordinateOperation { Operation: WriteKey { IsLinearizable: true } write } sent) =>
+                await node.HandleAsync(sent with { Operation = write with { Quorum = 2 } }, deadline, cancellationToken),
             (InjectedBug.ReusesStepsAfterEviction, AcceptRequest accept)
                 when StoredPages.RegisterOf(disk.DurableStore, accept.Key).LastCommittedProposalId.Ballot == accept.Proposal.Id.Ballot =>
                 new AcceptorResponse(IsGranted: true, accept.Proposal.Id.Ballot)

@@ -210,7 +210,7 @@ internal enum InjectedBug
     /// <summary>A proposer acknowledges a write before its commit, although its quorum exceeds a majority.</summary>
     RespondsEarlyAboveMajority,
 
-    /// <summary>A proposer counts steps per key, so after an eviction acceptors take a new proposal for a duplicate of an old one.</summary>
+    /// <summary>A proposer counts steps per key, so after an eviction acceptors take a new proposal for a duplicate.</summary>
     ReusesStepsAfterEviction,
 
     /// <summary>An acceptor loses the promises for its partitions when it restarts.</summary>

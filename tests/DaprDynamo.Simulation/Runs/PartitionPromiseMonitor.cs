@@ -10,9 +10,9 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
-/// Checks that a partition's promise holds. Once its proposer has relied on it, a replica that gave it reports no lower promise to a request
-/// that is sent later, even after a restart or a refill. The response to such a promise also shows every lower proposal that the replica has
-/// accepted. It applies to runs without ring changes, corruption or disk rollbacks.
+/// Checks that a partition's promise holds. Once its proposer has relied on it, a replica that gave it keeps and reports it, even after a
+/// restart or a refill. The response to such a promise also shows every lower proposal that the replica has accepted. It applies to runs
+/// without ring changes, corruption or disk rollbacks.
 /// </summary>
 internal sealed class PartitionPromiseMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
 {
@@ -27,7 +27,7 @@ internal sealed class PartitionPromiseMonitor(Simulator simulator, SimulatedClus
         from promise in _binding
         let node = cluster.Find(promise.Key.NodeId)!
         where HasLostAtMostOneDisk && StoredPromiseOf(node, promise.Key.Partition) < promise.Value
-        select $"{nameof(PartitionPromiseMonitor)}: {node.NodeId} has lost the promise {promise.Value} for partition {promise.Key.Partition}.");
+        select $"{nameof(PartitionPromiseMonitor)}: {node.NodeId} has lost {promise.Value} for partition {promise.Key.Partition}.");
 
     private bool HasLostAtMostOneDisk => cluster.NodesIncludingRetired.Count(node => node.DisksReplaced > 0) <= 1;
 

@@ -89,7 +89,9 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     }
 
     private void RecordChosen(string proposerId, Key key, Proposal proposal) => Log.RecordChosen(
-        key, proposal.NewRecord, string.Create(CultureInfo.InvariantCulture, $"{proposerId}'s commit at {simulator.Now.TotalSeconds:F3} s"));
+        key,
+        proposal.NewRecord,
+        string.Create(CultureInfo.InvariantCulture, $"{proposerId}'s commit at {simulator.Now.TotalSeconds:F3} s"));
 
     private void RecordChange(string nodeId, Key key, StoredKey before, StoredKey after)
     {

@@ -129,8 +129,8 @@ public sealed class PendingWriteTests
         Assert.Equal(OperationStatus.Found, scenario.Get(scenario.PreferenceList[1]).Status);
     }
 
-    private static OperationResult Overwrite(Scenario scenario, int? quorum = null) =>
-        scenario.Execute(scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
+    private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(
+        scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
 
     /// <summary>Crashes all nodes after a write's response, while it is only in their registers.</summary>
     private static void AcknowledgeAndLosePower(Scenario scenario)
@@ -152,7 +152,8 @@ public sealed class PendingWriteTests
         scenario.RunUntil(() => nodes.All(static node => node.Engine is { NotServingReason: null }), "the nodes serve");
     }
 
-    private static KeyPage ListKeys(Scenario scenario, SimulatedNode at) => scenario.Invoke(at, static node => node.Engine!.Keys.ListKeysAsync(
-        prefix: null, after: null, limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!),
-        CancellationToken.None));
+    private static KeyPage ListKeys(Scenario scenario, SimulatedNode at) => scenario.Invoke(at, static node =>
+        node.Engine!.Keys.ListKeysAsync(
+            prefix: null, after: null, limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!),
+            CancellationToken.None));
 }

@@ -28,7 +28,8 @@ public static class WireRequest
     /// <summary>Builds a batch request.</summary>
     /// <param name="json">The body.</param>
     /// <param name="query">The query string, such as <c>?overwrite=true</c>.</param>
-    public static byte[] ForBatch(string json, string query = "") => Build("POST", KeyApi.Path + query, json, header: null, isIdempotent: true);
+    public static byte[] ForBatch(string json, string query = "") =>
+        Build("POST", KeyApi.Path + query, json, header: null, isIdempotent: true);
 
     /// <summary>Builds a request for a page of keys.</summary>
     /// <param name="query">The query string, such as <c>?limit=1000</c>.</param>

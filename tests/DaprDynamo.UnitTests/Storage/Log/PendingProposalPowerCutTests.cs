@@ -43,9 +43,10 @@ public sealed class PendingProposalPowerCutTests
                 var listed = await store.Index.ReadDueKeysAsync(new(Partition: 0, DueKind.Register, FromMs: 0, ToMs: 0), None);
                 for (var number = 0; number < count; number++)
                 {
-                    var isListed = listed.Keys.Any(due => due.Key == KeyOf(number));
-                    var proposal = isListed ? RegisterCodec.Decode((await store.ReadRegisterAsync(KeyOf(number), None))!.Bytes).Accepted : null;
-                    Assert.Equal(ProposalOf(number).NewRecord, proposal?.NewRecord ?? (await store.ReadAsync(KeyOf(number), None))?.Versions);
+                    var key = KeyOf(number);
+                    var register = listed.Keys.Any(due => due.Key == key) ? await store.ReadRegisterAsync(key, None) : null;
+                    var proposed = register is null ? null : RegisterCodec.Decode(register.Bytes).Accepted?.NewRecord;
+                    Assert.Equal(ProposalOf(number).NewRecord, proposed ?? (await store.ReadAsync(key, None))?.Versions);
                 }
             }
         }

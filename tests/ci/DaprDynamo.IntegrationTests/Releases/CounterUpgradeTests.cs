@@ -64,7 +64,7 @@ public sealed class CounterUpgradeTests
     private Task WaitForIncrementsAsync(Task load)
     {
         var target = Volatile.Read(ref _total) + IncrementsPerStage;
-        return Poll.UntilAsync(() => Task.FromResult(load.IsCompleted || Volatile.Read(ref _total) >= target), () => "The load has stalled.");
+        return Poll.UntilAsync(() => load.IsCompleted || Volatile.Read(ref _total) >= target, () => "The load has stalled.");
     }
 
     private async Task IncrementAsync(DaprDynamoClient client, int counter, CancellationToken stop)
