@@ -23,7 +23,7 @@ internal sealed class PendingWriteResolver(NodeContext node, CoordinatorSelector
         var strongRead = operation with { Operation = new ReadKey(operation.Key, Quorum: null) { IsLinearizable = true } };
         if (stopped.PendingWrite == PendingWrite.MustCommit)
         {
-            var result = await forwarder.RouteLinearizableAsync(strongRead, cancellationToken);
+            var result = await ReadAndHedgeAsync(strongRead, cancellationToken);
             return result switch
             {
                 { Status: OperationStatus.Found or OperationStatus.NotFound } => null,
@@ -35,11 +35,27 @@ internal sealed class PendingWriteResolver(NodeContext node, CoordinatorSelector
         if (stopped.PendingWrite == PendingWrite.TryToCommit
             && CoordinatorRules.ReachesQuorum(operation.View, strongRead.Operation, isSloppy: false, selector.IsReachable))
         {
-            var limit = Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time);
-            var halfway = Deadline.After(operation.Deadline.Remaining(node.Time) / 2, node.Time);
-            await forwarder.RouteLinearizableAsync(strongRead with { Deadline = limit.Min(halfway) }, cancellationToken);
+            await ReadBrieflyAsync(strongRead, cancellationToken);
         }
 
         return null;
+    }
+
+    /// <summary>Asks another replica if the proposer is slow, because a quorum read must not wait for one particular node.</summary>
+    private async Task<OperationResult> ReadAndHedgeAsync(RunningOperation strongRead, CancellationToken cancellationToken)
+    {
+        List<string> proposerIds = [.. selector.RankProposers(strongRead)];
+        var result = await ReadBrieflyAsync(strongRead, cancellationToken);
+        var hasFailed = result is { Status: OperationStatus.QuorumNotReached, SizeBytesToReserve: 0, IsClusterTimeUnknown: false };
+        return hasFailed
+            ? await forwarder.RouteLinearizableAsync(strongRead, [.. proposerIds.Skip(1), .. proposerIds.Take(1)], cancellationToken)
+            : result;
+    }
+
+    private Task<OperationResult> ReadBrieflyAsync(RunningOperation strongRead, CancellationToken cancellationToken)
+    {
+        var limit = Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time);
+        var halfway = Deadline.After(strongRead.Deadline.Remaining(node.Time) / 2, node.Time);
+        return forwarder.RouteLinearizableAsync(strongRead with { Deadline = limit.Min(halfway) }, cancellationToken);
     }
 }

@@ -19,11 +19,11 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     // One counter for all keys: a ballot outlives the proposer's state of a key, and acceptors take a repeated ID for a duplicate.
     private ulong _lastStep;
 
-    /// <summary>Checks that this node can store a record, so that a full disk fails a write before its outcome becomes unknown.</summary>
+    /// <summary>Checks that this node can store a plan, so that a full disk fails a write before its outcome becomes unknown.</summary>
     /// <exception cref="StoreFullException">The disk is full.</exception>
-    internal async ValueTask EnsureSpaceAsync(DottedVersionVectorSet proposed)
+    internal async ValueTask EnsureSpaceAsync(PaxosSession session, ProposalPlan plan)
     {
-        var hasSpace = await acceptors.HasLocalSpaceForAsync(proposed);
+        var hasSpace = await acceptors.HasLocalSpaceForAsync(ChangeOf(session, plan));
         if (!hasSpace)
         {
             throw new StoreFullException(Acceptor.NoSpaceFailure.Detail);
@@ -36,12 +36,8 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     /// rewrite the value.
     /// </summary>
     /// <returns>The chosen proposal; null if it is not known to be chosen, in which case a later proposer may still complete it.</returns>
-    internal Task<ChosenProposal?> ProposeAsync(PaxosSession session, ProposalPlan plan)
-    {
-        var isUnchanged = !plan.HasSuccessfulWriteResult && plan.NewRecord.Equals(session.RecordStoredOnMajority);
-        var change = isUnchanged ? DottedVersionVectorSet.Empty : plan.NewRecord;
-        return RunAsync(session, change, plan.Receipts, ProposalBasis.Of(plan.BaseRecord));
-    }
+    internal Task<ChosenProposal?> ProposeAsync(PaxosSession session, ProposalPlan plan) =>
+        RunAsync(session, ChangeOf(session, plan), plan.Receipts, ProposalBasis.Of(plan.BaseRecord));
 
     /// <summary>
     /// Proposes again, unchanged, a proposal that an earlier proposer left accepted but uncommitted. It may already be chosen, so its
@@ -50,6 +46,12 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     /// <returns>Null if the proposal is not known to be chosen.</returns>
     internal Task<ChosenProposal?> ProposeAgainAsync(PaxosSession session, Proposal inProgress) =>
         RunAsync(session, inProgress.NewRecord, inProgress.Receipts, basis: null);
+
+    private static DottedVersionVectorSet ChangeOf(PaxosSession session, ProposalPlan plan)
+    {
+        var isUnchanged = !plan.HasSuccessfulWriteResult && plan.NewRecord.Equals(session.RecordStoredOnMajority);
+        return isUnchanged ? DottedVersionVectorSet.Empty : plan.NewRecord;
+    }
 
     private async Task<ChosenProposal?> RunAsync(
         PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, ProposalBasis? basis)

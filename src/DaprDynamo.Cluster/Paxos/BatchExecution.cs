@@ -200,7 +200,7 @@ internal sealed class BatchExecution(
     /// <returns>Whether the plan is committed; false if the batch must be retried.</returns>
     private async Task<bool> AcceptAndCommitAsync(ProposalPlan plan)
     {
-        await phases.Accept.EnsureSpaceAsync(plan.NewRecord);
+        await phases.Accept.EnsureSpaceAsync(session, plan);
         foreach (var (queued, write) in plan.RecordChangingOperations)
         {
             var isStillPending = queued.TryMarkProposed(write);

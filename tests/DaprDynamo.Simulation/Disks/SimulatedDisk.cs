@@ -35,6 +35,9 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
 
     internal bool IsFull { get; set; }
 
+    /// <summary>Whether a full disk still has the store's reserve, which changes of Paxos registers may use.</summary>
+    internal bool HasReserve { get; set; }
+
     /// <summary>Whether the disk is stalled: no write is synced or acknowledged, but reads still work.</summary>
     internal bool IsStalled { get; set; }
 
@@ -237,7 +240,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
         }
 
         var after = change(current);
-        return IsFull && !IsRemovalOrNothing(current.Record, after.Record, current.Register, after.Register)
+        return IsFull && !HasReserve && !IsRemovalOrNothing(current.Record, after.Record, current.Register, after.Register)
             ? throw CreateFullException()
             : after;
     };

@@ -129,6 +129,34 @@ public sealed class PendingWriteTests
         Assert.Equal(OperationStatus.Found, scenario.Get(scenario.PreferenceList[1]).Status);
     }
 
+    [Fact]
+    public void Strong_read_that_must_propose_works_on_full_disks()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.PreferenceList;
+        Overwrite(scenario);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        nodes.ToList().ForEach(static node => (node.Disk.IsFull, node.Disk.HasReserve) = (true, true));
+        nodes[0].Crash();
+        scenario.Run(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(["pending"], ReadLinearizable(scenario, nodes[1], Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Quorum_read_does_not_wait_for_a_proposer_that_hangs_before_the_commit()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.PreferenceList;
+        scenario.Cluster.Network.Conditions.Block((from, _, request) => from == nodes[0].NodeId && request.IsCommit());
+        Assert.Equal(OperationStatus.Written, Overwrite(scenario).Status);
+        nodes[0].Process!.Pause();
+        var startedAt = scenario.Now;
+
+        Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(nodes[2]).Versions));
+        Assert.InRange((scenario.Now - startedAt).TotalMilliseconds, 0, 2 * Engine.MaxHedgeDelayMs);
+    }
+
     private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(
         scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
 
