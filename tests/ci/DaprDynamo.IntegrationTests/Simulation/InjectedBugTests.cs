@@ -12,17 +12,24 @@ public class InjectedBugTests(ITestOutputHelper output)
     // entry only costs time, because the search continues from it.
     private static readonly Dictionary<InjectedBug, long> FirstSeeds = new()
     {
-        [InjectedBug.RemovesNewerHints] = 86,
+        [InjectedBug.KeepsItsGenerationWithoutItsDisk] = 5,
+        [InjectedBug.RemovesNewerHints] = 142,
+        [InjectedBug.HandsHintsToOldOwnersOnly] = 43,
+        [InjectedBug.TakesStaleEpochs] = 14,
+        [InjectedBug.OverlooksThatItsDiskIsOlder] = 4,
         [InjectedBug.CutsComparisonsShort] = 4,
         [InjectedBug.LeavesWithRecords] = 5,
         [InjectedBug.IgnoresHintsForOthers] = 100,
-        [InjectedBug.ForgetsPromisesOnRestart] = 45,
-        [InjectedBug.AcceptsEveryProposal] = 170,
-        [InjectedBug.CountsWithoutItsDisk] = 51,
-        [InjectedBug.HandsHintsToOldOwnersOnly] = 28,
-        [InjectedBug.ShowsUndecidedWrites] = 30,
+        [InjectedBug.LosesSomePulledPages] = 5,
+        [InjectedBug.RevivesRemovedMembers] = 4,
+        [InjectedBug.CopiesFromOneMember] = 7,
+        [InjectedBug.ForgetsPromisesOnRestart] = 49,
+        [InjectedBug.AcceptsEveryProposal] = 176,
+        [InjectedBug.CountsWithoutItsDisk] = 64,
+        [InjectedBug.ShowsUndecidedWrites] = 32,
         [InjectedBug.IgnoresUnconditionalDeletes] = 4,
-        [InjectedBug.TakesStaleEpochs] = 11,
+        [InjectedBug.SkipsReadBeforeCondition] = 6,
+        [InjectedBug.TrustsMajorityAfterTakeover] = 4,
     };
 
     public static TheoryData<string> Mistakes { get; } = [.. BugSearch.All.Select(hunt => hunt.Bug.ToString())];
