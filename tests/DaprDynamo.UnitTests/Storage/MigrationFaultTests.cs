@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
