@@ -25,14 +25,14 @@ public sealed class AccessibilityTests(PortalFixture portal)
 
     /// <summary>
     /// A script that returns the focused element if it has no visible focus indicator. MudBlazor fields show focus with their border, and a
-    /// row shows an outline for the control inside it.
+    /// row shows an outline for the control inside it. The heading is no tab stop, but the portal may focus it between two key presses.
     /// </summary>
     private const string FindInvisibleFocusScript = """
         () => {
             const focused = document.activeElement;
             const hasOutline = (element, part) => element !== null && getComputedStyle(element, part).outlineStyle !== "none";
             const isMarked = focused === document.body || hasOutline(focused) || hasOutline(focused, "::after")
-                || hasOutline(focused.closest("[role=row]"))
+                || hasOutline(focused.closest("[role=row]")) || focused.matches("h1[tabindex='-1']")
                 || focused.closest(".mud-input, .mud-input-control, svg");
             return isMarked ? null : focused.outerHTML.slice(0, 200);
         }
