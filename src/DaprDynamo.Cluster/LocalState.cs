@@ -16,8 +16,7 @@ namespace DaprDynamo.Cluster;
 /// <param name="Fences">In-memory copies of the tombstones being reaped, which keep delayed messages from resurrecting deleted
 /// values.</param>
 /// <param name="Losses">The records that no replica could restore.</param>
-/// <param name="Promises">The ballots promised for whole partitions.</param>
 /// <param name="Pending">The uncommitted proposals, as readers see them.</param>
 internal sealed record LocalState(
     IRecordStore Store, TransferLedger Ledger, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences,
-    LostRecordLedger Losses, PartitionPromises Promises, PendingProposals Pending);
+    LostRecordLedger Losses, PendingProposals Pending);

@@ -61,10 +61,10 @@ internal sealed class PeerRequestHandler(
         {
             ReadReplica read => local.HandleReadAsync(read, deadline, cancellationToken),
             MergeReplica merge => gate.AcknowledgeUnlessFencedAsync(merge, local.HandleMergeAsync(merge)),
-            PrepareRequest prepare => gate.AcknowledgeUnlessFencedAsync(prepare, acceptor.PrepareAsync(prepare)),
-            AcceptRequest accept => gate.AcknowledgeUnlessFencedAsync(accept, acceptor.AcceptAsync(accept)),
-            CommitRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.CommitAsync(commit)),
-            CommitByIdRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.CommitAsync(commit)),
+            PrepareRequest prepare => gate.AcknowledgeUnlessFencedAsync(prepare, acceptor.HandleAsync(prepare.Key, prepare)),
+            AcceptRequest accept => gate.AcknowledgeUnlessFencedAsync(accept, acceptor.HandleAsync(accept.Key, accept)),
+            CommitRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.HandleAsync(commit.Key, commit)),
+            CommitByIdRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.HandleAsync(commit.Key, commit)),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
     }
@@ -81,7 +81,7 @@ internal sealed class PeerRequestHandler(
 
         return sizeBytes > memory.SmallSizeBytes
             ? await ReserveAndHandleAsync(request, sizeBytes, bundler, deadline, cancellationToken)
-            : gate.Check(request) ?? await gate.AcknowledgeUnlessFencedAsync(request, acceptor.PrepareAsync(request));
+            : gate.Check(request) ?? await gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(request.Key, request));
     }
 
     private async Task<PeerResponse> ReserveAndHandleAsync(

@@ -19,7 +19,7 @@ internal sealed class ReplicaMaintenance
     {
         ExchangeResponder = new ExchangeResponder(node, local.Records.Index);
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences, reapingGate);
-        var merger = new KeyStateMerger(node, local.Registers, local.Promises, peers.Client);
+        var merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);
         ExchangeScheduler = new ExchangeScheduler(

@@ -25,8 +25,8 @@ internal sealed class RingMaintenance
         _ringEpochTracker = epochs;
         _transferLedger = local.Ledger;
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
-        TransferSource = new TransferSource(node, epochs, local.Ledger, local.Records, local.Registers, local.Promises);
-        Merger = new KeyStateMerger(node, local.Registers, local.Promises, peers.Client);
+        TransferSource = new TransferSource(node, epochs, local.Ledger, local.Records, local.Registers);
+        Merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
         var leaveHandoff = new LeaveHandoff(node, local.Records, local.Losses, barrier, transfer);
         var copy = new PartitionCopier(node, local.Ledger, peers.Statuses, transfer, barrier);

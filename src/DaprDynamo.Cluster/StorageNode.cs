@@ -68,8 +68,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var reads = new ReadCoordinator(node, replicas, peers.Detector, memory, _background);
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
-        var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Promises, local.Pending, local.Fences);
-        var phases = new PaxosPhases(node, local.Registers, local.Promises, new AcceptorClient(node, acceptor, replicas, peers.Detector));
+        var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Pending, local.Fences);
+        var phases = new PaxosPhases(node, local.Registers, new AcceptorClient(node, acceptor, replicas, peers.Detector));
         var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, epochs, _background, new Random(random.Next()));
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer);
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
@@ -190,9 +190,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
-        var promises = await PartitionPromises.OpenAsync(store, records.IncrementChangeCount, node.Space.Count, cancellationToken);
         var pending = new PendingProposals(registers, store.Index, node.Space);
-        var local = new LocalState(store, ledger, records, registers, hints, fences, losses, promises, pending);
+        var local = new LocalState(store, ledger, records, registers, hints, fences, losses, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

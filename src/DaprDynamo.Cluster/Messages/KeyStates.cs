@@ -20,12 +20,6 @@ internal sealed record KeyStates
     /// <summary>The ballot number that the sender counts as promised for keys without a register.</summary>
     public ulong HighestDroppedBallotNumber { get; init; }
 
-    /// <summary>The partition to which <see cref="PartitionPromise"/> belongs.</summary>
-    public int Partition { get; init; }
-
-    /// <summary>The ballot that the sender has promised for all keys of the partition.</summary>
-    public Ballot PartitionPromise { get; init; }
-
     /// <summary>The receipts (outcomes of idempotent writes), each with the ring position of its key.</summary>
     public ImmutableArray<KeyValuePair<ulong, Receipt>> Receipts { get; init; } = [];
 }

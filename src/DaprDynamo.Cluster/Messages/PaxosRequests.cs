@@ -20,12 +20,6 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
     /// contains a write or delete that the summary lacks. If null, the record is always returned, as in release 0.2.0.
     /// </summary>
     public ProposalBasis? ProposerRecordSummary { get; init; }
-
-    /// <summary>Whether the promise is for all keys of the key's partition. All members must support partition ballots.</summary>
-    public bool CoversPartition { get; init; }
-
-    /// <summary>Whether the acceptor should set <see cref="AcceptorResponse.IsPartitionSettled"/>.</summary>
-    public bool InspectsPartition { get; init; }
 }
 
 /// <summary>Paxos phase 2: asks an acceptor to persist a proposal, without showing it to readers.</summary>

@@ -137,8 +137,6 @@ public abstract record PeerRequest
                         3, m?.RequestIds ?? [], CoreTypeCodecs.Hashes, absent: [], isPresent: m is { RequestIds.IsEmpty: false }),
                 ProposerRecordSummary = ProposalBasis.Of(
                     f.OptionalContext(4, m?.ProposerRecordSummary?.Context), f.OptionalContext(5, m?.ProposerRecordSummary?.ValueDots)),
-                CoversPartition = f.Flag(6, m?.CoversPartition),
-                InspectsPartition = f.Flag(7, m?.InspectsPartition),
             })
             ?? VariantField(ref f, 21, m as AcceptRequest, (ref f, m) =>
             {
@@ -172,8 +170,6 @@ public abstract record PeerRequest
                 Receipts = f.List(1, m?.States.Receipts, PeerResponse.PositionedReceiptFields),
                 Registers = f.List(2, m?.States.Registers, PeerResponse.KeyedRegisterFields),
                 HighestDroppedBallotNumber = f.Number(3, m?.States.HighestDroppedBallotNumber),
-                Partition = f.Number(4, m?.States.Partition),
-                PartitionPromise = CoreTypeCodecs.Ballot(ref f, 5, m?.States.PartitionPromise),
             }))
             ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
             ?? VariantField(ref f, 32, m as CommitByIdRequest, (ref f, m) => new(

@@ -76,7 +76,6 @@ public abstract record PeerResponse
                 Registers = f.List(5, m?.Registers, KeyedRegisterFields),
                 HighestDroppedBallotNumber = f.Number(6, m?.HighestDroppedBallotNumber),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
-                PartitionPromise = CoreTypeCodecs.Ballot(ref f, 8, m?.PartitionPromise),
             })
         ?? VariantField(ref f, 13, m as KeysListed, (ref f, m) =>
             new(f.List(1, m?.Keys, ListedKeyFields), f.OptionalKey(2, m?.ScannedUpTo))
@@ -94,7 +93,6 @@ public abstract record PeerResponse
                 Receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
                 TracksPendingProposals = f.Flag(8, m?.TracksPendingProposals),
-                IsPartitionSettled = f.Flag(9, m?.IsPartitionSettled),
             })
         ?? (mayBeBundle
             ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>

@@ -56,9 +56,6 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
 
     /// <summary>Whether the acceptor's reads and lists reveal the proposal that it has accepted, also after a restart.</summary>
     public bool TracksPendingProposals { get; init; }
-
-    /// <summary>Whether no key of the partition has an uncommitted proposal with another ballot than the requested one.</summary>
-    public bool IsPartitionSettled { get; init; }
 }
 
 /// <summary>The response to <see cref="PullReceipts"/>.</summary>
@@ -157,9 +154,6 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
     /// An upper bound of the Paxos ballot numbers that the responder had promised for keys whose Paxos state it has since deleted.
     /// </summary>
     public ulong HighestDroppedBallotNumber { get; init; }
-
-    /// <summary>The ballot that the responder has promised for the whole partition.</summary>
-    public Ballot PartitionPromise { get; init; }
 
     /// <summary>
     /// Whether the partition has receipts (stored outcomes of idempotent writes), which the requester must pull next. Set on the last page

@@ -13,89 +13,38 @@ namespace DaprDynamo.Cluster.Paxos;
 /// that a key has an accepted proposal (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
 /// </summary>
 internal sealed class Acceptor(
-    NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers, PartitionPromises promises,
-    PendingProposals pending, TombstoneFences fences)
+    NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers, PendingProposals pending,
+    TombstoneFences fences)
 {
     /// <summary>The response to a proposal for which <see cref="HasSpaceForAsync"/> is false.</summary>
     internal static readonly PeerFailure NoSpaceFailure = new(PeerFailureKind.StoreFull, "The disk is full.");
 
     private static readonly PeerFailure StaleProposalFailure = new(PeerFailureKind.Stale, "The proposal arrived too late.");
 
-    /// <summary>
-    /// Handles Paxos phase 1, or a plain read if the request has no ballot. Returns the key's register, its record, and the requested
-    /// receipts. Repeating a promise writes nothing.
-    /// </summary>
-    internal async Task<PeerResponse> PrepareAsync(PrepareRequest request)
+    /// <summary>Handles a prepare, accept or commit request for a key.</summary>
+    internal async Task<PeerResponse> HandleAsync(Key key, PeerRequest request)
     {
-        if (Admit(request.Key) is not { } replica)
+        if (Admit(key) is not { } replica)
         {
-            return NotAReplica();
+            return new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");
         }
 
         try
         {
-            await promises.RaiseAsync(replica.Partition, request.CoversPartition ? request.Ballot : Ballot.None);
-
-            // Read the register first, and only then the record and the receipts. A concurrent commit moves a proposal from the register
-            // into the other two, so the opposite order could miss the proposal everywhere.
-            var partitionPromise = promises.ConfirmedFor(replica.Partition);
-            var register = (await registers.ReadAsync(request.Key, CancellationToken.None)).WithPromise(partitionPromise);
-            var response = request.Ballot == Ballot.None || request.Ballot == register.PromisedBallot
-                ? CreateReadResponse(request, replica, register, await records.ReadAsync(request.Key, CancellationToken.None))
-                : await PromiseAsync(request, replica);
-            if (request.InspectsPartition)
+            return await (request switch
             {
-                response = response with { IsPartitionSettled = !pending.MayExistExceptUnder(replica.Partition, request.Ballot) };
-            }
-
-            if (request.RequestIds.IsEmpty || !response.IsGranted)
-            {
-                return response;
-            }
-
-            var receipts = await registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
-            return response with { Receipts = receipts.Matches, HasReceipts = receipts.KeyHasAnyReceipt };
+                PrepareRequest prepare => PrepareAsync(prepare, replica),
+                AcceptRequest accept => AcceptAsync(accept, replica),
+                CommitRequest commit => CommitAsync(new(key, commit.Proposal.Id, commit.Proposal, commit.ReceiverClockReading), replica),
+                CommitByIdRequest commit => CommitAsync(new(key, commit.Id, Sent: null, commit.ReceiverClockReading), replica),
+                _ => throw new ArgumentException($"{request.GetType().Name} is not a Paxos request.", nameof(request)),
+            });
         }
         catch (StoreException failure)
         {
             return LocalReplica.FailureOf(failure);
         }
     }
-
-    /// <summary>
-    /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
-    /// write or delete, and then returns the local record, so that the proposer can catch up.
-    /// </summary>
-    internal async Task<PeerResponse> AcceptAsync(AcceptRequest request)
-    {
-        if (Admit(request.Key) is not { } replica)
-        {
-            return NotAReplica();
-        }
-
-        try
-        {
-            if (request.Basis is not null && !await HasSpaceForAsync(request.Proposal.NewRecord))
-            {
-                return NoSpaceFailure;
-            }
-
-            using var vote = promises.BeginVote();
-            return await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
-        }
-        catch (StoreException failure)
-        {
-            return LocalReplica.FailureOf(failure);
-        }
-    }
-
-    /// <summary>Merges a chosen proposal into the key's record, and stores its receipts.</summary>
-    internal Task<PeerResponse> CommitAsync(CommitRequest request) =>
-        CommitAsync(request.Key, request.Proposal.Id, request.Proposal, request.ReceiverClockReading);
-
-    /// <summary>Commits the proposal that this acceptor has accepted, if it has this ID.</summary>
-    internal Task<PeerResponse> CommitAsync(CommitByIdRequest request) =>
-        CommitAsync(request.Key, request.Id, sent: null, request.ReceiverClockReading);
 
     /// <summary>
     /// Returns whether a new proposal with this record may be accepted. On a full disk, one with a value may not. Its commit would have to
@@ -104,35 +53,55 @@ internal sealed class Acceptor(
     internal async ValueTask<bool> HasSpaceForAsync(DottedVersionVectorSet proposed) =>
         !proposed.IsLive || node.Disk.State != DiskState.Full || !await records.IsFullAsync();
 
-    private async Task<PeerResponse> CommitAsync(Key key, ProposalId id, Proposal? sent, ClockEcho echo)
+    /// <summary>
+    /// Handles Paxos phase 1, or a plain read if the request has no ballot. Returns the key's register, its record, and the requested
+    /// receipts. Repeating a promise writes nothing.
+    /// </summary>
+    private async ValueTask<PeerResponse> PrepareAsync(PrepareRequest request, Replica replica)
     {
-        if (Admit(key) is not { } replica)
+        // Read the register first, and only then the record and the receipts. A concurrent commit moves a proposal from the register
+        // into the other two, so the opposite order could miss the proposal everywhere.
+        var register = await registers.ReadAsync(request.Key, CancellationToken.None);
+        var response = request.Ballot == Ballot.None || request.Ballot == register.PromisedBallot
+            ? CreateReadResponse(request, replica, register, await records.ReadAsync(request.Key, CancellationToken.None))
+            : await PromiseAsync(request, replica);
+        if (request.RequestIds.IsEmpty || !response.IsGranted)
         {
-            return NotAReplica();
+            return response;
         }
 
-        try
-        {
-            var commit = new Commit(key, id, sent, echo, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
-            using var vote = promises.BeginVote();
-            return await registers.ChangeRegisterAndRecordAsync(key, (register, record) => DecideCommit(commit, replica, register, record));
-        }
-        catch (StoreException failure)
-        {
-            return LocalReplica.FailureOf(failure);
-        }
+        var receipts = await registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
+        return response with { Receipts = receipts.Matches, HasReceipts = receipts.KeyHasAnyReceipt };
     }
 
-    private async ValueTask<AcceptorResponse> PromiseAsync(PrepareRequest request, Replica replica)
-    {
-        using var vote = promises.BeginVote();
-        return await registers.ChangeAsync(request.Key, (register, record) =>
+    private ValueTask<AcceptorResponse> PromiseAsync(PrepareRequest request, Replica replica) =>
+        registers.ChangeAsync(request.Key, (register, record) =>
         {
-            var effective = register.WithPromise(promises.EnforcedFor(replica.Partition));
-            var promised = effective.Promise(request.Ballot);
-            var response = CreateResponse(replica, isGranted: promised is not null, promised ?? effective, record);
+            var promised = register.Promise(request.Ballot);
+            var response = CreateResponse(replica, isGranted: promised is not null, promised ?? register, record);
             return new RegisterUpdate<AcceptorResponse>(promised ?? register, response);
         });
+
+    /// <summary>
+    /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
+    /// write or delete, and then returns the local record, so that the proposer can catch up.
+    /// </summary>
+    private async ValueTask<PeerResponse> AcceptAsync(AcceptRequest request, Replica replica)
+    {
+        if (request.Basis is not null && !await HasSpaceForAsync(request.Proposal.NewRecord))
+        {
+            return NoSpaceFailure;
+        }
+
+        return await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
+    }
+
+    /// <summary>Merges a chosen proposal into the key's record, and stores its receipts.</summary>
+    private ValueTask<PeerResponse> CommitAsync(Commit commit, Replica replica)
+    {
+        var nowMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return registers.ChangeRegisterAndRecordAsync(
+            commit.Key, (register, record) => DecideCommit(commit, nowMs, replica, register, record));
     }
 
     private RegisterUpdate<PeerResponse> DecideAccept(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
@@ -145,22 +114,22 @@ internal sealed class Acceptor(
         // Load the record that is checked for writes and deletes that the proposer missed. Merge in the key's in-memory tombstone from
         // TombstoneFences, because a tombstone that is being purged may already be gone from the store.
         var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
-        var effective = register.WithPromise(promises.EnforcedFor(replica.Partition));
         if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
         {
-            return new(register, CreateVote(replica, isGranted: false, effective.PromisedBallot) with { Versions = stored });
+            return new(register, CreateVote(replica, isGranted: false, register.PromisedBallot) with { Versions = stored });
         }
 
         // A new proposal implies its promise, because phase 1 may have asked only a majority. A repeated one has no basis that would
         // reveal a reaped delete, so it needs the promise; see Register.Accept.
-        var promised = request.Basis is null ? effective : effective.WithPromise(request.Proposal.Id.Ballot);
+        var promised = request.Basis is null ? register : register.WithPromise(request.Proposal.Id.Ballot);
         var accepted = promised.Accept(request.Proposal);
         return new(accepted ?? register, CreateVote(replica, isGranted: accepted is not null, promised.PromisedBallot));
     }
 
-    private RegisterAndRecordUpdate<PeerResponse> DecideCommit(Commit commit, Replica replica, Register register, StoredRecord? record)
+    private RegisterAndRecordUpdate<PeerResponse> DecideCommit(
+        Commit commit, long nowMs, Replica replica, Register register, StoredRecord? record)
     {
-        var promised = Ballot.Max(register.PromisedBallot, promises.EnforcedFor(replica.Partition));
+        var promised = register.PromisedBallot;
         var proposal = commit.Sent ?? register.Accepted;
         if (proposal?.Id != commit.Id)
         {
@@ -174,7 +143,7 @@ internal sealed class Acceptor(
 
         return new(
             register.Commit(proposal.Id, proposal.Receipts),
-            LocalReplica.MergeIntoRecord(record, change, commit.ChangedAtMs),
+            LocalReplica.MergeIntoRecord(record, change, nowMs),
             CreateVote(replica, isGranted: true, promised));
     }
 
@@ -215,13 +184,11 @@ internal sealed class Acceptor(
         var view = node.Members.Current;
         var partition = view.Settings.Space.PartitionOf(key);
         return view.IsReplica(node.SelfId, partition)
-            ? new(partition, ledger.HasCompleteCopy(view, node.SelfId, partition), pending.IsTracking(partition))
+            ? new(ledger.HasCompleteCopy(view, node.SelfId, partition), pending.IsTracking(partition))
             : null;
     }
 
-    private PeerFailure NotAReplica() => new(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");
+    private readonly record struct Replica(bool HasCompleteCopy, bool TracksProposals);
 
-    private readonly record struct Replica(int Partition, bool HasCompleteCopy, bool TracksProposals);
-
-    private readonly record struct Commit(Key Key, ProposalId Id, Proposal? Sent, ClockEcho Echo, long ChangedAtMs);
+    private readonly record struct Commit(Key Key, ProposalId Id, Proposal? Sent, ClockEcho Echo);
 }

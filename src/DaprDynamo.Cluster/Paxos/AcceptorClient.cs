@@ -26,7 +26,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     {
         var phase = request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare;
         var round = CreateRound(context, phase, nodeId => nodeId == node.SelfId
-            ? acceptor.PrepareAsync(request)
+            ? acceptor.HandleAsync(context.Key, request)
             : replicas.RequestAsync(
                 context.View, nodeId, request with { MaxRecordSizeBytes = context.ReadLimitBytes }, context.Deadline,
                 CancellationToken.None, BundlerFor(context, nodeId, phase, context.IsBatched, context.ReadLimitBytes)));
@@ -52,7 +52,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
         CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
-            ? acceptor.AcceptAsync(request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
+            ? acceptor.HandleAsync(context.Key, request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
             : SendAsync(
                 context, nodeId, request, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, SizeOf(request.Proposal))))
         .SendToAll();
@@ -63,7 +63,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     /// <param name="isAwaited">Whether a client is expected to wait for the commit. If not, it may wait to share a message.</param>
     internal AcceptorRound Commit(RoundContext context, Proposal proposal, bool isAwaited) =>
         CreateRound(context, PaxosPhase.Commit, nodeId => nodeId == node.SelfId
-            ? acceptor.CommitAsync(new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
+            ? acceptor.HandleAsync(context.Key, new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
             : CommitRemotelyAsync(context, nodeId, proposal, mayWait: context.IsBatched || !isAwaited))
         .SendToAll();
 

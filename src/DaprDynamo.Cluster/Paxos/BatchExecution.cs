@@ -187,9 +187,8 @@ internal sealed class BatchExecution(
     /// <returns>Whether this node may now propose.</returns>
     private Task<bool> PrepareOrCatchUpAsync()
     {
-        if (State.Leadership is null || phases.Ballots.IsOutdated(session.Partition, State.Leadership.Ballot))
+        if (State.Leadership is null)
         {
-            State.GiveUpBallot();
             return phases.Prepare.RunAsync(session);
         }
 

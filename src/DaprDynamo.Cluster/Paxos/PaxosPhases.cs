@@ -9,16 +9,13 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class PaxosPhases
 {
-    internal PaxosPhases(NodeContext node, RegisterStore registers, PartitionPromises promises, AcceptorClient acceptors)
+    internal PaxosPhases(NodeContext node, RegisterStore registers, AcceptorClient acceptors)
     {
-        Ballots = new BallotChooser(node, registers, promises);
-        Read = new ReadPhase(node, registers, acceptors, Ballots);
+        Read = new ReadPhase(node, registers, acceptors);
         Accept = new AcceptPhase(acceptors);
         Commit = new CommitPhase(node, acceptors);
-        Prepare = new PreparePhase(node, acceptors, Ballots, Accept, Commit);
+        Prepare = new PreparePhase(node, registers, acceptors, Accept, Commit);
     }
-
-    internal BallotChooser Ballots { get; }
 
     internal ReadPhase Read { get; }
 

@@ -25,8 +25,6 @@ internal sealed class PaxosSession(
 
     internal Key Key => key;
 
-    internal int Partition { get; } = view.Settings.Space.PartitionOf(key);
-
     internal ClusterView View => view;
 
     internal ProposerState State => state;

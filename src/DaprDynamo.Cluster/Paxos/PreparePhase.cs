@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -12,25 +13,25 @@ namespace DaprDynamo.Cluster.Paxos;
 /// intersect: either committed, in the record, or still in progress, in the register. An in-progress proposal that may have been chosen is
 /// completed before anything new is proposed.
 /// <para>
-/// Usually the promise exists already, for the key's partition. The phase is then only a read from a majority; see
-/// <see cref="SharedBallot"/>.
+/// A key without unfinished work needs only a majority's responses. If this process has prepared its ballot before, they write nothing;
+/// see <see cref="ReusedBallot"/>. Recovery asks all replicas for a new ballot, and is the only path that older releases support.
 /// </para>
 /// </summary>
 internal sealed class PreparePhase(
-    NodeContext node, AcceptorClient acceptors, BallotChooser ballots, AcceptPhase accept, CommitPhase commit)
+    NodeContext node, RegisterStore registers, AcceptorClient acceptors, AcceptPhase accept, CommitPhase commit)
 {
     /// <summary>Obtains promises, then completes any proposal that an earlier proposer left in progress.</summary>
     /// <returns>Whether this node may now propose.</returns>
     /// <exception cref="StoreFullException">This node cannot persist its own promise. Another replica may be able to propose.</exception>
     internal async Task<bool> RunAsync(PaxosSession session)
     {
-        var (ballot, kind) = await ballots.ChooseAsync(session);
-        var request = new PrepareRequest(session.Key, ballot)
-        {
-            RequestIds = session.Receipts.RequestIdsToLookUp,
-            CoversPartition = kind == BallotKind.Partition,
-        };
-        var promises = acceptors.Prepare(session.Context, request, asksAll: kind == BallotKind.NewForKey);
+        var stored = await registers.ReadAsync(session.Key, CancellationToken.None);
+        var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress
+            && session.View.AllMembersSupport(Feature.CommitById);
+        var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);
+        var ballot = isSettled && node.HasIssuedProposerId(highest.ProposerId) ? highest : new(highest.Number + 1, node.NextProposerId());
+        var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIdsToLookUp };
+        var promises = acceptors.Prepare(session.Context, request, asksAll: !isSettled);
         var isPromised = await promises.WaitForMajorityAsync(session.Context.Deadline);
         var rival = promises.HighestRejectingBallot;
         session.State.OnRivalBallotSeen(rival);
@@ -54,14 +55,14 @@ internal sealed class PreparePhase(
             return false;
         }
 
-        var registers = ImmutableArray.CreateRange(promises.GrantingResponses, static grant => grant.Register);
-        if (kind != BallotKind.NewForKey && !SharedBallot.MayContinue(ballot, registers))
+        var promised = ImmutableArray.CreateRange(promises.GrantingResponses, static grant => grant.Register);
+        if (isSettled && !ReusedBallot.MayContinue(ballot, promised))
         {
             session.State.OnProposalInProgress();
             return await RunAsync(session);
         }
 
-        if (registers.Any(static register => register.Accepted is not null))
+        if (promised.Any(static register => register.Accepted is not null))
         {
             // An acceptor holds an uncommitted proposal. Wait briefly for all acceptors, because their responses may prove that the
             // proposal was not chosen, in which case this proposer need not complete it.

@@ -16,8 +16,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <item><see cref="ReadPhase"/>: a batch that writes nothing reads from a majority, and writes the result back if a majority lacks it. It
 /// continues only to record an expiry, a TTL extension or a receipt (the stored outcome of an idempotent write), or if another proposer may
 /// still be active.</item>
-/// <item><see cref="PreparePhase"/>: a majority promises a ballot, and any proposal left in progress is completed. One promise usually
-/// covers the whole partition (<see cref="BallotChooser"/>), so that this step writes nothing.</item>
+/// <item><see cref="PreparePhase"/>: a majority promises a ballot, and any proposal left in progress is completed. A ballot that this
+/// process has prepared before is only confirmed, which writes nothing.</item>
 /// <item><see cref="AcceptPhase"/>: the conditions are evaluated (<see cref="ProposalPlan"/>), and the new record is proposed together with
 /// the receipts of its requests. The proposal is chosen once a majority has persisted it.</item>
 /// <item><see cref="CommitPhase"/>: the replicas merge the record and store the receipts. Successful writes are acknowledged as soon as

@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// linearizable reads. It also fetches the key's latest state for a proposer that reuses its ballot and therefore skips
 /// <see cref="PreparePhase"/>.
 /// </summary>
-internal sealed class ReadPhase(NodeContext node, RegisterStore registers, AcceptorClient acceptors, BallotChooser ballots)
+internal sealed class ReadPhase(NodeContext node, RegisterStore registers, AcceptorClient acceptors)
 {
     /// <summary>
     /// Performs a linearizable read: reads from a majority, and makes sure that a majority stores the result, so that no later read returns
@@ -28,16 +28,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
         }
 
         var joined = session.MergeMajorityResponses(read);
-        var isSettled = joined.Accepted is null;
-        if (isSettled && MayHaveActiveRivalProposer(session, read, joined))
-        {
-            session.State.OnRivalBallotSeen(joined.PromisedBallot);
-            var exclusive = read.HasSuspect ? null : await ExcludeRivalsAsync(session);
-            isSettled = exclusive is not null;
-            read = exclusive ?? read;
-        }
-
-        if (!isSettled)
+        if (joined.Accepted is not null || MayHaveActiveRivalProposer(read, joined))
         {
             session.State.OnProposalInProgress();
             return null;
@@ -142,56 +133,17 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
 
     /// <summary>
     /// Returns whether another proposer may still hold a prepared ballot without knowing the state that this read would return. If so, the
-    /// caller must first preempt it for good. Otherwise, a replica that also lacks that state could accept the other
+    /// caller must first commit a proposal with a higher ballot. Otherwise, a replica that also lacks that state could accept the other
     /// proposer's write, and Paxos recovery could later commit that write, contradicting the read.
     /// </summary>
-    private bool MayHaveActiveRivalProposer(PaxosSession session, AcceptorRound read, Register joined)
+    private bool MayHaveActiveRivalProposer(AcceptorRound read, Register joined)
     {
         var promised = joined.PromisedBallot;
         var isOwnAndCommitted = node.HasIssuedProposerId(promised.ProposerId) && joined.LastCommittedProposalId.Ballot == promised;
-        return !isOwnAndCommitted
-            && !read.GrantingResponses.All(static grant => IsUnused(grant.Register))
-            && !ballots.IsExclusive(session.Partition, promised, session.View.RingEpoch);
+        return !isOwnAndCommitted && !read.GrantingResponses.All(static grant => IsUnused(grant.Register));
 
         static bool IsUnused(Register register) => register.PromisedBallot == Ballot.None
             || (register.PromisedBallot.HasMaxProposerId && register.LastCommittedProposalId == ProposalId.None);
-    }
-
-    /// <summary>
-    /// Rules out a rival without a proposal: all replicas promise the partition's ballot, and report that they have accepted nothing. A
-    /// majority would not do, because recovery can complete a proposal that only one replica holds.
-    /// </summary>
-    /// <returns>The round with the responses of all replicas; null if a proposal is needed after all.</returns>
-    private async Task<AcceptorRound?> ExcludeRivalsAsync(PaxosSession session)
-    {
-        var (ballot, kind) = await ballots.ChooseAsync(session);
-        if (kind != BallotKind.Partition)
-        {
-            return null;
-        }
-
-        var request = new PrepareRequest(session.Key, ballot)
-        {
-            RequestIds = session.Receipts.RequestIdsToLookUp,
-            CoversPartition = true,
-            InspectsPartition = true,
-        };
-        var promises = acceptors.Prepare(session.Context, request, asksAll: true);
-        var deadline = session.Context.Deadline;
-        var hasAll = await promises.WaitForMajorityAsync(deadline) && await promises.WaitBrieflyForAllAsync(deadline);
-        session.State.OnRivalBallotSeen(promises.HighestRejectingBallot);
-        if (!hasAll || promises.GrantingResponses.Any(static grant => grant.Register.Accepted is not null))
-        {
-            return null;
-        }
-
-        if (promises.GrantingResponses.All(static grant => grant.IsPartitionSettled))
-        {
-            ballots.OnExclusive(session.Partition, ballot, session.View.RingEpoch);
-        }
-
-        session.MergeMajorityResponses(promises);
-        return promises;
     }
 
     private static async Task<bool> WaitForMajorityAsync(PaxosSession session, AcceptorRound round)

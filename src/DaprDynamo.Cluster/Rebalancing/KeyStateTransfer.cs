@@ -136,8 +136,7 @@ internal sealed class KeyStateTransfer(
             after = records[^1].Key;
         }
 
-        var hasPaxosState =
-            states is not { Registers.IsEmpty: true, Receipts.IsEmpty: true, HighestDroppedBallotNumber: 0, PartitionPromise.Number: 0 };
+        var hasPaxosState = states is not { Registers.IsEmpty: true, Receipts.IsEmpty: true, HighestDroppedBallotNumber: 0 };
         if (!hasPaxosState || view.Members[route.PeerId].NewestSupportedFeature < Feature.Receipts)
         {
             return true;

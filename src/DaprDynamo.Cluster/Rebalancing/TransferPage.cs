@@ -21,14 +21,7 @@ internal sealed record TransferPage(KeyStates States, PeerRequest? Next, bool Is
     internal static TransferPage? Of(PeerRequest request, PeerResponse response) => (request, response) switch
     {
         (PullRecords pull, RecordsPulled page) => new(
-            new()
-            {
-                Records = page.Records,
-                Registers = page.Registers,
-                HighestDroppedBallotNumber = page.HighestDroppedBallotNumber,
-                Partition = pull.Partition,
-                PartitionPromise = page.PartitionPromise,
-            },
+            new() { Records = page.Records, Registers = page.Registers, HighestDroppedBallotNumber = page.HighestDroppedBallotNumber },
             RequestAfter(pull, page),
             page.MayLackRecords),
         (PullReceipts pull, ReceiptsPulled page) => new(new() { Receipts = page.Receipts }, RequestAfter(pull, page), IsIncomplete: false),

@@ -13,8 +13,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// of concurrent reads, and delays them while client latency is high.
 /// </summary>
 internal sealed class TransferSource(
-    NodeContext node, RingEpochTracker epochs, TransferLedger ledger, LocalRecords records, RegisterStore registers,
-    PartitionPromises promises)
+    NodeContext node, RingEpochTracker epochs, TransferLedger ledger, LocalRecords records, RegisterStore registers)
 {
     private static readonly TimeSpan DelayUnderClientLoad = TimeSpan.FromMilliseconds(20);
 
@@ -146,7 +145,6 @@ internal sealed class TransferSource(
             MayLackRecords = hasCorrupt || ledger.IncompleteCopies.ContainsKey(request.Partition),
             Registers = [.. pageRegisters],
             HighestDroppedBallotNumber = registers.HighestDroppedBallotNumber,
-            PartitionPromise = promises.EnforcedFor(request.Partition),
         };
 
         async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadAsync(Key? after)

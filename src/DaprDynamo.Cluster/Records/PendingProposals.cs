@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -34,10 +33,6 @@ internal sealed class PendingProposals(RegisterStore registers, IRecordIndex ind
         var keys = registers.InProgress.ToArray().Select(static pair => pair.Key);
         return [.. keys.Where(key => partitions.Contains(space.PartitionOf(key)))];
     }
-
-    /// <summary>Returns whether a partition may have a proposal with another ballot than this one.</summary>
-    internal bool MayExistExceptUnder(int partition, Ballot ballot) => !Volatile.Read(ref _isLoaded[partition])
-        || Array.Exists(registers.InProgress.ToArray(), pair => pair.Value.Id.Ballot != ballot && space.PartitionOf(pair.Key) == partition);
 
     /// <summary>
     /// Loads a partition's proposals from before the restart, unless that is done or the store is building its index. No write is

@@ -13,7 +13,7 @@ namespace DaprDynamo.Cluster.Replication;
 /// Merges another replica's state of some keys into the local store, so that this node can replace that replica in any majority. Reduces
 /// its concurrency when the store is overloaded.
 /// </summary>
-internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, PartitionPromises promises, ReplicaClient replicas)
+internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, ReplicaClient replicas)
 {
     private static readonly TimeSpan MergeTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
@@ -21,11 +21,6 @@ internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, 
     /// <summary>Merges state that a peer has pushed.</summary>
     internal async Task<PeerResponse> HandlePushAsync(PushPaxosState push, CancellationToken cancellationToken)
     {
-        if (push.States.Partition >= node.Space.Count)
-        {
-            return new PeerFailure(PeerFailureKind.Refused, "Unknown partition.");
-        }
-
         var isMerged = await MergeAsync(node.Members.Current, push.States, node.Time.GetTimestamp(), cancellationToken);
         return isMerged ? ReplicaMerged.Instance : new PeerFailure(PeerFailureKind.Overloaded, "The node's store is busy.");
     }
@@ -49,7 +44,6 @@ internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, 
         }
 
         await registers.RaiseHighestDroppedBallotAsync(states.HighestDroppedBallotNumber);
-        await promises.RaiseAsync(states.Partition, states.PartitionPromise);
         var hasRegisters = await MergeInBatchesAsync(
             states.Registers, (key, register) => MergeRegisterAsync(key, register, replacesCorruptRegisters), stopping);
         if (!hasRegisters || states.Receipts.IsEmpty)

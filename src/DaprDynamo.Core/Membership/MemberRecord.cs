@@ -74,14 +74,13 @@ public enum Feature
     /// <summary>Linearizable writes of several siblings, and the request that counts a node's hints. Backups need both.</summary>
     Backups = 6,
 
-    /// <summary>Paxos requests share messages, and a commit names the accepted proposal instead of repeating it.</summary>
+    /// <summary>
+    /// Paxos requests share messages, a new proposal implies its promise, and a commit names the accepted proposal instead of repeating it.
+    /// </summary>
     CommitById = 7,
 
     /// <summary>Reads and lists take uncommitted proposals into account, so a write may be acknowledged before its commit.</summary>
     PendingWrites = 8,
-
-    /// <summary>An acceptor can promise one ballot for all keys of a partition.</summary>
-    PartitionBallots = 9,
 }
 
 /// <summary>A token (ring position) that a leaving member transfers to a remaining member.</summary>
@@ -111,7 +110,7 @@ public sealed record MemberRecord(
     string NodeId, Uri Address, string Zone, MemberState State, ulong Incarnation, ulong Version, ImmutableArray<Token> Tokens)
 {
     /// <summary>The newest <see cref="Feature"/> that this release supports.</summary>
-    public const Feature NewestFeatureOfThisRelease = Feature.PartitionBallots;
+    public const Feature NewestFeatureOfThisRelease = Feature.PendingWrites;
 
     // The bit layout of Version, which uses only 53 bits so that a JSON number holds it exactly. From high to low: 11 bits count the
     // member's restarts with an empty disk (the disk generation), 14 bits count the record's updates within that generation, and 28 bits

@@ -39,7 +39,7 @@ public sealed record Register
     public static Register ForKeyWithoutRegister(ulong ballotNumberFloor) =>
         ballotNumberFloor == 0 ? Empty : new() { PromisedBallot = Ballot.HighestWithNumber(ballotNumberFloor) };
 
-    /// <summary>Returns the state that has promised at least this ballot, such as the ballot of the key's partition.</summary>
+    /// <summary>Returns the state that has promised at least this ballot.</summary>
     public Register WithPromise(Ballot ballot) => Promise(ballot) ?? this;
 
     /// <summary>Phase 1: promises a ballot.</summary>

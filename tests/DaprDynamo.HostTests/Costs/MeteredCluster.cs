@@ -63,8 +63,6 @@ internal sealed class MeteredCluster
 
     internal string PrimaryOf(string key) => Engines.First().Membership.Current.PreferenceListOf(Key.FromText(key)).ReplicaIds[0];
 
-    internal int PartitionOf(string key) => Engines.First().Membership.Current.Settings.Space.PartitionOf(Key.FromText(key));
-
     private static void Decorate<T>(IServiceCollection services, Func<IServiceProvider, T, T> decorate)
         where T : class
     {

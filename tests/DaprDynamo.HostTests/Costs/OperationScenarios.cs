@@ -52,7 +52,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("Delete", PrepareDeleteAsync);
         yield return Row("Conditional create", PrepareConditionalCreateAsync);
         yield return Row("Conditional write", PrepareConditionalWriteAsync);
-        yield return Row("Overwrite of a new key", PrepareOverwriteOfNewKeyAsync);
+        yield return Row("Overwrite of a new key", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 0));
         yield return Row("Overwrite", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 2));
         var clientOfOneNode = cluster.CreateClient(1, isRingAware: false);
         yield return Row("Overwrite, forwarded", () => PrepareOverwriteAsync(clientOfOneNode, NewKeyOf("node-2"), earlierCount: 2));
@@ -172,23 +172,11 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         return async () => Assert.True(await _client.DeleteAsync(key));
     }
 
-    /// <summary>Returns a new key whose partition has been promised to its first replica, as all partitions are under load.</summary>
-    private async Task<string> NewKeyInClaimedPartitionAsync()
+    private Task<Func<Task>> PrepareConditionalCreateAsync()
     {
         var key = NewKey();
-        var candidates = Enumerable.Range(0, int.MaxValue).Select(number => $"neighbour/{key}/{number}");
-        await _client.OverwriteAsync(candidates.First(other => cluster.PartitionOf(other) == cluster.PartitionOf(key)), Value);
-        return key;
+        return Task.FromResult<Func<Task>>(async () => Assert.True((await _client.TryCreateAsync(key, Value)).Created));
     }
-
-    private async Task<Func<Task>> PrepareConditionalCreateAsync()
-    {
-        var key = await NewKeyInClaimedPartitionAsync();
-        return async () => Assert.True((await _client.TryCreateAsync(key, Value)).Created);
-    }
-
-    private async Task<Func<Task>> PrepareOverwriteOfNewKeyAsync() =>
-        await PrepareOverwriteAsync(_client, await NewKeyInClaimedPartitionAsync(), earlierCount: 0);
 
     private async Task<Func<Task>> PrepareConditionalWriteAsync()
     {

@@ -69,9 +69,6 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.RespondsBeforeAllAccept, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.RespondsEarlyAboveMajority, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.ReusesStepsAfterEviction, nameof(ReadsSeeAcknowledgedWrites)),
-        new(InjectedBug.ForgetsPartitionPromises, nameof(PartitionPromiseMonitor)),
-        new(InjectedBug.CopiesNoPartitionPromises, nameof(PartitionPromiseMonitor)),
-        new(InjectedBug.ReadsBeforePromising, nameof(PartitionPromiseMonitor)),
         new(InjectedBug.SkipsReadBeforeCondition, nameof(IfMatchIsHonored)),
         new(InjectedBug.TrustsMajorityAfterTakeover, nameof(RivalProposalMonitor)),
     ];

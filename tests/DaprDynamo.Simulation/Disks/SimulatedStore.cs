@@ -240,7 +240,6 @@ internal sealed partial class SimulatedStore(
     {
         InjectedBug.ForgetsIncompleteCopies or InjectedBug.CountsWithoutItsDisk => name == "transfer",
         InjectedBug.ReusesDotsAfterRestart => name == "epochs-reserved",
-        InjectedBug.ForgetsPartitionPromises => name.StartsWith(PartitionPromises.MetadataPrefix, StringComparison.Ordinal),
         _ => false,
     };
 

@@ -70,8 +70,6 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                     HasCompletePartitionCopy = true,
                     TracksPendingProposals = true,
                 },
-            (InjectedBug.ReadsBeforePromising, PrepareRequest { CoversPartition: true } prepare) =>
-                await ReadAndThenPromiseAsync(prepare, deadline, cancellationToken),
             (InjectedBug.LetsGoAtSwitch, _) => await DropPartitionsAndHandleAsync(request, deadline, cancellationToken),
             _ => AlterResponse(request, await node.HandleAsync(request, deadline, cancellationToken)),
         };
@@ -90,11 +88,10 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 read.Versions.Context, [.. read.Versions.Siblings.Select(sibling => new Sibling(sibling.Dot, sibling.Value))])),
         (InjectedBug.HidesPendingWrites, ReadReplica, ReplicaRead read) => new ReplicaRead(read.Versions),
         (InjectedBug.ListsNoPendingKeys, ListKeys, KeysListed listed) => listed with { PendingKeys = [] },
-        (InjectedBug.CopiesNoPartitionPromises, PullRecords, RecordsPulled page) => page with { PartitionPromise = Ballot.None },
-        (InjectedBug.SkipsReadBeforeCondition, PrepareRequest { CoversPartition: true }, AcceptorResponse promise) =>
+        (InjectedBug.SkipsReadBeforeCondition, PrepareRequest { Ballot.Number: > 0 }, AcceptorResponse promise) =>
             promise with { Versions = DottedVersionVectorSet.Empty },
-        (InjectedBug.TrustsMajorityAfterTakeover, PrepareRequest { InspectsPartition: true }, AcceptorResponse promise) =>
-            promise with { Register = promise.Register with { Accepted = null }, IsPartitionSettled = true },
+        (InjectedBug.TrustsMajorityAfterTakeover, PrepareRequest { Ballot.Number: 0 }, AcceptorResponse read) =>
+            read with { Register = Register.Empty },
         _ => response,
     };
 
@@ -189,23 +186,12 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
     private async Task<PeerResponse> ReadMarkLaterAsync(PeerRequest read, Deadline deadline, CancellationToken cancellationToken)
     {
         var first = await node.HandleAsync(read, deadline, cancellationToken);
-        await PauseAsync();
+
+        // Widen the window of the race, as a thread that loses its processor would.
+        await Task.Delay(TimeSpan.FromMilliseconds(40), time);
         var second = await node.HandleAsync(read, deadline, cancellationToken);
         return (first, second) is (ReplicaRead record, ReplicaRead mark) ? mark with { Versions = record.Versions } : second;
     }
-
-    private async Task<PeerResponse> ReadAndThenPromiseAsync(PrepareRequest prepare, Deadline deadline, CancellationToken cancellationToken)
-    {
-        var read = await node.HandleAsync(prepare with { Ballot = Ballot.None, CoversPartition = false }, deadline, cancellationToken);
-        await PauseAsync();
-        var promise = await node.HandleAsync(prepare, deadline, cancellationToken);
-        return (read, promise) is (AcceptorResponse earlier, AcceptorResponse { IsGranted: true } grant)
-            ? earlier with { Promised = grant.Promised, Register = earlier.Register.WithPromise(grant.Promised) }
-            : promise;
-    }
-
-    /// <summary>Widens the window of a race, as a thread that loses its processor would.</summary>
-    private Task PauseAsync() => Task.Delay(TimeSpan.FromMilliseconds(40), time);
 
     private async Task<ClockEcho> NowAsync(Deadline deadline) =>
         ((Pong)await node.HandleAsync(Ping.Instance, deadline, CancellationToken.None)).Clock;

@@ -141,13 +141,6 @@ internal static class BugWorkloads
         InjectedBug.RespondsEarlyAboveMajority =>
             Baseline(seed).WithPendingWrites().WithOverload() with { Quorum = new QuorumSettings(3, 1, 3) },
         InjectedBug.ReusesStepsAfterEviction => Baseline(seed).WithPendingWrites().WithImmediateProposerEviction(),
-        InjectedBug.ForgetsPartitionPromises =>
-            Baseline(seed).WithLinearizableOperations(keys: 100).WithSlowClients().With(FaultKind.Crash, everyMs: 300, maxForMs: 100),
-        InjectedBug.CopiesNoPartitionPromises =>
-            Baseline(seed).WithLinearizableOperations(keys: 200, operations: 60).WithReadShare(0).WithSlowClients(thinkMs: 1_000)
-                .With(FaultKind.DiskLost, everyMs: 4_000, maxForMs: 100) with
-            { Partitions = 32 },
-        InjectedBug.ReadsBeforePromising => Baseline(seed).WithCompetingProposers(keys: 3),
         InjectedBug.SkipsReadBeforeCondition => Baseline(seed).WithLinearizableOperations(keys: 2).WithUnconditionalDeletes(share: 0.4)
             .WithImmediateProposerEviction().WithOverload(),
         InjectedBug.TrustsMajorityAfterTakeover =>

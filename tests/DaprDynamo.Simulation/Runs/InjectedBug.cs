@@ -213,16 +213,7 @@ internal enum InjectedBug
     /// <summary>A proposer counts steps per key, so after an eviction acceptors take a new proposal for a duplicate.</summary>
     ReusesStepsAfterEviction,
 
-    /// <summary>An acceptor loses the promises for its partitions when it restarts.</summary>
-    ForgetsPartitionPromises,
-
-    /// <summary>A transfer copies the registers of a partition, but not its promise.</summary>
-    CopiesNoPartitionPromises,
-
-    /// <summary>An acceptor reads a key before it promises the partition, and so misses a proposal that it accepts in between.</summary>
-    ReadsBeforePromising,
-
-    /// <summary>A proposer that holds the partition's ballot checks a condition against its own record only.</summary>
+    /// <summary>A proposer that reuses its ballot checks a condition against its own record only.</summary>
     SkipsReadBeforeCondition,
 
     /// <summary>After a takeover, a strong read overlooks a proposal that only one other replica holds.</summary>

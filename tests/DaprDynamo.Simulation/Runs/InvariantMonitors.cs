@@ -14,7 +14,6 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
     private readonly IdleTrafficMonitor _idleTraffic = new(simulator, cluster, options);
     private readonly LateWriteMonitor _lateWrites = new(simulator, cluster, options, history);
     private readonly MajorityMonitor _majorities = new(simulator, cluster, options, history);
-    private readonly PartitionPromiseMonitor _promises = new(simulator, cluster, options);
     private readonly RivalProposalMonitor _rivals = new(simulator, cluster, options, history);
 
     internal PaxosRegisterMonitor Registers { get; } = new(simulator, cluster, options);
@@ -31,7 +30,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
             .. _transfers.Violations,
             .. _refills.Violations,
             .. _majorities.Violations, .. Registers.Violations, .. Restores.Violations, .. _idleTraffic.Violations,
-            .. _lateWrites.Violations, .. _promises.Violations, .. _rivals.Violations,
+            .. _lateWrites.Violations, .. _rivals.Violations,
         ];
 
     internal void Start()
@@ -44,7 +43,6 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
         _refills.Start();
         _majorities.Start();
         _lateWrites.Start();
-        _promises.Start();
         _rivals.Start();
         Registers.Start();
         Restores.Start();

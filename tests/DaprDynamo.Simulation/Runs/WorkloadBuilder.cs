@@ -158,7 +158,7 @@ internal static class WorkloadBuilder
         },
     };
 
-    /// <summary>Loses messages so that several replicas propose for the same partitions.</summary>
+    /// <summary>Loses messages so that several replicas propose for the same keys.</summary>
     internal static RunOptions WithCompetingProposers(this RunOptions run, int keys) =>
         run.WithLinearizableOperations(keys).WithSlowClients().WithMessageLoss(0.3);
 

@@ -12,7 +12,6 @@ public class PromelaModelTests
     [Theory]
     [InlineData("register.pml")]
     [InlineData("pending.pml")]
-    [InlineData("partition.pml")]
     public async Task Assertions_hold_in_every_interleaving(string model)
     {
         var report = await VerifyAsync(model);
@@ -32,10 +31,6 @@ public class PromelaModelTests
     [InlineData("pending.pml", "NO_SECOND_READ")]
     [InlineData("pending.pml", "FIRST_READ_DROPPED")]
     [InlineData("pending.pml", "NO_COMMIT_WAIT")]
-    [InlineData("partition.pml", "NO_BARRIER")]
-    [InlineData("partition.pml", "NO_PROMISE_COPY")]
-    [InlineData("partition.pml", "NO_READ")]
-    [InlineData("partition.pml", "MAJORITY_READ")]
     public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
         Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
 

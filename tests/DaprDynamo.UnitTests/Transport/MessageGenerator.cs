@@ -156,12 +156,9 @@ internal sealed class MessageGenerator(ulong seed)
         new CountHints(),
         new HintsCounted(Small()) { LostRecords = Small() },
         new CommitByIdRequest(Key(), new(Ballot(), Number()), Echo()),
-        new PrepareRequest(Key(), Ballot()) { CoversPartition = Flag(), InspectsPartition = Flag() },
-        new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag(), IsPartitionSettled = Flag() },
+        new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag() },
         new ResponseBundle([new ReplicaRead(Record()) { HasPendingProposal = true }, new ReplicaRead(Record())], []),
         new KeysListed([]) { PendingKeys = ListOf(() => new ListedKey(Key(), Small(), Small(), Small())) },
-        new RecordsPulled([], Flag()) { PartitionPromise = Ballot() },
-        new PushPaxosState(new KeyStates { Partition = Small(), PartitionPromise = Ballot() }),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>

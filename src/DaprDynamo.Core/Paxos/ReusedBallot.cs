@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// The rule for a ballot that its proposer may have used for the key before, although it remembers nothing of that: a partition's ballot,
-/// or a key's own after the proposer has evicted its state. Phase 1 then writes nothing, because the promise exists.
+/// The rule for a ballot that a proposer has prepared before it evicted the key's state. Phase 1 then writes nothing, because the promise
+/// exists, but the proposer no longer knows how its last proposal ended.
 /// </summary>
-public static class SharedBallot
+public static class ReusedBallot
 {
     /// <summary>
     /// Returns whether the proposer may continue with the ballot. Within one ballot, a proposal may follow a chosen one only after a
