@@ -69,14 +69,14 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
         var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Pending, local.Fences);
-        var phases = new PaxosPhases(node, local.Registers, new AcceptorClient(node, acceptor, replicas, peers.Detector));
+        var acceptors = new AcceptorClient(node, acceptor, replicas, peers.Detector);
+        var phases = new PaxosPhases(node, local.Registers, acceptors);
         var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, epochs, _background, new Random(random.Next()));
-        var operations = new KeyOperationCoordinator(node, reads, writes, proposer);
+        var operations = new KeyOperationCoordinator(node, reads, writes, proposer, new VoteReader(node, acceptors));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
         var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas, memory);
-        var pendingWrites = new PendingWriteResolver(node, selector, forwarder);
-        var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, pendingWrites, ports.Observer);
+        var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
         var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);

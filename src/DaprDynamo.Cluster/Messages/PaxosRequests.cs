@@ -32,7 +32,11 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
 /// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed request; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true)
+{
+    /// <summary>The <see cref="Vote.PeerCount"/> that the receiver reports for its vote; 0 if the vote is no evidence for readers.</summary>
+    public int PeerCount { get; init; }
+}
 
 /// <summary>
 /// Tells a replica that a Paxos proposal is chosen. The replica merges the proposed record into its own, and stores the proposal's receipts

@@ -144,7 +144,8 @@ public abstract record PeerRequest
                 var proposal = CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal);
                 var context = f.OptionalContext(3, m?.Basis?.Context);
                 var echo = f.PeerClockReading(4, m?.ReceiverClockReading);
-                return new(key, proposal, ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.ValueDots)), echo);
+                var basis = ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.ValueDots));
+                return new(key, proposal, basis, echo) { PeerCount = f.Number(6, m?.PeerCount) };
             })
             ?? VariantField(ref f, 22, m as CommitRequest, (ref f, m) => new(
                 f.Key(1, m?.Key), CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal), f.PeerClockReading(3, m?.ReceiverClockReading)))

@@ -93,6 +93,7 @@ public abstract record PeerResponse
                 Receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
                 TracksPendingProposals = f.Flag(8, m?.TracksPendingProposals),
+                PeerCount = f.Number(9, m?.PeerCount),
             })
         ?? (mayBeBundle
             ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>

@@ -14,7 +14,8 @@ namespace DaprDynamo.Cluster.Operations;
 /// <summary>
 /// Coordinates an operation on this node: runs the quorum read, quorum write or Paxos round, and builds the client's result.
 /// </summary>
-internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator reads, WriteCoordinator writes, Proposer proposer)
+internal sealed class KeyOperationCoordinator(
+    NodeContext node, ReadCoordinator reads, WriteCoordinator writes, Proposer proposer, VoteReader votes)
 {
     internal Task<OperationResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         operation.Operation switch
@@ -29,7 +30,7 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
     private async Task<OperationResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var outcome = await reads.ReadAsync(operation, cancellationToken);
-        if (FindReasonToStartAgain(operation, outcome) is { } stopped)
+        if (await FindReasonToStartAgainAsync(operation, outcome) is { } stopped)
         {
             return stopped;
         }
@@ -50,9 +51,9 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         return ResultOf(operation, read, found, found.IsLive ? OperationStatus.Found : OperationStatus.NotFound);
     }
 
-    /// <summary>Checks whether the router must first reserve memory or resolve a pending write.</summary>
+    /// <summary>Checks whether the router must start the operation again, with more memory or because of a pending write.</summary>
     /// <returns>The result that says so; null if the operation can use what it has read.</returns>
-    private OperationResult? FindReasonToStartAgain(RunningOperation operation, QuorumReadOutcome read)
+    private async ValueTask<OperationResult?> FindReasonToStartAgainAsync(RunningOperation operation, QuorumReadOutcome read)
     {
         if (read.SizeBytesToReserve > 0)
         {
@@ -65,8 +66,20 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
             return null;
         }
 
-        // After a commit, the second read needs nothing of the first, which may be seconds old by then.
-        var kept = pending == PendingWrite.ReadAgain ? read.Progress.MergedRecord : DottedVersionVectorSet.Empty;
+        var kept = read.Progress.MergedRecord;
+        if (pending != PendingWrite.ReadAgain)
+        {
+            var (record, sizeBytesToReserve) = await votes.ReadAsync(operation);
+            if (sizeBytesToReserve > 0)
+            {
+                return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
+            }
+
+            // After a strong read, the second read needs nothing of the first, which may be seconds old by then.
+            kept = record ?? DottedVersionVectorSet.Empty;
+            pending = record is null && pending == PendingWrite.MustResolve ? pending : PendingWrite.ReadAgain;
+        }
+
         return ResultOf(operation, read.Progress, kept, OperationStatus.QuorumNotReached) with { Responders = [], PendingWrite = pending };
     }
 
@@ -130,7 +143,7 @@ internal sealed class KeyOperationCoordinator(NodeContext node, ReadCoordinator 
         if (write.Expected != Condition.None)
         {
             var readOutcome = await reads.ReadAsync(operation, cancellationToken);
-            if (FindReasonToStartAgain(operation, readOutcome) is { } stopped)
+            if (await FindReasonToStartAgainAsync(operation, readOutcome) is { } stopped)
             {
                 return stopped;
             }

@@ -24,12 +24,7 @@ internal sealed class OperationForwarder(
     /// Sends a linearizable operation to the key's first healthy replica. As long as all nodes choose the same proposer, no ballots
     /// compete. A write fails over to the next replica only if it certainly had no effect. Fallback nodes never propose.
     /// </summary>
-    internal Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken) =>
-        RouteLinearizableAsync(operation, selector.RankProposers(operation), cancellationToken);
-
-    /// <summary>Sends a linearizable operation to the first of these replicas that executes it.</summary>
-    internal async Task<OperationResult> RouteLinearizableAsync(
-        RunningOperation operation, IEnumerable<string> proposerIds, CancellationToken cancellationToken)
+    internal async Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var feature = operation.Operation is WriteKey { FurtherSiblings.IsEmpty: false } ? Feature.Backups : Feature.DecidedOperations;
         if (!operation.View.AllMembersSupport(feature))
@@ -38,7 +33,7 @@ internal sealed class OperationForwarder(
         }
 
         var last = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
-        foreach (var nodeId in proposerIds)
+        foreach (var nodeId in selector.RankProposers(operation))
         {
             var response = nodeId == node.SelfId
                 ? new OperationCoordinated(await local.CoordinateAsync(operation, cancellationToken))

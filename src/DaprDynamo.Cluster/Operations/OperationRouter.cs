@@ -35,7 +35,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// <para>
 /// An operation first assumes that the key's record is small. If it is not, the operation stops before it loads or changes anything, and
 /// <see cref="ExecuteOnLargeRecordAsync"/> starts it again with memory reserved; see <see cref="RecordMemory"/>. It also starts
-/// again if its quorum read meets an uncommitted linearizable write; see <see cref="PendingWriteResolver"/>.
+/// again if its quorum read meets an uncommitted linearizable write; see <see cref="PendingWrite"/>.
 /// </para>
 /// </summary>
 internal sealed class OperationRouter(
@@ -45,7 +45,6 @@ internal sealed class OperationRouter(
     CoordinatorSelector selector,
     LocalCoordinator local,
     OperationForwarder forwarder,
-    PendingWriteResolver pendingWrites,
     IOperationObserver? observer)
 {
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
@@ -132,7 +131,9 @@ internal sealed class OperationRouter(
             {
                 if (result.PendingWrite != PendingWrite.None)
                 {
-                    var failure = await pendingWrites.ResolveAsync(operation, result, cancellationToken);
+                    var failure = result.PendingWrite == PendingWrite.MustResolve
+                        ? await CommitPendingWriteAsync(operation, result, cancellationToken)
+                        : null;
                     operation = operation with { FirstRead = failure is null ? result.Versions : null };
                     result = failure ?? await AttemptAsync(operation, origin, cancellationToken);
                     continue;
@@ -156,6 +157,21 @@ internal sealed class OperationRouter(
             trace?.Fail(failure);
             throw;
         }
+    }
+
+    /// <summary>Runs a strong read, which waits for the proposer's commit, or recovers the proposal if the proposer has failed.</summary>
+    /// <returns>Null if the operation may start again; otherwise its result.</returns>
+    private async Task<OperationResult?> CommitPendingWriteAsync(
+        RunningOperation operation, OperationResult stopped, CancellationToken cancellationToken)
+    {
+        var strongRead = operation with { Operation = new ReadKey(operation.Key, Quorum: null) { IsLinearizable = true } };
+        var result = await forwarder.RouteLinearizableAsync(strongRead, cancellationToken);
+        return result switch
+        {
+            { Status: OperationStatus.Found or OperationStatus.NotFound } => null,
+            { SizeBytesToReserve: > 0 } or { IsClusterTimeUnknown: true } or { Status: OperationStatus.Overloaded } => result,
+            _ => stopped with { PendingWrite = PendingWrite.None },
+        };
     }
 
     private async Task<OperationResult> ExecuteOnLargeRecordAsync(

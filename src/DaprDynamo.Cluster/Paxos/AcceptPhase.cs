@@ -77,11 +77,11 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
             return null;
         }
 
-        // The proposal was not chosen, although no acceptor has promised a higher ballot. Acceptors also reject a proposal if its proposer
-        // missed an unconditional write or delete, and then return their record. If such a record can be merged, keep the ballot for the
-        // retry. Otherwise give up the ballot.
+        // Acceptors also reject a proposal if its proposer missed an unconditional write or delete, and then return their record. Keeping
+        // the ballot for the retry abandons the proposal. That needs a peer's rejection, because readers trust a proposal that all peers
+        // have accepted; see UncommittedWrite.
         var hasCaughtUp = await session.MergeMissedWritesAsync(accepts);
-        if (!hasCaughtUp)
+        if (!hasCaughtUp || !accepts.IsRejectedByPeer)
         {
             session.State.GiveUpBallot();
         }

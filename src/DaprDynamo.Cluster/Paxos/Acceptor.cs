@@ -93,7 +93,13 @@ internal sealed class Acceptor(
             return NoSpaceFailure;
         }
 
-        return await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
+        var vote = await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
+        if (request.PeerCount > 0 && vote is AcceptorResponse { IsGranted: true })
+        {
+            registers.InProgress.AddVote(request.Key, request.Proposal.Id, request.PeerCount);
+        }
+
+        return vote;
     }
 
     /// <summary>Merges a chosen proposal into the key's record, and stores its receipts.</summary>
@@ -153,10 +159,13 @@ internal sealed class Acceptor(
         TracksPendingProposals = replica.TracksProposals,
     };
 
-    private static AcceptorResponse CreateReadResponse(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
+    private AcceptorResponse CreateReadResponse(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
     {
         var isNeeded = record is not null && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
-        return CreateResponse(replica, isGranted: true, register, isNeeded ? record : null);
+        var response = CreateResponse(replica, isGranted: true, register, isNeeded ? record : null);
+        return register.Accepted is { Id: var id }
+            ? response with { PeerCount = registers.InProgress.PeerCountOf(request.Key, id) }
+            : response;
     }
 
     private static AcceptorResponse CreateResponse(Replica replica, bool isGranted, Register register, StoredRecord? record) =>

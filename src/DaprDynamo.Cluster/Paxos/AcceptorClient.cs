@@ -50,12 +50,18 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     internal ValueTask<bool> HasLocalSpaceForAsync(DottedVersionVectorSet proposed) => acceptor.HasSpaceForAsync(proposed);
 
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
-    internal AcceptorRound Accept(RoundContext context, AcceptRequest request) =>
-        CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
+    internal AcceptorRound Accept(RoundContext context, AcceptRequest request)
+    {
+        // The proposer's peers are a majority only in one set of at least three replicas.
+        var toPeers = context.View.WriteGroupsOf(context.Key) is [{ Length: >= 3 } replicaIds]
+            ? request with { PeerCount = replicaIds.Length - 1 }
+            : request;
+        return CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
             ? acceptor.HandleAsync(context.Key, request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
             : SendAsync(
-                context, nodeId, request, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, SizeOf(request.Proposal))))
+                context, nodeId, toPeers, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, SizeOf(request.Proposal))))
         .SendToAll();
+    }
 
     /// <summary>Starts to commit a chosen proposal on all replicas.</summary>
     /// <param name="context">The key and the deadline.</param>

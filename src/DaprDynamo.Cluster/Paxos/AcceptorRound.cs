@@ -27,7 +27,7 @@ internal sealed class AcceptorRound
     internal static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a proposer waits for the remaining acceptors, if their responses can save it a proposal.</summary>
-    private static readonly TimeSpan MaxWaitForAll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxWaitBeyondMajority = TimeSpan.FromMilliseconds(100);
 
     private readonly NodeContext _node;
     private readonly FailureDetector _detector;
@@ -83,6 +83,10 @@ internal sealed class AcceptorRound
     internal Ballot HighestRejectingBallot =>
         Responses.Where(static response => !response.IsGranted).Select(static response => response.Promised).DefaultIfEmpty().Max();
 
+    /// <summary>Whether an acceptor on another node has rejected the request. A failed request does not count.</summary>
+    internal bool IsRejectedByPeer =>
+        _responses.Exists(each => each.NodeId != _node.SelfId && each.Response is AcceptorResponse { IsGranted: false });
+
     /// <summary>The size of the largest record that an acceptor has withheld because of the request's limit; 0 for none.</summary>
     internal int WithheldSizeBytes => _responses.Select(static each => RecordMemory.SizeBytesOf(each.Response)).DefaultIfEmpty().Max();
 
@@ -91,8 +95,8 @@ internal sealed class AcceptorRound
         ? only
         : [.. ReplicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Whether any acceptor is suspected to be down.</summary>
-    internal bool HasSuspect => AcceptorIds.Any(IsSuspect);
+    /// <summary>The number of acceptors that are suspected to be down.</summary>
+    internal int SuspectCount => AcceptorIds.Count(IsSuspect);
 
     /// <summary>Sends the request to all acceptors concurrently. Call it or <see cref="SendToMajority"/> once, before waiting.</summary>
     internal AcceptorRound SendToAll()
@@ -156,9 +160,9 @@ internal sealed class AcceptorRound
     /// <returns>False if a majority has become impossible, or the deadline has passed.</returns>
     internal Task<bool> WaitForMajorityAsync(Deadline deadline) => WaitForQuorumAsync(needed: 1, deadline);
 
-    /// <summary>Waits briefly until all acceptors have granted the request.</summary>
-    internal Task<bool> WaitBrieflyForAllAsync(Deadline deadline) =>
-        WaitForQuorumAsync(int.MaxValue, deadline.Min(Deadline.After(MaxWaitForAll, _node.Time)));
+    /// <summary>Like <see cref="WaitForQuorumAsync"/>, for further responses that are useful but not required.</summary>
+    internal Task<bool> WaitBrieflyForQuorumAsync(int needed, Deadline deadline) =>
+        WaitForQuorumAsync(needed, deadline.Min(Deadline.After(MaxWaitBeyondMajority, _node.Time)));
 
     /// <summary>Waits until the acceptors that have granted the request satisfy <see cref="HasQuorum"/>.</summary>
     /// <param name="needed">The quorum size; <see cref="int.MaxValue"/> for all acceptors.</param>

@@ -19,7 +19,7 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
     /// </summary>
     internal static bool MayRespondBeforeCommit(ClusterView view, AcceptorRound accepts) =>
         view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.AcceptorIds.Length % 2 == 1
-        && !accepts.HasSuspect;
+        && accepts.SuspectCount == 0;
 
     /// <summary>
     /// Acknowledges the successful writes if all replicas accept the proposal before its commit ends. A write whose quorum exceeds a

@@ -66,7 +66,7 @@ internal sealed class PreparePhase(
         {
             // An acceptor holds an uncommitted proposal. Wait briefly for all acceptors, because their responses may prove that the
             // proposal was not chosen, in which case this proposer need not complete it.
-            await promises.WaitBrieflyForAllAsync(session.Context.Deadline);
+            await promises.WaitBrieflyForQuorumAsync(int.MaxValue, session.Context.Deadline);
         }
 
         var joined = session.MergeMajorityResponses(promises);

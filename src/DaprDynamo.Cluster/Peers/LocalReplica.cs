@@ -134,18 +134,15 @@ internal sealed class LocalReplica(
 
     /// <summary>Returns the size of a key's stored values. A small record is loaded too, so that the cache can serve it next.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="isForPaxos">Whether the register is needed next. The store can load both in one step.</param>
+    /// <param name="isForPaxos">Whether the register is needed next. Its uncommitted proposal then counts if it is larger.</param>
     internal async ValueTask<int> ReadSizeAsync(Key key, bool isForPaxos)
     {
         try
         {
-            if (isForPaxos)
-            {
-                await store.ReadRegisterAsync(key, CancellationToken.None);
-            }
-
+            var register = isForPaxos ? await store.ReadRegisterAsync(key, CancellationToken.None) : null;
+            var proposal = register is null ? null : RegisterStore.TryDecode(register)?.Accepted;
             var stored = await store.ReadUpToAsync(key, memory.SmallSizeBytes, CancellationToken.None);
-            return stored.SizeBytes;
+            return Math.Max(stored.SizeBytes, (int)(proposal?.NewRecord.ValuesSizeBytes ?? 0));
         }
         catch (StoreException)
         {

@@ -7,8 +7,11 @@ namespace DaprDynamo.Cluster.Records;
 /// <summary>An accepted but uncommitted proposal, and the promised ballot. Each round of a recovery raises one of them.</summary>
 internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBallotNumber)
 {
+    /// <summary>See <see cref="Vote.PeerCount"/>. It is not stored, because a copy of a register must not count as a vote.</summary>
+    internal int PeerCount { get; init; }
+
     internal ProposalProgress Max(ProposalProgress other) =>
-        new(Id > other.Id ? Id : other.Id, Math.Max(PromisedBallotNumber, other.PromisedBallotNumber));
+        (Id >= other.Id ? this : other) with { PromisedBallotNumber = Math.Max(PromisedBallotNumber, other.PromisedBallotNumber) };
 }
 
 /// <summary>
@@ -34,6 +37,18 @@ internal sealed class InProgressProposalTable
             _progressByKey.TryRemove(KeyValuePair.Create(key, tracked));
         }
     }
+
+    /// <summary>Records that this replica has voted for a peer's proposal, unless the key's entry has moved on.</summary>
+    internal void AddVote(Key key, ProposalId id, int peerCount)
+    {
+        if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id)
+        {
+            _progressByKey.TryUpdate(key, tracked with { PeerCount = peerCount }, tracked);
+        }
+    }
+
+    internal int PeerCountOf(Key key, ProposalId id) =>
+        _progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id ? tracked.PeerCount : 0;
 
     /// <summary>Adds a key whose register is corrupt, without a proposal ID. The register's repair corrects the entry.</summary>
     internal void AddUnknown(Key key) => _progressByKey.TryAdd(key, default);

@@ -12,9 +12,9 @@ public enum PendingWrite
     /// <summary>Only some have one. This read and a second one together find every write that was acknowledged before.</summary>
     ReadAgain,
 
-    /// <summary>All have one, but they are no majority. The read promises no intersection, so it succeeds without the commit.</summary>
-    TryToCommit,
+    /// <summary>All have one, but they are no majority. The read promises no intersection, so it may succeed without the write.</summary>
+    TryToResolve,
 
-    /// <summary>All have one, and they are a majority. The read would be stale unless the proposal is committed first.</summary>
-    MustCommit,
+    /// <summary>All have one, and they are a majority. The read may be stale unless it learns the proposal's outcome.</summary>
+    MustResolve,
 }

@@ -101,7 +101,7 @@ public sealed record ReadProgress
         {
             0 => PendingWrite.None,
             _ when pendingCount < replicaCount => PendingWrite.ReadAgain,
-            _ => pendingCount < majority ? PendingWrite.TryToCommit : PendingWrite.MustCommit,
+            _ => pendingCount < majority ? PendingWrite.TryToResolve : PendingWrite.MustResolve,
         };
     }
 

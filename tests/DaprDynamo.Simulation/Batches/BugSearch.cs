@@ -66,6 +66,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.ListsNoPendingKeys, nameof(ListingsAreComplete)),
         new(InjectedBug.ForgetsPendingWritesOnRestart, nameof(PaxosRegisterMonitor)),
         new(InjectedBug.ReadsMarkAfterRecord, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ClearsMarkWithoutValue, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.RespondsBeforeAllAccept, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.RespondsEarlyAboveMajority, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.ReusesStepsAfterEviction, nameof(ReadsSeeAcknowledgedWrites)),

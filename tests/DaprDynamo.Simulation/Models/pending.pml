@@ -1,26 +1,30 @@
 /*
  * A write that is acknowledged before its commit, and a quorum read that begins at any time.
  *
- * The write is followed by a proposal without a record, whose commit clears a replica's mark without delivering the write. Any
- * request may be lost. The read must see the write if it began after the acknowledgement, and must not see it before it is chosen.
+ * Replica 0 proposes. It abandons the write if a peer rejects it. The write is followed by a proposal without a record, whose commit
+ * clears a replica's mark without delivering the write. Any request may be lost. The read must see the write if it began after the
+ * acknowledgement, and must not see a write that is not chosen or is abandoned later.
  *
  * Each of these macros removes one rule of the engine, and makes the assertion fail:
  *   ACK_ON_MAJORITY     the write is acknowledged before all replicas have accepted it (BatchResponder)
  *   RECORD_BEFORE_MARK  a replica reads its record first (LocalReplica)
  *   NO_SECOND_READ      one unmarked replica is trusted to have the write (PendingWrite.ReadAgain)
  *   FIRST_READ_DROPPED  the second read replaces the first instead of adding to it (RunningOperation.FirstRead)
- *   NO_COMMIT_WAIT      a read whose replicas are all marked only reads again (PendingWrite.MustCommit)
+ *   NO_COMMIT_WAIT      a read whose replicas are all marked only reads again (PendingWrite.MustResolve)
+ *   OWN_VOTE_COUNTS     a read trusts the votes of any majority (UncommittedWrite)
+ *   OWN_REJECTION       the proposer abandons the write because its own replica has rejected it (AcceptPhase)
  */
 
 #define Has(set, n) (((set) >> (n)) & 1)
 #define Size(set) (Has(set, 0) + Has(set, 1) + Has(set, 2))
 
 /* Sets of replicas are bit masks. */
-byte accepted, stored, marked;
+byte accepted, rejected, stored, marked;
 byte acceptedEmpty;
-bool isAcknowledged;
+bool isAcknowledged, isAbandoned, isSeen;
 
-#define IsChosen (Size(accepted) >= 2)
+#define PEERS 6
+#define IsChosen (Size(accepted) >= 2 && !isAbandoned)
 #define IsCommitted (Size(stored) >= 2)
 
 #ifdef ACK_ON_MAJORITY
@@ -29,20 +33,33 @@ bool isAcknowledged;
 #define MayAcknowledge (Size(accepted) == 3 || IsCommitted)
 #endif
 
+#ifdef OWN_REJECTION
+#define MayAbandon (rejected != 0)
+#else
+#define MayAbandon (rejected & PEERS)
+#endif
+
+#ifdef OWN_VOTE_COUNTS
+#define AreFinal(votes) (Size(votes) >= 2)
+#else
+#define AreFinal(votes) ((votes & PEERS) == PEERS)
+#endif
+
 active [3] proctype Replica()
 {
     byte self = 1 << _pid;
 end:
     do
-    :: d_step { !((accepted | stored | acceptedEmpty) & self) -> accepted = accepted | self; marked = marked | self }
+    :: d_step { !((accepted | rejected | stored | acceptedEmpty) & self) -> accepted = accepted | self; marked = marked | self }
+    :: d_step { !((accepted | rejected) & self) -> rejected = rejected | self }
     :: d_step {
            IsChosen && !(stored & self) ->
            stored = stored | self;
            marked = (acceptedEmpty & self -> marked : marked & ~self)
        }
 
-    /* The key's next proposal waits until a majority has committed the write. */
-    :: d_step { IsCommitted && !(acceptedEmpty & self) -> acceptedEmpty = acceptedEmpty | self; marked = marked | self }
+    /* The key's next proposal waits until a majority has committed the write, unless that is abandoned. */
+    :: d_step { (IsCommitted || isAbandoned) && !(acceptedEmpty & self) -> acceptedEmpty = acceptedEmpty | self; marked = marked | self }
     :: d_step { Size(acceptedEmpty) >= 2 && (marked & self) -> marked = marked & ~self }
     od
 }
@@ -50,7 +67,10 @@ end:
 active proctype Proposer()
 {
 end:
-    MayAcknowledge -> isAcknowledged = true
+    if
+    :: MayAcknowledge -> isAcknowledged = true
+    :: atomic { MayAbandon && stored == 0 -> isAbandoned = true; assert(!isSeen) }
+    fi
 }
 
 inline ReadReplica(n)
@@ -74,10 +94,24 @@ inline ReadQuorum()
     fi
 }
 
+/* Reads a replica's register and then its record, unless the request is lost. */
+inline ReadVote(n)
+{
+    if
+    :: skip
+    :: d_step {
+           isUnmarked = isUnmarked || !Has(marked, n);
+           forNext = forNext | (marked & acceptedEmpty & 1 << n);
+           forWrite = forWrite | (marked & ~acceptedEmpty & 1 << n)
+       };
+       isFound = isFound || Has(stored, n)
+    fi
+}
+
 active proctype Reader()
 {
-    bool mustFind, isFound;
-    byte first, marks;
+    bool mustFind, isFound, isUnmarked;
+    byte first, marks, forWrite, forNext;
 
     mustFind = isAcknowledged;
     ReadQuorum();
@@ -93,13 +127,22 @@ active proctype Reader()
         skip
 #endif
     :: marks == 2 ->
-#ifndef NO_COMMIT_WAIT
-        /* A strong read returns only when a chosen proposal is on a majority. */
-end:    IsCommitted || !IsChosen;
-#endif
         isFound = false;
+        ReadVote(0);
+        ReadVote(1);
+        ReadVote(2);
+        if
+        :: isUnmarked || (forWrite != 0 && forNext != 0) || (forWrite == 0 && AreFinal(forNext))
+        :: !isUnmarked && forNext == 0 && AreFinal(forWrite) -> isFound = true
+        :: else ->
+#ifndef NO_COMMIT_WAIT
+            /* A strong read returns only when a chosen proposal is on a majority. */
+end:        IsCommitted || !IsChosen;
+#endif
+            isFound = false
+        fi;
         ReadQuorum()
     fi;
 
-    assert((!mustFind || isFound) && (!isFound || IsChosen))
+    atomic { isSeen = isFound; assert((!mustFind || isFound) && (!isFound || IsChosen)) }
 }

@@ -61,6 +61,11 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.IgnoresUnconditionalDeletes, AcceptRequest { Basis: { } basis } accept) =>
                 await node.HandleAsync(accept with { Basis = basis with { ValueDots = null } }, deadline, cancellationToken),
             (InjectedBug.ReadsMarkAfterRecord, ReadReplica) => await ReadMarkLaterAsync(request, deadline, cancellationToken),
+            (InjectedBug.ClearsMarkWithoutValue, CommitByIdRequest commit) => await node.HandleAsync(
+                new CommitRequest(commit.Key, new(commit.Id, DottedVersionVectorSet.Empty, []), commit.ReceiverClockReading)
+                { RingEpoch = commit.RingEpoch },
+                deadline,
+                cancellationToken),
             (InjectedBug.RespondsEarlyAboveMajority, CoordinateOperation { Operation: WriteKey { IsLinearizable: true } write } sent) =>
                 await node.HandleAsync(sent with { Operation = write with { Quorum = 2 } }, deadline, cancellationToken),
             (InjectedBug.ReusesStepsAfterEviction, AcceptRequest accept)

@@ -131,7 +131,7 @@ internal static class BugWorkloads
             Baseline(seed).WithWriteWorkload(everyMs: 300, blindShare: 0).WithTtlRenewals().WithMirrors(MirrorGuarantee.Healthy),
         InjectedBug.ReportsNewKeysAsDeleted =>
             Baseline(seed).WithWriteWorkload(everyMs: 100, keys: 100).WithMirrors(MirrorGuarantee.Healthy),
-        InjectedBug.HidesPendingWrites => Baseline(seed).WithPendingWrites(),
+        InjectedBug.HidesPendingWrites or InjectedBug.ClearsMarkWithoutValue => Baseline(seed).WithPendingWrites(),
         InjectedBug.ListsNoPendingKeys =>
             Baseline(seed).WithPendingWrites(keys: 200) with { Lists = new ListOptions(Ms(1), PageLimit: 500) },
         InjectedBug.ForgetsPendingWritesOnRestart =>

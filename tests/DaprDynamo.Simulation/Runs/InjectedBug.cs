@@ -204,6 +204,9 @@ internal enum InjectedBug
     /// <summary>A replica reads a key's record first and its mark second, so a commit in between hides the write from both.</summary>
     ReadsMarkAfterRecord,
 
+    /// <summary>A replica clears a key's mark with an empty proposal, and so never stores the write.</summary>
+    ClearsMarkWithoutValue,
+
     /// <summary>A proposer acknowledges a write before its commit, although only a majority has accepted it.</summary>
     RespondsBeforeAllAccept,
 

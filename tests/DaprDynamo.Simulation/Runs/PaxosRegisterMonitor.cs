@@ -25,6 +25,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(string NodeId, Key Key), (ProposalId Id, TimeSpan Since)> _uncommittedProposals = [];
     private readonly Dictionary<(Key Key, Dot Dot), ReadOnlyMemory<byte>> _proposedValues = [];
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
+    private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
 
     internal RegisterLog Log { get; } = new();
@@ -38,6 +39,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
             return;
         }
 
+        cluster.Network.OnResponseSending += RecordVote;
         cluster.Network.OnRequestSending += (from, _, request) => RecordCommits(from, request);
         cluster.OnNodeAdded += Watch;
         foreach (var node in cluster.Nodes)
@@ -85,6 +87,24 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
                     RecordChosen(proposerId, commit.Key, _proposals[(commit.Key, commit.Id)]);
                     break;
             }
+        }
+    }
+
+    /// <summary>Treats a proposal as chosen once all peers of its proposer have accepted it, because readers do.</summary>
+    private void RecordVote(string nodeId, PeerRequest request, PeerResponse response)
+    {
+        if (request is not AcceptRequest { PeerCount: > 0 } accept || response is not AcceptorResponse { IsGranted: true })
+        {
+            return;
+        }
+
+        _peerVotes.TryAdd((accept.Key, accept.Proposal.Id), []);
+        var voters = _peerVotes[(accept.Key, accept.Proposal.Id)];
+        voters.Add(nodeId);
+        if (voters.Count == accept.PeerCount)
+        {
+            var where = string.Create(CultureInfo.InvariantCulture, $"the votes of all peers at {simulator.Now.TotalSeconds:F3} s");
+            Log.RecordChosen(accept.Key, accept.Proposal.NewRecord, where);
         }
     }
 

@@ -143,6 +143,25 @@ public sealed class PendingWriteTests
         Assert.Equal(["pending"], ReadLinearizable(scenario, nodes[1], Scenario.SomeKey));
     }
 
+    [Theory]
+    [InlineData(3, 10)]
+    [InlineData(3, 500_000)]
+    [InlineData(5, 10)]
+    public void Write_is_read_although_its_proposer_died_and_no_majority_can_commit_it(int replicas, int sizeBytes)
+    {
+        var majority = (replicas / 2) + 1;
+        using var scenario = Scenario.Start(Engine, nodes: replicas, quorum: new QuorumSettings(replicas, majority, majority));
+        var nodes = scenario.PreferenceList;
+        var value = new string('v', sizeBytes);
+        scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.IsCommit());
+        Assert.Equal(OperationStatus.Written, WriteLinearizable(scenario, nodes[0], Scenario.SomeKey, value, Condition.None).Status);
+        nodes[0].Crash();
+        nodes.Skip(1).Take(majority - 1).ToList().ForEach(static node => node.Disk.IsStalled = true);
+        scenario.Run(TimeSpan.FromSeconds(20));
+
+        Assert.Equal([value], Scenario.ValuesOf(scenario.Get(nodes[^1]).Versions));
+    }
+
     [Fact]
     public void Quorum_read_does_not_wait_for_a_proposer_that_hangs_before_the_commit()
     {
@@ -151,10 +170,10 @@ public sealed class PendingWriteTests
         scenario.Cluster.Network.Conditions.Block((from, _, request) => from == nodes[0].NodeId && request.IsCommit());
         Assert.Equal(OperationStatus.Written, Overwrite(scenario).Status);
         nodes[0].Process!.Pause();
-        var startedAt = scenario.Now;
+        var promised = RegisterAt(nodes[2], Scenario.SomeKey)!.PromisedBallot;
 
         Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(nodes[2]).Versions));
-        Assert.InRange((scenario.Now - startedAt).TotalMilliseconds, 0, 2 * Engine.MaxHedgeDelayMs);
+        Assert.Equal(promised, RegisterAt(nodes[2], Scenario.SomeKey)!.PromisedBallot);
     }
 
     private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(

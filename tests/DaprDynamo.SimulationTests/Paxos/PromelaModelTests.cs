@@ -31,6 +31,8 @@ public class PromelaModelTests
     [InlineData("pending.pml", "NO_SECOND_READ")]
     [InlineData("pending.pml", "FIRST_READ_DROPPED")]
     [InlineData("pending.pml", "NO_COMMIT_WAIT")]
+    [InlineData("pending.pml", "OWN_VOTE_COUNTS")]
+    [InlineData("pending.pml", "OWN_REJECTION")]
     public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
         Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
 

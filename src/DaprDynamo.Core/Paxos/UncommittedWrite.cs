@@ -1,0 +1,45 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Core.Paxos;
+
+/// <summary>What one replica reports about a key's uncommitted proposal.</summary>
+/// <param name="Accepted">The proposal; null for none.</param>
+/// <param name="PeerCount">
+/// The number of replicas besides the proposer, if this replica is one of them and remembers that it voted for the proposal; otherwise 0.
+/// </param>
+public readonly record struct Vote(Proposal? Accepted, int PeerCount);
+
+/// <summary>
+/// Lets a quorum read find a write that was acknowledged before its commit, without running Paxos. Every replica has accepted such a write.
+/// A majority's votes do not prove that a proposal takes effect, because its proposer may abandon it when one peer rejects it. The votes of
+/// all peers do.
+/// </summary>
+public static class UncommittedWrite
+{
+    /// <summary>Decides what a second quorum read, which starts after these votes were read, may still lack.</summary>
+    /// <returns>The record to merge into that read, which may be empty; null if the votes do not tell.</returns>
+    public static DottedVersionVectorSet? Find(ImmutableArray<Vote> votes)
+    {
+        if (votes.Any(static vote => vote.Accepted is null))
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
+        // No newer proposal can have been acknowledged early, because one replica lacks it.
+        var oldest = votes.Select(static vote => vote.Accepted).MinBy(static proposal => proposal!.Id);
+        if (oldest is null)
+        {
+            return null;
+        }
+
+        // Within a ballot, a proposal follows only one that a majority has committed, or that was abandoned.
+        if (votes.Any(vote => vote.Accepted!.Id.Ballot == oldest.Id.Ballot && vote.Accepted.Id > oldest.Id))
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
+        var ofPeers = votes.RemoveAll(vote => vote.Accepted!.Id != oldest.Id || vote.PeerCount == 0);
+        return ofPeers is [var first, ..] && ofPeers.Length >= first.PeerCount ? oldest.NewRecord : null;
+    }
+}
