@@ -46,8 +46,13 @@ internal sealed class EmittedStates(int minKeys)
 
     /// <summary>Returns whether a key that appeared in a change log must be read, to decide which watch event to emit.</summary>
     /// <returns>False if the change only extends a TTL, or results in the state that was last emitted.</returns>
-    internal bool MustReadChangedKey(Key key, PendingChange change) =>
-        change.Reason != ChangeReason.Renewal && (change.RecordDigest == 0 || Find(key)?.Digest != change.RecordDigest);
+    internal bool MustReadChangedKey(Key key, PendingChange change) => change.Reason switch
+    {
+        ChangeReason.Renewal => false,
+        ChangeReason.Expiry =>
+            Find(key) is not { Tag: null, Coverage: ReplicaCoverage.All } last || last.Record.ExpiresAtMs != change.ExpiredAtMs,
+        _ => change.RecordDigest == 0 || Find(key)?.Digest != change.RecordDigest,
+    };
 
     /// <summary>
     /// Returns the watch event to send for a key's newly read state, and remembers that state as the last one sent to the client. The read

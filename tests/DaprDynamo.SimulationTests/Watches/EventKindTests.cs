@@ -67,6 +67,24 @@ public class EventKindTests
     }
 
     [Fact]
+    public void Expiry_that_every_replica_logs_is_read_once()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var keys = ManyKeys.Of(20);
+        var watcher = scenario.Cluster.Nodes[0];
+        var reader = scenario.Watch(watcher);
+        scenario.WriteAll(watcher, keys, ttlSeconds: 5);
+        scenario.RunSeconds(2);
+        List<(string NodeId, Key Key)> reads = [];
+        scenario.Cluster.Network.OnRequestSending += (_, to, request) => reads.AddRange(request is ReadReplica read ? [(to, read.Key)] : []);
+
+        scenario.RunSeconds(8);
+
+        Assert.All(keys, key => Assert.Equal(ChangeKind.Expired, reader.EventsFor(key)[^1].Kind));
+        Assert.Distinct(reads);
+    }
+
+    [Fact]
     public void Deleted_key_is_not_reported_again_at_its_old_expiry()
     {
         using var scenario = Scenario.Start(Engine);
