@@ -50,7 +50,9 @@ internal sealed class MemoryPlan(long heapSizeBytes)
         MemoryUse.MemTables => (16, 16),
         MemoryUse.Commit => (1, 4),
         MemoryUse.BloomFilters => (8, 128),
-        MemoryUse.InMemoryStore => (48, 1024),
+
+        // Half of the heap overcommits it, but released nodes hold that much.
+        MemoryUse.InMemoryStore => (64, 1024),
         _ => throw new ArgumentOutOfRangeException(nameof(use)),
     };
 

@@ -14,16 +14,19 @@ public sealed class MemoryPlanTests
     [InlineData(128)]
     [InlineData(512)]
     [InlineData(16 * 1024)]
-    public void Shares_add_up_to_less_than_the_heap_with_either_store(long heapMiB)
+    public void Shares_add_up_to_less_than_the_heap(long heapMiB)
     {
         var plan = new MemoryPlan(heapMiB * MiB);
-        var all = Enum.GetValues<MemoryUse>();
-        var withDurableStore = all.Except([MemoryUse.InMemoryStore]);
-        var withMemoryStore = all.Except([MemoryUse.RecordCache, MemoryUse.MemTables, MemoryUse.Commit, MemoryUse.BloomFilters]);
+        var withDurableStore = Enum.GetValues<MemoryUse>().Except([MemoryUse.InMemoryStore]);
 
         Assert.InRange(withDurableStore.Sum(use => plan[use]), 1, heapMiB * MiB * 7 / 8);
-        Assert.InRange(withMemoryStore.Sum(use => plan[use]), 1, (heapMiB * MiB) - 1);
     }
+
+    [Theory]
+    [InlineData(128, 64)]
+    [InlineData(16 * 1024, 1024)]
+    public void Store_in_memory_holds_as_much_as_in_release_0_3_0(long heapMiB, long storeMiB) =>
+        Assert.Equal(storeMiB * MiB, new MemoryPlan(heapMiB * MiB)[MemoryUse.InMemoryStore]);
 
     [Fact]
     public void Smallest_node_has_memory_for_a_full_batch_and_two_full_responses()
