@@ -94,7 +94,7 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
-            // The register is intact. Whoever reads the record gets this error.
+            // The register is intact. A read of the record reports the error.
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
     internal bool IsSingleKey { get; init; }
 
     /// <summary>Whether the request is also sent to a second node (hedged) if the first node responds more slowly than usual.</summary>
-    internal bool IsHedged => Safety == RetrySafety.ReadOnly && IsSingleKey && LongPollTimeout == TimeSpan.Zero;
+    internal bool IsHedged => Safety != RetrySafety.NotIdempotent && IsSingleKey && LongPollTimeout == TimeSpan.Zero;
 }
 
 /// <summary>
@@ -26,7 +26,7 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
 /// response wins. A write that is not idempotent goes to the next node only if it was certainly not applied. Thread-safe.
 /// </summary>
 /// <param name="nodeTimeout">
-/// How long a node may take before the next is asked. Hedged reads ask sooner: see <see cref="HedgeDelay"/>.
+/// How long a node may take before the next is asked. Hedged requests ask sooner: see <see cref="HedgeDelay"/>.
 /// </param>
 /// <param name="time">The clock of these delays.</param>
 /// <param name="observer">Receives the health of the nodes; null if the caller monitors them itself.</param>
@@ -34,7 +34,8 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
 {
     private const int MaxAttempts = 6;
 
-    private readonly HedgeDelay _hedgeDelay = new();
+    private readonly HedgeDelay _readDelay = new(HedgeDelay.MinReadDelay);
+    private readonly HedgeDelay _writeDelay = new(HedgeDelay.MinWriteDelay);
 
     /// <summary>Sends the request, failing over between nodes. Each node receives it at most once.</summary>
     /// <param name="request">The request.</param>
@@ -100,8 +101,8 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     }
 
     /// <summary>
-    /// Returns how long to wait for the attempts in flight before trying another node. For hedged reads, the delay doubles with each
-    /// attempt, so that a slow cluster gets few extra reads.
+    /// Returns how long to wait for the attempts in flight before trying another node. For hedged requests, the delay doubles with each
+    /// attempt, so that a slow cluster gets few extra requests.
     /// </summary>
     private TimeSpan DelayBeforeNextAttempt(FailoverRequest request, int started)
     {
@@ -110,9 +111,11 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
             return nodeTimeout + request.LongPollTimeout;
         }
 
-        var delay = _hedgeDelay.Current * Math.Pow(2, started - 1);
+        var delay = HedgeDelayOf(request).Current * Math.Pow(2, started - 1);
         return delay < nodeTimeout ? delay : nodeTimeout;
     }
+
+    private HedgeDelay HedgeDelayOf(FailoverRequest request) => request.Safety == RetrySafety.ReadOnly ? _readDelay : _writeDelay;
 
     private void ReportAttemptResult(FailoverRequest request, Attempt attempt, SendResult result)
     {
@@ -126,7 +129,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
         observer?.OnResponse(attempt.Node, retryAfter ?? TimeSpan.Zero);
         if (request.IsHedged && result.Verdict.Kind == VerdictKind.Result)
         {
-            _hedgeDelay.RecordLatency(time.GetElapsedTime(attempt.StartedAt));
+            HedgeDelayOf(request).RecordLatency(time.GetElapsedTime(attempt.StartedAt));
         }
     }
 

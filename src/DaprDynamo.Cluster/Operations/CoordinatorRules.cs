@@ -49,4 +49,12 @@ internal static class CoordinatorRules
         OperationStatus.Overloaded => !operation.IsLinearizable,
         _ => false,
     };
+
+    /// <summary>Returns whether two proposers may execute a linearizable operation at once, without applying it twice.</summary>
+    internal static bool MayHedge(KeyOperation operation) =>
+        operation.IsRead || operation is WriteKey { IdempotencyIdentity.IsIdempotent: true };
+
+    /// <summary>Returns whether the result of a hedged operation holds, whatever the other proposer does.</summary>
+    internal static bool IsFinal(OperationResult result) => result.HasWritten
+        || result.Status is OperationStatus.Found or OperationStatus.NotFound or OperationStatus.ConditionFailed;
 }

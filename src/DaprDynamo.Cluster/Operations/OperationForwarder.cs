@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>
 /// Tries the possible coordinators of an operation one after another, which may include this node. A write fails over to the next
-/// coordinator only if it certainly had no effect.
+/// coordinator only if it certainly had no effect, or is idempotent.
 /// </summary>
 internal sealed class OperationForwarder(
     NodeContext node, CoordinatorSelector selector, LocalCoordinator local, ReplicaClient replicas, RecordMemory memory)
@@ -22,40 +22,15 @@ internal sealed class OperationForwarder(
 
     /// <summary>
     /// Sends a linearizable operation to the key's first healthy replica. As long as all nodes choose the same proposer, no ballots
-    /// compete. A write fails over to the next replica only if it certainly had no effect. Fallback nodes never propose.
+    /// compete. Fallback nodes never propose.
     /// </summary>
-    internal async Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken)
+    internal Task<OperationResult> RouteLinearizableAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var feature = operation.Operation is WriteKey { FurtherSiblings.IsEmpty: false } ? Feature.Backups : Feature.DecidedOperations;
-        if (!operation.View.AllMembersSupport(feature))
-        {
-            return new OperationResult(OperationStatus.NotSupportedYet, node.SelfId);
-        }
-
-        var last = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
-        foreach (var nodeId in selector.RankProposers(operation))
-        {
-            var response = nodeId == node.SelfId
-                ? new OperationCoordinated(await local.CoordinateAsync(operation, cancellationToken))
-                : await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
-            if (response is OperationCoordinated { Result: var result })
-            {
-                last = result;
-                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
-                {
-                    continue;
-                }
-
-                return result;
-            }
-
-            if (response is not PeerFailure { CertainlyNotApplied: true } && !operation.Operation.IsRead)
-            {
-                return local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
-            }
-        }
-
-        return last;
+        return operation.View.AllMembersSupport(feature)
+            ? TryProposersAsync(
+                operation, selector.RankProposers(operation), CoordinatorRules.MayHedge(operation.Operation), cancellationToken)
+            : Task.FromResult(new OperationResult(OperationStatus.NotSupportedYet, node.SelfId));
     }
 
     /// <summary>Coordinates a write on this node, and forwards it if the local disk is full.</summary>
@@ -88,7 +63,7 @@ internal sealed class OperationForwarder(
         foreach (var nodeId in selector.RankCoordinators(operation))
         {
             node.Statistics.CountForwardedWrite();
-            var response = await ForwardUntilSuspectAsync(operation, nodeId, cancellationToken);
+            var response = await ForwardUntilSuspectAsync(operation, nodeId, isHedged: false, cancellationToken);
             if (response is OperationCoordinated { Result: var result })
             {
                 if (result.Status == OperationStatus.StoreFull)
@@ -149,12 +124,41 @@ internal sealed class OperationForwarder(
         return await local.CoordinateAsync(operation, cancellationToken);
     }
 
+    private async Task<OperationResult> TryProposersAsync(
+        RunningOperation operation, IEnumerable<string> proposerIds, bool isHedged, CancellationToken cancellationToken)
+    {
+        var last = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
+        foreach (var nodeId in proposerIds)
+        {
+            var response = nodeId == node.SelfId
+                ? new OperationCoordinated(await local.CoordinateAsync(operation, cancellationToken))
+                : await ForwardUntilSuspectAsync(operation, nodeId, isHedged, cancellationToken);
+            if (response is OperationCoordinated { Result: var result })
+            {
+                last = result;
+                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && HasTimeForAttempt(operation))
+                {
+                    continue;
+                }
+
+                return result;
+            }
+
+            if (response is not PeerFailure { CertainlyNotApplied: true } && !operation.Operation.IsRead)
+            {
+                return local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
+            }
+        }
+
+        return last;
+    }
+
     /// <summary>
-    /// Forwards an operation, and waits until the replica responds or becomes suspect. A forwarded write cannot be hedged, because two
-    /// coordinators would create siblings.
+    /// Forwards an operation, and waits until the replica responds or becomes suspect. A write that is not idempotent cannot be hedged,
+    /// because two coordinators would apply it twice.
     /// </summary>
     private async Task<PeerResponse> ForwardUntilSuspectAsync(
-        RunningOperation operation, string nodeId, CancellationToken cancellationToken)
+        RunningOperation operation, string nodeId, bool isHedged, CancellationToken cancellationToken)
     {
         var failure = await replicas.EnsurePeerClockKnownAsync(operation.View, nodeId, operation.Deadline, cancellationToken);
         if (failure is not null)
@@ -162,8 +166,30 @@ internal sealed class OperationForwarder(
             return failure;
         }
 
-        return await replicas.WaitUntilSuspectAsync(
-            nodeId, SendToCoordinatorAsync(operation, nodeId, cancellationToken), minWait: TimeSpan.Zero);
+        var pending = SendToCoordinatorAsync(operation, nodeId, cancellationToken);
+        var response = await replicas.WaitUntilSuspectAsync(nodeId, pending, minWait: TimeSpan.Zero, isHedged);
+        return isHedged && response is PeerFailure { CertainlyNotApplied: false }
+            ? await HedgeAsync(operation, nodeId, pending, cancellationToken)
+            : response;
+    }
+
+    /// <summary>Asks the other proposers in place of a silent one. If they fail, it waits for that one after all.</summary>
+    private async Task<PeerResponse> HedgeAsync(
+        RunningOperation operation, string silentId, Task<PeerResponse> pending, CancellationToken cancellationToken)
+    {
+        var otherIds = HasTimeForAttempt(operation) ? selector.RankProposers(operation).Where(nodeId => nodeId != silentId) : [];
+        var hedged = await TryProposersAsync(operation, otherIds, isHedged: false, cancellationToken);
+        if (CoordinatorRules.IsFinal(hedged))
+        {
+            return new OperationCoordinated(hedged);
+        }
+
+        // The first proposer's failure must not hide that the hedge may have taken effect.
+        var response = await replicas.WaitUntilSuspectAsync(silentId, pending, minWait: TimeSpan.Zero);
+        var isFinal = response is OperationCoordinated { Result: var result } && CoordinatorRules.IsFinal(result);
+        return isFinal || hedged.HadNoEffect || operation.Operation.IsRead
+            ? response
+            : new OperationCoordinated(local.CreateFailureResult(operation, OperationStatus.QuorumNotReached));
     }
 
     private Task<PeerResponse> SendToCoordinatorAsync(RunningOperation operation, string nodeId, CancellationToken cancellationToken)

@@ -30,6 +30,10 @@ internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay,
     /// <summary>Whether the peer is probably down, so that requests should avoid it.</summary>
     internal bool IsSuspect(string nodeId) => StateOf(nodeId).Suspicion >= MaxSuspicion;
 
+    /// <summary>Whether the peer has responded to no request, including heartbeats, for this long.</summary>
+    internal bool IsSilentFor(string nodeId, TimeSpan duration) =>
+        StateOf(nodeId) is { LastResponseAt: not long.MinValue and var respondedAt } && time.GetElapsedTime(respondedAt) >= duration;
+
     /// <summary>How long the peer has been suspect; null if it is not.</summary>
     internal TimeSpan? GetSuspicionDuration(string nodeId) =>
         StateOf(nodeId) is { SuspectSince: { } since } ? time.GetElapsedTime(since) : null;

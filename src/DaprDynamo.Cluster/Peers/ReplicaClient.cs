@@ -29,6 +29,10 @@ internal sealed class ReplicaClient(
     // the age that the peer accepts, which leaves the other half for the request's transit.
     private readonly TimeSpan _maxPeerClockReadingAge = TimeSpan.FromMilliseconds(node.Options.MessageLifetimeMs / 2.0);
 
+    // A peer that is only busy keeps responding to something, so overload does not cause these hedges.
+    private readonly TimeSpan _silenceBeforeHedge =
+        TimeSpan.FromMilliseconds(Math.Max(node.Options.HeartbeatIntervalMs * 1.5, node.Options.MaxHedgeDelayMs));
+
     private readonly AsyncPulse _staleViewDetected = new(node.Time);
     private readonly ReadPreference _readPreference = new(node.SelfId);
     private long _lastOperationNumber;
@@ -150,7 +154,9 @@ internal sealed class ReplicaClient(
     /// <param name="nodeId">The peer.</param>
     /// <param name="pending">The pending response.</param>
     /// <param name="minWait">The minimum wait, even if the peer is suspect.</param>
-    internal async Task<PeerResponse> WaitUntilSuspectAsync(string nodeId, Task<PeerResponse> pending, TimeSpan minWait)
+    /// <param name="isHedged">Whether to give up as soon as a heartbeat is overdue, because the caller can ask another node.</param>
+    internal async Task<PeerResponse> WaitUntilSuspectAsync(
+        string nodeId, Task<PeerResponse> pending, TimeSpan minWait, bool isHedged = false)
     {
         var startedAt = node.Time.GetTimestamp();
 
@@ -160,7 +166,8 @@ internal sealed class ReplicaClient(
         while (!pending.IsCompleted)
         {
             await responded.WaitAsync(Deadline.After(FailureDetector.PollInterval, node.Time));
-            if (!pending.IsCompleted && detector.IsSuspect(nodeId) && node.Time.GetElapsedTime(startedAt) >= minWait)
+            var seemsDown = detector.IsSuspect(nodeId) || (isHedged && detector.IsSilentFor(nodeId, _silenceBeforeHedge));
+            if (!pending.IsCompleted && seemsDown && node.Time.GetElapsedTime(startedAt) >= minWait)
             {
                 return new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} is not responding.");
             }

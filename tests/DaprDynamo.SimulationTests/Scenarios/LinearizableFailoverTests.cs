@@ -47,6 +47,42 @@ public class LinearizableFailoverTests
             "all replicas hold only the last write");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Write_goes_around_a_frozen_proposer_before_it_is_suspect_only_if_it_is_idempotent(bool isIdempotent)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { HeartbeatTimeoutMs = 60_000 }, nodes: 3);
+        var (frozen, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        var write = WriteKey.Linearizable(Scenario.SomeKey, null, "once"u8.ToArray(), Condition.None) with
+        {
+            IdempotencyIdentity = isIdempotent ? new(7, 1, 7) : default,
+        };
+        frozen.Process!.Pause();
+
+        var result = scenario.Execute(other, write);
+
+        Assert.Equal(isIdempotent ? OperationStatus.Written : OperationStatus.QuorumNotReached, result.Status);
+        Assert.Equal(isIdempotent ? ["once"] : [], ReadLinearizable(scenario, other, Scenario.SomeKey));
+    }
+
+    [Fact]
+    public void Proposer_that_resumes_does_not_repeat_a_write_that_went_around_it()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var (frozen, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        Write(scenario, frozen, "first", Condition.None);
+        frozen.Process!.Pause();
+        var write = WriteKey.Linearizable(Scenario.SomeKey, null, "second"u8.ToArray(), Condition.None);
+        var second = scenario.Execute(other, write with { IdempotencyIdentity = new(7, 1, 7) });
+
+        frozen.Process.Resume();
+        scenario.Run(TimeSpan.FromSeconds(5));
+
+        Assert.Equal(OperationStatus.Written, second.Status);
+        Assert.All(scenario.PreferenceList, node => Assert.Equal(second.Versions, Scenario.StoredAt(node)));
+    }
+
     [Fact]
     public void In_progress_proposal_is_recovered_without_a_client_request()
     {

@@ -76,7 +76,8 @@ public class EventKindTests
         scenario.WriteAll(watcher, keys, ttlSeconds: 5);
         scenario.RunSeconds(2);
         List<(string NodeId, Key Key)> reads = [];
-        scenario.Cluster.Network.OnRequestSending += (_, to, request) => reads.AddRange(request is ReadReplica read ? [(to, read.Key)] : []);
+        scenario.Cluster.Network.OnRequestSending += (_, to, request) =>
+            reads.AddRange(request is ReadReplica read ? [(to, read.Key)] : []);
 
         scenario.RunSeconds(8);
 

@@ -43,7 +43,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
 
         var read = _client.GetAsync<int>("cart");
         Assert.Equal(["n2 GET"], _nodes.Sent.Skip(before));
-        _time.Advance(HedgeDelay.MinDelay);
+        _time.Advance(HedgeDelay.MinReadDelay);
         await read.WithTimeoutAsync(() => "The read was not hedged.");
         await _client.CreateAsync("cart", 1);
 
@@ -51,11 +51,24 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Idempotent_write_to_a_frozen_node_is_hedged()
+    {
+        _nodes.Frozen["n2"] = true;
+        var before = _nodes.Sent.Count;
+
+        var write = _client.OverwriteAsync("cart", 1);
+        _time.Advance(HedgeDelay.InitialDelay);
+        await write.WithTimeoutAsync(() => "The write was not hedged.");
+
+        Assert.Equal(["n2 PUT", "n3 PUT"], _nodes.Sent.Skip(before));
+    }
+
+    [Fact]
     public async Task Avoided_node_is_used_again_once_a_probe_succeeds()
     {
         _nodes.Frozen["n2"] = true;
         var read = _client.GetAsync<int>("cart");
-        _time.Advance(HedgeDelay.MinDelay);
+        _time.Advance(HedgeDelay.MinReadDelay);
         await read.WithTimeoutAsync(() => "The read was not hedged.");
 
         _nodes.Frozen.Clear();
@@ -129,14 +142,14 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     [Fact]
     public void Hedge_delay_follows_the_latency_of_a_distant_cluster()
     {
-        var delay = new HedgeDelay();
+        var delay = new HedgeDelay(HedgeDelay.MinReadDelay);
         Assert.Equal(HedgeDelay.InitialDelay, delay.Current);
 
         Record(milliseconds: [700, 900]);
         Assert.InRange(delay.Current.TotalMilliseconds, 900, 1_500);
 
         Record(milliseconds: [1, 2]);
-        Assert.Equal(HedgeDelay.MinDelay, delay.Current);
+        Assert.Equal(HedgeDelay.MinReadDelay, delay.Current);
 
         void Record(int[] milliseconds)
         {
