@@ -26,11 +26,11 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     internal int StartedCount { get; private set; }
 
     /// <summary>
-    /// Whether a node has rejected the request, and the request is read-only or idempotent. The caller can then retry it safely, even while
-    /// other attempts are in flight.
+    /// Whether a node has rejected or failed the request, and the request is read-only or idempotent. The caller can then retry it safely,
+    /// even while other attempts are in flight.
     /// </summary>
     internal bool IsRejectedAndSafeToRetry =>
-        BestResponse?.Verdict.Kind == VerdictKind.Rejected && request.Safety != RetrySafety.NotIdempotent;
+        BestResponse?.Verdict.Kind is VerdictKind.Rejected or VerdictKind.Error && request.Safety != RetrySafety.NotIdempotent;
 
     /// <summary>
     /// Whether the most recently started attempt is still in flight. Older attempts in flight are already overdue, which is why a newer one

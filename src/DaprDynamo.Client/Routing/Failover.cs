@@ -77,6 +77,14 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
                 var overtaken = attempts.InFlight.TakeWhile(attempt => attempt != completed).ToList();
                 var result = await attempts.RecordResultAsync(completed).ConfigureAwait(false);
                 ReportAttemptResult(request, completed, result);
+                var timeLeft = overtaken is [var first, ..] ? fullDelay - time.GetElapsedTime(first.StartedAt) : TimeSpan.Zero;
+                if (result.Verdict.Kind == VerdictKind.Error && request.Safety == RetrySafety.Idempotent && timeLeft > TimeSpan.Zero)
+                {
+                    // A failed hedge must not cancel a write that is only slow.
+                    delay = timeLeft;
+                    continue;
+                }
+
                 if (result.Verdict.Kind is VerdictKind.Result or VerdictKind.Error)
                 {
                     ReportNodesAsFailed(overtaken);
@@ -101,12 +109,12 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     }
 
     /// <summary>
-    /// Returns how long to wait for the attempts in flight before trying another node. For hedged requests, the delay doubles with each
-    /// attempt, so that a slow cluster gets few extra requests.
+    /// Returns how long to wait for the attempts in flight before trying another node. For hedged reads, the delay doubles with each
+    /// attempt, so that a slow cluster gets few extra requests. A write, whose body may be large, is hedged only once.
     /// </summary>
     private TimeSpan DelayBeforeNextAttempt(FailoverRequest request, int started)
     {
-        if (!request.IsHedged)
+        if (!request.IsHedged || (request.Safety == RetrySafety.Idempotent && started > 1))
         {
             return nodeTimeout + request.LongPollTimeout;
         }

@@ -44,6 +44,20 @@ public sealed class FailoverTests
         Assert.Equal(new SendResult(Verdict.ResponseLost), await send);
     }
 
+    [Fact]
+    public async Task Failed_hedge_does_not_cancel_a_write_that_is_only_slow()
+    {
+        var send = SendAsync(RetrySafety.Idempotent, nodeTimeout: TimeSpan.FromMinutes(10));
+        using var failure = new HttpResponseMessage(HttpStatusCode.RequestEntityTooLarge);
+        _responses[1].SetResult(failure);
+        var startedAt = _time.GetTimestamp();
+        await PassUntilAsync(() => _sent.Count == 2 && _time.GetElapsedTime(startedAt) > NodeTimeout * 5);
+
+        _responses[0].SetResult(new HttpResponseMessage(HttpStatusCode.OK));
+
+        Assert.Equal(OperationOutcome.Applied, (await send).Verdict.Outcome);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -78,7 +92,7 @@ public sealed class FailoverTests
         },
         () => $"The condition is still false after {_sent.Count} attempts.");
 
-    private Task<SendResult> SendAsync(RetrySafety safety)
+    private Task<SendResult> SendAsync(RetrySafety safety, TimeSpan? nodeTimeout = null)
     {
         NodeAddress[] nodes = [new("n1", new Uri("http://n1")), new("n2", new Uri("http://n2"))];
         var request = new FailoverRequest(nodes, safety, (node, token) =>
@@ -87,7 +101,7 @@ public sealed class FailoverTests
             _sent[index] = token;
             return _responses[index].Task.WaitAsync(token);
         });
-        return new Failover(NodeTimeout, _time)
+        return new Failover(nodeTimeout ?? NodeTimeout, _time)
             .SendAsync(request with { IsSingleKey = true }, CancellationToken.None, CancellationToken.None);
     }
 }
