@@ -190,7 +190,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
-        var pending = new PendingProposals(registers, store.Index, node.Space);
+        var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
         var local = new LocalState(store, ledger, records, registers, hints, fences, losses, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);

@@ -66,21 +66,20 @@ internal sealed class KeyOperationCoordinator(
             return null;
         }
 
-        var kept = read.Progress.MergedRecord;
-        if (pending != PendingWrite.ReadAgain)
+        var (record, sizeBytesToReserve) = pending == PendingWrite.ReadAgain
+            ? new(read.Progress.MergedRecord, SizeBytesToReserve: 0)
+            : await votes.ReadAsync(operation);
+        if (sizeBytesToReserve > 0)
         {
-            var (record, sizeBytesToReserve) = await votes.ReadAsync(operation);
-            if (sizeBytesToReserve > 0)
-            {
-                return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
-            }
-
-            // After a strong read, the second read needs nothing of the first, which may be seconds old by then.
-            kept = record ?? DottedVersionVectorSet.Empty;
-            pending = record is null && pending == PendingWrite.MustResolve ? pending : PendingWrite.ReadAgain;
+            return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
         }
 
-        return ResultOf(operation, read.Progress, kept, OperationStatus.QuorumNotReached) with { Responders = [], PendingWrite = pending };
+        var needsStrongRead = record is null && pending == PendingWrite.MustResolve;
+        return ResultOf(operation, read.Progress, record ?? DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached) with
+        {
+            Responders = [],
+            PendingWrite = needsStrongRead ? PendingWrite.MustResolve : PendingWrite.ReadAgain,
+        };
     }
 
     /// <summary>Reads a key and extends the expiry of its values. The values keep their dots, so the renewal creates no sibling.</summary>

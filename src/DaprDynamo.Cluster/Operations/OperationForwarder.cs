@@ -63,7 +63,7 @@ internal sealed class OperationForwarder(
         foreach (var nodeId in selector.RankCoordinators(operation))
         {
             node.Statistics.CountForwardedWrite();
-            var response = await ForwardUntilSuspectAsync(operation, nodeId, isHedged: false, cancellationToken);
+            var response = await ForwardUntilSuspectAsync(operation, nodeId, mayHedge: false, cancellationToken);
             if (response is OperationCoordinated { Result: var result })
             {
                 if (result.Status == OperationStatus.StoreFull)
@@ -125,14 +125,14 @@ internal sealed class OperationForwarder(
     }
 
     private async Task<OperationResult> TryProposersAsync(
-        RunningOperation operation, IEnumerable<string> proposerIds, bool isHedged, CancellationToken cancellationToken)
+        RunningOperation operation, IEnumerable<string> proposerIds, bool mayHedge, CancellationToken cancellationToken)
     {
         var last = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
         foreach (var nodeId in proposerIds)
         {
             var response = nodeId == node.SelfId
                 ? new OperationCoordinated(await local.CoordinateAsync(operation, cancellationToken))
-                : await ForwardUntilSuspectAsync(operation, nodeId, isHedged, cancellationToken);
+                : await ForwardUntilSuspectAsync(operation, nodeId, mayHedge, cancellationToken);
             if (response is OperationCoordinated { Result: var result })
             {
                 last = result;
@@ -158,7 +158,7 @@ internal sealed class OperationForwarder(
     /// because two coordinators would apply it twice.
     /// </summary>
     private async Task<PeerResponse> ForwardUntilSuspectAsync(
-        RunningOperation operation, string nodeId, bool isHedged, CancellationToken cancellationToken)
+        RunningOperation operation, string nodeId, bool mayHedge, CancellationToken cancellationToken)
     {
         var failure = await replicas.EnsurePeerClockKnownAsync(operation.View, nodeId, operation.Deadline, cancellationToken);
         if (failure is not null)
@@ -167,8 +167,8 @@ internal sealed class OperationForwarder(
         }
 
         var pending = SendToCoordinatorAsync(operation, nodeId, cancellationToken);
-        var response = await replicas.WaitUntilSuspectAsync(nodeId, pending, minWait: TimeSpan.Zero, isHedged);
-        return isHedged && response is PeerFailure { CertainlyNotApplied: false }
+        var response = await replicas.WaitUntilSuspectAsync(nodeId, pending, minWait: TimeSpan.Zero, mayHedge);
+        return mayHedge && response is PeerFailure { CertainlyNotApplied: false }
             ? await HedgeAsync(operation, nodeId, pending, cancellationToken)
             : response;
     }
@@ -178,10 +178,16 @@ internal sealed class OperationForwarder(
         RunningOperation operation, string silentId, Task<PeerResponse> pending, CancellationToken cancellationToken)
     {
         var otherIds = HasTimeForAttempt(operation) ? selector.RankProposers(operation).Where(nodeId => nodeId != silentId) : [];
-        var hedged = await TryProposersAsync(operation, otherIds, isHedged: false, cancellationToken);
+        var hedged = await TryProposersAsync(operation, otherIds, mayHedge: false, cancellationToken);
         if (CoordinatorRules.IsFinal(hedged))
         {
             return new OperationCoordinated(hedged);
+        }
+
+        if (hedged.SizeBytesToReserve > 0)
+        {
+            // The operation starts again with more memory, while the silent proposer may still apply it.
+            return new OperationCoordinated(hedged with { HadNoEffect = operation.Operation.IsRead });
         }
 
         // The first proposer's failure must not hide that the hedge may have taken effect.

@@ -127,6 +127,7 @@ internal sealed class OperationRouter(
         try
         {
             var result = await AttemptAsync(operation, origin, cancellationToken);
+            var mayHaveApplied = false;
             while (result.SizeBytesToReserve > 0 || result.PendingWrite != PendingWrite.None)
             {
                 if (result.PendingWrite != PendingWrite.None)
@@ -145,8 +146,14 @@ internal sealed class OperationRouter(
                     return result;
                 }
 
+                mayHaveApplied |= !result.HadNoEffect;
                 operation = operation with { RecordSizeBytes = result.SizeBytesToReserve };
                 result = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
+            }
+
+            if (mayHaveApplied && !CoordinatorRules.IsFinal(result))
+            {
+                result = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
             }
 
             trace?.Complete(result);

@@ -29,7 +29,7 @@ internal sealed class PreparePhase(
         var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress
             && session.View.AllMembersSupport(Feature.CommitById);
         var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);
-        var ballot = isSettled && node.HasIssuedProposerId(highest.ProposerId) ? highest : new(highest.Number + 1, node.NextProposerId());
+        var ballot = isSettled && node.MayReuseProposerId(highest.ProposerId) ? highest : new(highest.Number + 1, node.NextProposerId());
         var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIdsToLookUp };
         var promises = acceptors.Prepare(session.Context, request, asksAll: !isSettled);
         var isPromised = await promises.WaitForMajorityAsync(session.Context.Deadline);

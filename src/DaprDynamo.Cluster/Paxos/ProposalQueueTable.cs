@@ -8,7 +8,9 @@ namespace DaprDynamo.Cluster.Paxos;
 /// The <see cref="ProposalQueue"/> of each key. Idle queues are kept, so that the next operation on the key can reuse the prepared ballot.
 /// At <see cref="PaxosLimits.MaxIdleQueues"/>, each new queue evicts an old one (second-chance eviction). Thread-safe.
 /// </summary>
-internal sealed class ProposalQueueTable(PaxosLimits limits)
+/// <param name="limits">The limits of the table and its queues.</param>
+/// <param name="onProposalForgotten">Called before a queue is removed whose last proposal may still be accepted.</param>
+internal sealed class ProposalQueueTable(PaxosLimits limits, Action onProposalForgotten)
 {
     // How many old queues a new queue checks. Only the first checks spare a recently reused queue, so that the limit holds even if
     // all queues are being reused.
@@ -61,6 +63,11 @@ internal sealed class ProposalQueueTable(PaxosLimits limits)
             }
 
             var isEvicted = oldest.TryEvict();
+            if (isEvicted && oldest.State.MayHaveProposalInProgress)
+            {
+                onProposalForgotten();
+            }
+
             if (isEvicted)
             {
                 _queues.TryRemove(KeyValuePair.Create(oldest.Key, oldest));

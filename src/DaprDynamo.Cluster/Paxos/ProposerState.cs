@@ -10,7 +10,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// record.</item>
 /// <item><see cref="MayHaveProposalInProgress"/> is true from sending or discovering a proposal until a majority has committed a
 /// proposal. Until then no operation may be answered from a read, because the unfinished proposal could still be chosen.</item>
-/// <item>Losing this object is always safe: the next operation runs phase 1, and steps and dots come from node-wide counters.</item>
+/// <item>If this object is lost, the next operation runs phase 1, and steps and dots come from node-wide counters. If a proposal was in
+/// progress, that needs a new ballot: a later step of the same one would replace a proposal that readers may have seen.</item>
 /// </list>
 /// </summary>
 internal sealed class ProposerState

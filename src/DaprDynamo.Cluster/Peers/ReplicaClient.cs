@@ -154,9 +154,9 @@ internal sealed class ReplicaClient(
     /// <param name="nodeId">The peer.</param>
     /// <param name="pending">The pending response.</param>
     /// <param name="minWait">The minimum wait, even if the peer is suspect.</param>
-    /// <param name="isHedged">Whether to give up as soon as a heartbeat is overdue, because the caller can ask another node.</param>
+    /// <param name="mayHedge">Whether to give up as soon as a heartbeat is overdue, because the caller can ask another node.</param>
     internal async Task<PeerResponse> WaitUntilSuspectAsync(
-        string nodeId, Task<PeerResponse> pending, TimeSpan minWait, bool isHedged = false)
+        string nodeId, Task<PeerResponse> pending, TimeSpan minWait, bool mayHedge = false)
     {
         var startedAt = node.Time.GetTimestamp();
 
@@ -166,7 +166,7 @@ internal sealed class ReplicaClient(
         while (!pending.IsCompleted)
         {
             await responded.WaitAsync(Deadline.After(FailureDetector.PollInterval, node.Time));
-            var seemsDown = detector.IsSuspect(nodeId) || (isHedged && detector.IsSilentFor(nodeId, _silenceBeforeHedge));
+            var seemsDown = detector.IsSuspect(nodeId) || (mayHedge && detector.IsSilentFor(nodeId, _silenceBeforeHedge));
             if (!pending.IsCompleted && seemsDown && node.Time.GetElapsedTime(startedAt) >= minWait)
             {
                 return new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} is not responding.");

@@ -8,23 +8,31 @@ namespace DaprDynamo.Cluster.Records;
 /// before reading the record, because a commit moves the write there and then clears the mark. After a restart, each partition's
 /// proposals are loaded from the store's index. Thread-safe.
 /// </summary>
-internal sealed class PendingProposals(RegisterStore registers, IRecordIndex index, PartitionSpace space)
+internal sealed class PendingProposals(RegisterStore registers, IRecordIndex index, PartitionSpace space, int replicaCount)
 {
+    // With an even N, no write is acknowledged before its commit, so readers need no marks.
+    private readonly bool _hasMarks = replicaCount % 2 == 1;
     private readonly bool[] _isLoaded = new bool[space.Count];
 
     /// <summary>Returns whether all proposals of a partition are known, and would be found again after a restart.</summary>
-    internal bool IsTracking(int partition) => Volatile.Read(ref _isLoaded[partition]) && IsIndexed(partition);
+    internal bool IsTracking(int partition) => _hasMarks && Volatile.Read(ref _isLoaded[partition]) && IsIndexed(partition);
 
     /// <summary>Returns whether a key has a proposal, or may have one because its register is unreadable.</summary>
-    internal ValueTask<bool> MayExistForAsync(Key key) => Volatile.Read(ref _isLoaded[space.PartitionOf(key)])
-        && !registers.InProgress.Contains(key)
-            ? new(false)
-            : registers.MayHaveProposalAsync(key);
+    internal ValueTask<bool> MayExistForAsync(Key key)
+    {
+        var isKnownToBeSettled = Volatile.Read(ref _isLoaded[space.PartitionOf(key)]) && !registers.InProgress.Contains(key);
+        return _hasMarks && !isKnownToBeSettled ? registers.MayHaveProposalAsync(key) : new(false);
+    }
 
     /// <summary>Returns the keys of some partitions that may have a proposal, in any order.</summary>
     /// <exception cref="StoreException">The proposals from before a restart could not be loaded.</exception>
     internal async ValueTask<List<Key>> ListAsync(ImmutableArray<int> partitions, CancellationToken cancellationToken)
     {
+        if (!_hasMarks)
+        {
+            return [];
+        }
+
         foreach (var partition in partitions)
         {
             await LoadAsync(partition, cancellationToken);

@@ -56,7 +56,7 @@ public sealed record Register
 
     /// <summary>
     /// Paxos phase 2: accepts a proposal. Unlike in classic Paxos, the proposal's ballot must equal the promised ballot, not just reach it.
-    /// So if the acceptor's state is deleted or rebuilt, every proposer must repeat phase 1 before its proposals are accepted.
+    /// So if the acceptor's state is deleted or rebuilt, a recovery must repeat phase 1. For a new proposal, promise its ballot first.
     /// </summary>
     /// <returns>The next state; null if the proposal is rejected.</returns>
     public Register? Accept(Proposal proposal)

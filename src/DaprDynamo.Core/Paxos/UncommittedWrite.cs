@@ -26,7 +26,7 @@ public static class UncommittedWrite
             return DottedVersionVectorSet.Empty;
         }
 
-        // No newer proposal can have been acknowledged early, because one replica lacks it.
+        // Only the oldest proposal can have been acknowledged early, because its holder has accepted none of the others.
         var oldest = votes.Select(static vote => vote.Accepted).MinBy(static proposal => proposal!.Id);
         if (oldest is null)
         {

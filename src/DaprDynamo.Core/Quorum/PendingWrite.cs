@@ -12,9 +12,12 @@ public enum PendingWrite
     /// <summary>Only some have one. This read and a second one together find every write that was acknowledged before.</summary>
     ReadAgain,
 
-    /// <summary>All have one, but they are no majority. The read promises no intersection, so it may succeed without the write.</summary>
+    /// <summary>
+    /// All have one, but they are no majority. The read looks at the replicas' votes; see <see cref="Paxos.UncommittedWrite"/>. It promises
+    /// no intersection, so it also succeeds if those do not tell.
+    /// </summary>
     TryToResolve,
 
-    /// <summary>All have one, and they are a majority. The read may be stale unless it learns the proposal's outcome.</summary>
+    /// <summary>All have one, and they are a majority. If the votes do not tell, a strong read must first settle the proposal.</summary>
     MustResolve,
 }

@@ -2,11 +2,13 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
 
@@ -174,6 +176,41 @@ public sealed class PendingWriteTests
 
         Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(nodes[2]).Versions));
         Assert.Equal(promised, RegisterAt(nodes[2], Scenario.SomeKey)!.PromisedBallot);
+    }
+
+    [Fact]
+    public void Read_ignores_proposals_if_no_write_is_ever_acknowledged_early()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 2, quorum: new QuorumSettings(2, 2, 2));
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) =>
+            scenario.PreferenceList.ToList().ForEach(node => node.Disk.IsStalled |= request.IsCommit());
+        Assert.Equal(OperationStatus.QuorumNotReached, Overwrite(scenario).Status);
+
+        Assert.NotEqual(OperationStatus.QuorumNotReached, scenario.Get(scenario.PreferenceList[1]).Status);
+    }
+
+    [Fact]
+    public void Ballot_is_not_reused_after_the_proposer_has_forgotten_a_proposal_that_may_still_arrive()
+    {
+        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxIdleQueues = 2 } }, nodes: 3);
+        var proposer = scenario.PreferenceList[0];
+        Overwrite(scenario);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        List<Ballot> ballots = [];
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) =>
+        {
+            proposer.Disk.IsFull |= ballots.Count == 0 && request is AcceptRequest;
+            ballots.AddRange(request is AcceptRequest accept && accept.Key == Scenario.SomeKey ? [accept.Proposal.Id.Ballot] : []);
+        };
+        var unblock = scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request is AcceptRequest or PrepareRequest);
+        Assert.Equal(OperationStatus.QuorumNotReached, Overwrite(scenario).Status);
+        proposer.Disk.IsFull = false;
+        unblock();
+        scenario.Run(TimeSpan.FromSeconds(3));
+        ManyKeys.Of(60).ToList().ForEach(key => WriteLinearizable(scenario, proposer, key, "evicts", Condition.None));
+
+        Assert.Equal(OperationStatus.Written, Overwrite(scenario).Status);
+        Assert.True(ballots[^1] > ballots[0]);
     }
 
     private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(

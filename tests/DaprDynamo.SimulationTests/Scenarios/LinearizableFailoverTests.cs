@@ -48,9 +48,10 @@ public class LinearizableFailoverTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Write_goes_around_a_frozen_proposer_before_it_is_suspect_only_if_it_is_idempotent(bool isIdempotent)
+    [InlineData(true, 10)]
+    [InlineData(true, 100_000)]
+    [InlineData(false, 10)]
+    public void Write_goes_around_a_frozen_proposer_before_it_is_suspect_only_if_it_is_idempotent(bool isIdempotent, int storedSizeBytes)
     {
         using var scenario = Scenario.Start(new StorageNodeOptions { HeartbeatTimeoutMs = 60_000 }, nodes: 3);
         var (frozen, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
@@ -58,12 +59,15 @@ public class LinearizableFailoverTests
         {
             IdempotencyIdentity = isIdempotent ? new(7, 1, 7) : default,
         };
+        var stored = new string('v', storedSizeBytes);
+        Write(scenario, frozen, stored, Condition.None);
+        scenario.Run(TimeSpan.FromSeconds(1));
         frozen.Process!.Pause();
 
         var result = scenario.Execute(other, write);
 
         Assert.Equal(isIdempotent ? OperationStatus.Written : OperationStatus.QuorumNotReached, result.Status);
-        Assert.Equal(isIdempotent ? ["once"] : [], ReadLinearizable(scenario, other, Scenario.SomeKey));
+        Assert.Equal([isIdempotent ? "once" : stored], ReadLinearizable(scenario, other, Scenario.SomeKey));
     }
 
     [Fact]

@@ -17,6 +17,6 @@ internal static class KeyListers
         var retention = new ReceiptRetention(store.Receipts, new(), time, NullLogger.Instance);
         var registers = await RegisterStore.OpenAsync(store, records, retention, CancellationToken.None);
         var ledger = await TransferLedger.OpenAsync(store, CancellationToken.None);
-        return new(records, new PendingProposals(registers, store.Index, space), ledger, space, time, limits);
+        return new(records, new PendingProposals(registers, store.Index, space, replicaCount: 3), ledger, space, time, limits);
     }
 }
