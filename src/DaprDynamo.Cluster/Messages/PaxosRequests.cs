@@ -34,7 +34,7 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
 internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: 1, readsStoredData: true)
 {
-    /// <summary>The <see cref="Vote.PeerCount"/> that the receiver reports for its vote; 0 if readers must not count it.</summary>
+    /// <summary>The <see cref="PeerVote.PeerCount"/> of the receiver's vote; 0 if readers must not count it.</summary>
     public int PeerCount { get; init; }
 }
 

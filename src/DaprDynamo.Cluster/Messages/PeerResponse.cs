@@ -93,7 +93,9 @@ public abstract record PeerResponse
                 Receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt),
                 HasReceipts = f.Flag(7, m?.HasReceipts),
                 TracksPendingProposals = f.Flag(8, m?.TracksPendingProposals),
-                PeerCount = f.Number(9, m?.PeerCount),
+                LastPeerVote = new(
+                    new(CoreTypeCodecs.Ballot(ref f, 9, m?.LastPeerVote.Id.Ballot), f.Number(10, m?.LastPeerVote.Id.Step)),
+                    f.Number(11, m?.LastPeerVote.PeerCount)),
             })
         ?? (mayBeBundle
             ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>

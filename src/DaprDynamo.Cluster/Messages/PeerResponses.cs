@@ -57,8 +57,8 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
     /// <summary>Whether the acceptor's reads and lists reveal the proposal that it has accepted, also after a restart.</summary>
     public bool TracksPendingProposals { get; init; }
 
-    /// <summary>In the response to a read, the <see cref="Vote.PeerCount"/> of the proposal in <see cref="Register"/>.</summary>
-    public int PeerCount { get; init; }
+    /// <summary>See <see cref="Vote.LastPeerVote"/>. Set only in the response to a read of a key with an uncommitted proposal.</summary>
+    public PeerVote LastPeerVote { get; init; }
 }
 
 /// <summary>The response to <see cref="PullReceipts"/>.</summary>

@@ -96,7 +96,7 @@ internal sealed class Acceptor(
         var vote = await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
         if (request.PeerCount > 0 && vote is AcceptorResponse { IsGranted: true })
         {
-            registers.InProgress.AddVote(request.Key, request.Proposal.Id, request.PeerCount);
+            registers.InProgress.AddVote(request.Key, new(request.Proposal.Id, request.PeerCount));
         }
 
         return vote;
@@ -163,9 +163,7 @@ internal sealed class Acceptor(
     {
         var isNeeded = record is not null && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
         var response = CreateResponse(replica, isGranted: true, register, isNeeded ? record : null);
-        return register.Accepted is { Id: var id }
-            ? response with { PeerCount = registers.InProgress.PeerCountOf(request.Key, id) }
-            : response;
+        return register.Accepted is null ? response : response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) };
     }
 
     private static AcceptorResponse CreateResponse(Replica replica, bool isGranted, Register register, StoredRecord? record) =>

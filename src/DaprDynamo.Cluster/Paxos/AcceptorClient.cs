@@ -52,8 +52,8 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     /// <summary>Starts Paxos phase 2 by sending the accept request to all acceptors of the key.</summary>
     internal AcceptorRound Accept(RoundContext context, AcceptRequest request)
     {
-        // The proposer's peers are a majority only in one set of at least three replicas.
-        var toPeers = context.View.WriteGroupsOf(context.Key) is [{ Length: >= 3 } replicaIds]
+        // The proposer's peers are a majority only in one set of at least three replicas. A recovery leaves the earlier votes in place.
+        var toPeers = request.Basis is not null && context.View.WriteGroupsOf(context.Key) is [{ Length: >= 3 } replicaIds]
             ? request with { PeerCount = replicaIds.Length - 1 }
             : request;
         return CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId

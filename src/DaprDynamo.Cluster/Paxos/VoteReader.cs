@@ -42,7 +42,7 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
     private static DottedVersionVectorSet? FindRecord(AcceptorRound round)
     {
         var responses = round.GrantingResponses.RemoveAll(static response => !response.HasCompletePartitionCopy);
-        var write = UncommittedWrite.Find([.. responses.Select(static each => new Vote(each.Register.Accepted, each.PeerCount))]);
+        var write = UncommittedWrite.Find([.. responses.Select(static each => new Vote(each.Register.Accepted, each.LastPeerVote))]);
         return write is null ? null : responses.Aggregate(write, static (all, response) => all.Merge(response.Versions));
     }
 }

@@ -7,11 +7,11 @@ namespace DaprDynamo.Cluster.Records;
 /// <summary>An accepted but uncommitted proposal, and the promised ballot. Each round of a recovery raises one of them.</summary>
 internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBallotNumber)
 {
-    /// <summary>See <see cref="Vote.PeerCount"/>. It is not stored, because a copy of a register must not count as a vote.</summary>
-    internal int PeerCount { get; init; }
+    /// <summary>See <see cref="Vote.LastPeerVote"/>. It is not stored, because a copy of a register must not count as a vote.</summary>
+    internal PeerVote LastPeerVote { get; init; }
 
     internal ProposalProgress Max(ProposalProgress other) =>
-        (Id >= other.Id ? this : other) with { PromisedBallotNumber = Math.Max(PromisedBallotNumber, other.PromisedBallotNumber) };
+        this with { Id = Id > other.Id ? Id : other.Id, PromisedBallotNumber = Math.Max(PromisedBallotNumber, other.PromisedBallotNumber) };
 }
 
 /// <summary>
@@ -39,16 +39,15 @@ internal sealed class InProgressProposalTable
     }
 
     /// <summary>Records that this replica has voted for a peer's proposal, unless the key's entry has moved on.</summary>
-    internal void AddVote(Key key, ProposalId id, int peerCount)
+    internal void AddVote(Key key, PeerVote vote)
     {
-        if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id)
+        if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id == vote.Id)
         {
-            _progressByKey.TryUpdate(key, tracked with { PeerCount = peerCount }, tracked);
+            _progressByKey.TryUpdate(key, tracked with { LastPeerVote = vote }, tracked);
         }
     }
 
-    internal int PeerCountOf(Key key, ProposalId id) =>
-        _progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id ? tracked.PeerCount : 0;
+    internal PeerVote LastPeerVoteOf(Key key) => _progressByKey.GetValueOrDefault(key).LastPeerVote;
 
     /// <summary>Adds a key whose register is corrupt, without a proposal ID. The register's repair corrects the entry.</summary>
     internal void AddUnknown(Key key) => _progressByKey.TryAdd(key, default);

@@ -3,12 +3,15 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
 
+/// <summary>A replica's vote for a new proposal of another node. The default value means no vote.</summary>
+/// <param name="Id">The proposal's ID.</param>
+/// <param name="PeerCount">The number of replicas besides the proposer.</param>
+public readonly record struct PeerVote(ProposalId Id, int PeerCount);
+
 /// <summary>What one replica reports about a key's uncommitted proposal.</summary>
 /// <param name="Accepted">The proposal; null for none.</param>
-/// <param name="PeerCount">
-/// The number of replicas besides the proposer, if this replica is one of them and remembers that it voted for the proposal; otherwise 0.
-/// </param>
-public readonly record struct Vote(Proposal? Accepted, int PeerCount);
+/// <param name="LastPeerVote">The latest vote that the replica remembers. A recovery may have replaced that proposal since.</param>
+public readonly record struct Vote(Proposal? Accepted, PeerVote LastPeerVote);
 
 /// <summary>
 /// Lets a quorum read find a write that was acknowledged before its commit, without running Paxos. Every replica has accepted such a write.
@@ -39,7 +42,7 @@ public static class UncommittedWrite
             return DottedVersionVectorSet.Empty;
         }
 
-        var ofPeers = votes.RemoveAll(vote => vote.Accepted!.Id != oldest.Id || vote.PeerCount == 0);
-        return ofPeers is [var first, ..] && ofPeers.Length >= first.PeerCount ? oldest.NewRecord : null;
+        var ofPeers = votes.Select(static vote => vote.LastPeerVote).Where(vote => vote.Id == oldest.Id).ToList();
+        return ofPeers is [var first, ..] && ofPeers.Count >= first.PeerCount ? oldest.NewRecord : null;
     }
 }

@@ -164,6 +164,23 @@ public sealed class PendingWriteTests
         Assert.Equal([value], Scenario.ValuesOf(scenario.Get(nodes[^1]).Versions));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Write_is_read_although_a_disk_stalls_in_the_middle_of_its_recovery(int stalling)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.PreferenceList;
+        scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.IsCommit());
+        Assert.Equal(OperationStatus.Written, Overwrite(scenario).Status);
+        nodes[0].Crash();
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) => nodes[stalling].Disk.IsStalled |= request is AcceptRequest;
+        scenario.Run(TimeSpan.FromSeconds(20));
+        Assert.NotEqual(RegisterAt(nodes[1], Scenario.SomeKey)!.Accepted!.Id, RegisterAt(nodes[2], Scenario.SomeKey)!.Accepted!.Id);
+
+        Assert.Equal(["pending"], Scenario.ValuesOf(scenario.Get(nodes[3 - stalling]).Versions));
+    }
+
     [Fact]
     public void Quorum_read_does_not_wait_for_a_proposer_that_hangs_before_the_commit()
     {

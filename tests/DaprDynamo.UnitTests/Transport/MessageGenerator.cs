@@ -156,7 +156,7 @@ internal sealed class MessageGenerator(ulong seed)
         new CountHints(),
         new HintsCounted(Small()) { LostRecords = Small() },
         new CommitByIdRequest(Key(), new(Ballot(), Number()), Echo()),
-        new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag(), PeerCount = Small() },
+        new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag(), LastPeerVote = new(Proposal().Id, Small()) },
         new AcceptRequest(Key(), Proposal(), Basis: null, Echo()) { PeerCount = Small() },
         new ResponseBundle([new ReplicaRead(Record()) { HasPendingProposal = true }, new ReplicaRead(Record())], []),
         new KeysListed([]) { PendingKeys = ListOf(() => new ListedKey(Key(), Small(), Small(), Small())) },
