@@ -13,23 +13,23 @@ public class InjectedBugTests(ITestOutputHelper output)
     private static readonly Dictionary<InjectedBug, long> FirstSeeds = new()
     {
         [InjectedBug.KeepsItsGenerationWithoutItsDisk] = 5,
-        [InjectedBug.RemovesNewerHints] = 142,
-        [InjectedBug.HandsHintsToOldOwnersOnly] = 43,
+        [InjectedBug.RemovesNewerHints] = 219,
+        [InjectedBug.HandsHintsToOldOwnersOnly] = 53,
         [InjectedBug.TakesStaleEpochs] = 14,
         [InjectedBug.OverlooksThatItsDiskIsOlder] = 4,
         [InjectedBug.CutsComparisonsShort] = 4,
         [InjectedBug.LeavesWithRecords] = 5,
         [InjectedBug.IgnoresHintsForOthers] = 100,
-        [InjectedBug.LosesSomePulledPages] = 5,
-        [InjectedBug.RevivesRemovedMembers] = 4,
-        [InjectedBug.CopiesFromOneMember] = 7,
-        [InjectedBug.ForgetsPromisesOnRestart] = 49,
-        [InjectedBug.AcceptsEveryProposal] = 176,
-        [InjectedBug.CountsWithoutItsDisk] = 64,
+        [InjectedBug.LosesSomePulledPages] = 7,
+        [InjectedBug.RevivesRemovedMembers] = 12,
+        [InjectedBug.CopiesFromOneMember] = 10,
+        [InjectedBug.ForgetsPromisesOnRestart] = 70,
+        [InjectedBug.AcceptsEveryProposal] = 203,
+        [InjectedBug.CountsWithoutItsDisk] = 74,
         [InjectedBug.ShowsUndecidedWrites] = 32,
         [InjectedBug.IgnoresUnconditionalDeletes] = 4,
-        [InjectedBug.SkipsReadBeforeCondition] = 6,
-        [InjectedBug.TrustsMajorityAfterTakeover] = 4,
+        [InjectedBug.SkipsReadBeforeCondition] = 24,
+        [InjectedBug.TrustsMajorityAfterTakeover] = 5,
     };
 
     public static TheoryData<string> Mistakes { get; } = [.. BugSearch.All.Select(hunt => hunt.Bug.ToString())];
