@@ -193,7 +193,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
         var first = await node.HandleAsync(read, deadline, cancellationToken);
 
         // Widen the window of the race, as a thread that loses its processor would.
-        await Task.Delay(TimeSpan.FromMilliseconds(40), time);
+        await Task.Delay(TimeSpan.FromMilliseconds(40), time, CancellationToken.None);
         var second = await node.HandleAsync(read, deadline, cancellationToken);
         return (first, second) is (ReplicaRead record, ReplicaRead mark) ? mark with { Versions = record.Versions } : second;
     }
