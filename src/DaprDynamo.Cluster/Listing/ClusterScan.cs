@@ -43,8 +43,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     }
 
     /// <summary>
-    /// Reads a key that a listing returned. Reports "not found" only if a read quorum of the key's replicas agrees; responses from fallback
-    /// nodes do not count.
+    /// Reads a key that a listing returned. It reads again if fallback nodes made up the read quorum, and reports "not found" only if a
+    /// read quorum of the key's replicas agrees.
     /// </summary>
     internal Task<OperationResult> ReadListedKeyAsync(
         Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
@@ -129,17 +129,23 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
             return await execute(new ReadKey(key, consistency.Quorum) { IsLinearizable = true }, deadline, cancellationToken);
         }
 
-        var result = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
-        if (result.Status != OperationStatus.NotFound || IsConfirmedByReplicas(view, key, consistency, result))
+        var first = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
+        if (first.Status is not (OperationStatus.Found or OperationStatus.NotFound) || IsConfirmedByReplicas(view, key, consistency, first))
         {
-            return result;
+            return first;
         }
 
-        // Do not trust this "not found": it relies on a fallback node that responded in place of a slow replica, and that replica may have
-        // the key. Read again, and require N responses.
-        result = await execute(new ReadKey(key, view.Settings.Quorum.Replicas), deadline, cancellationToken);
-        var isUnconfirmed = result.Status == OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, result);
-        return isUnconfirmed ? result with { Status = OperationStatus.QuorumNotReached } : result;
+        // A fallback node has responded in place of a slow replica. It may lack the key, or still hold an old value as a former owner, and
+        // no watch event would correct that. Read again, and require N responses.
+        var second = await execute(new ReadKey(key, view.Settings.Quorum.Replicas), deadline, cancellationToken);
+        return second.Status switch
+        {
+            OperationStatus.Found => second,
+            OperationStatus.NotFound when IsConfirmedByReplicas(view, key, consistency, second) => second,
+            _ when first.Status == OperationStatus.Found => first,
+            OperationStatus.NotFound => second with { Status = OperationStatus.QuorumNotReached },
+            _ => second,
+        };
     }
 
     private async Task<KeyPage> ReadPageAsync(

@@ -21,6 +21,21 @@ public class ClusterScanTests
         Assert.Equal([null, 3], operations.Select(operation => operation.Quorum));
     }
 
+    [Theory]
+    [InlineData(OperationStatus.NotFound, OperationStatus.NotFound)]
+    [InlineData(OperationStatus.QuorumNotReached, OperationStatus.Found)]
+    public async Task Scan_keeps_a_value_from_fallback_nodes_only_if_the_replicas_do_not_respond(
+        OperationStatus ofReplicas, OperationStatus expected)
+    {
+        var node = await IdleNode.CreateAsync();
+        var walk = node.Members.Current.PreferenceListOf(SomeKey).AllMemberIds;
+        var scan = new ClusterScan(node, epochs: null!, coverage: null!, (operation, _, _) => Task.FromResult(operation.Quorum is null
+            ? new OperationResult(OperationStatus.Found, node.SelfId) { Responders = walk[3..5] }
+            : new OperationResult(ofReplicas, node.SelfId) { Responders = walk[..3] }));
+
+        Assert.Equal(expected, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
+    }
+
     [Fact]
     public async Task Scan_retries_the_delete_of_a_key_that_fallback_nodes_report_missing()
     {
