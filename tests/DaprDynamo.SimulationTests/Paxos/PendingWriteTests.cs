@@ -207,7 +207,7 @@ public sealed class PendingWriteTests
     }
 
     [Fact]
-    public void Ballot_is_not_reused_after_the_proposer_has_forgotten_a_proposal_that_may_still_arrive()
+    public void Ballot_is_not_reused_after_a_proposal_in_flight_was_evicted()
     {
         using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxIdleQueues = 2 } }, nodes: 3);
         var proposer = scenario.PreferenceList[0];

@@ -30,7 +30,7 @@ public sealed class WriteCostTests : IDisposable
     }
 
     [Fact]
-    public void Strong_reads_of_keys_without_linearizable_writes_write_nothing_while_a_replica_is_down()
+    public void Strong_reads_of_absent_keys_write_nothing_while_a_replica_is_down()
     {
         var nodes = _scenario.Cluster.Nodes;
         OverwriteAll([.. Keys.Take(50)]);

@@ -51,7 +51,7 @@ public class LinearizableFailoverTests
     [InlineData(true, 10)]
     [InlineData(true, 100_000)]
     [InlineData(false, 10)]
-    public void Write_goes_around_a_frozen_proposer_before_it_is_suspect_only_if_it_is_idempotent(bool isIdempotent, int storedSizeBytes)
+    public void Only_an_idempotent_write_goes_around_a_frozen_proposer_before_it_is_suspect(bool isIdempotent, int storedSizeBytes)
     {
         using var scenario = Scenario.Start(new StorageNodeOptions { HeartbeatTimeoutMs = 60_000 }, nodes: 3);
         var (frozen, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);

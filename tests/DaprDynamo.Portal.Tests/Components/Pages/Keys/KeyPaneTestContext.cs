@@ -23,7 +23,7 @@ public abstract class KeyPaneTestContext : PortalTestContext
             {
                 LastWriteQuery = request.RequestUri!.Query;
                 LastWrite = $"PUT {request.Headers.IfMatch} {await request.Content!.ReadAsStringAsync()}";
-                return await WriteResponse.Task;
+                return await RespondToWriteAsync();
             }
 
             if (request.RequestUri!.AbsolutePath == "/admin/replica")
@@ -106,4 +106,16 @@ public abstract class KeyPaneTestContext : PortalTestContext
 
     private protected static void Change(IRenderedComponent<KeyPane> pane, string selector, string value) =>
         pane.WaitForAssertion(() => pane.Find(selector).Change(value));
+
+    /// <summary>Gives each attempt its own response, because the portal also sends a slow write to a second node.</summary>
+    private protected async Task<HttpResponseMessage> RespondToWriteAsync()
+    {
+        var response = await WriteResponse.Task;
+        using var body = new MemoryStream();
+        await response.Content.CopyToAsync(body);
+        var copy = new HttpResponseMessage(response.StatusCode) { Content = new ByteArrayContent(body.ToArray()) };
+        copy.Content.Headers.ContentType = response.Content.Headers.ContentType;
+        copy.Headers.ETag = response.Headers.ETag;
+        return copy;
+    }
 }
