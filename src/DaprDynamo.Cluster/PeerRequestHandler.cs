@@ -61,10 +61,7 @@ internal sealed class PeerRequestHandler(
         {
             ReadReplica read => local.HandleReadAsync(read, deadline, cancellationToken),
             MergeReplica merge => gate.AcknowledgeUnlessFencedAsync(merge, local.HandleMergeAsync(merge)),
-            PrepareRequest prepare => gate.AcknowledgeUnlessFencedAsync(prepare, acceptor.HandleAsync(prepare.Key, prepare)),
-            AcceptRequest accept => gate.AcknowledgeUnlessFencedAsync(accept, acceptor.HandleAsync(accept.Key, accept)),
-            CommitRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.HandleAsync(commit.Key, commit)),
-            CommitByIdRequest commit => gate.AcknowledgeUnlessFencedAsync(commit, acceptor.HandleAsync(commit.Key, commit)),
+            IAcceptorRequest paxos => gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(paxos)),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
     }
@@ -81,7 +78,7 @@ internal sealed class PeerRequestHandler(
 
         return sizeBytes > memory.SmallSizeBytes
             ? await ReserveAndHandleAsync(request, sizeBytes, bundler, deadline, cancellationToken)
-            : gate.Check(request) ?? await gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(request.Key, request));
+            : gate.Check(request) ?? await gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(request));
     }
 
     private async Task<PeerResponse> ReserveAndHandleAsync(

@@ -75,8 +75,11 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer, new VoteReader(node, acceptors));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
-        var forwarder = new OperationForwarder(node, selector, localCoordinator, replicas, memory);
-        var router = new OperationRouter(node, ringEpochs, _gossip, selector, localCoordinator, forwarder, ports.Observer);
+        var coordinators = new CoordinatorClient(node, replicas, memory);
+        var writeRouter = new QuorumWriteRouter(node, selector, localCoordinator, coordinators);
+        var proposerRouter = new ProposerRouter(node, selector, localCoordinator, coordinators);
+        var router = new OperationRouter(
+            node, ringEpochs, _gossip, selector, localCoordinator, writeRouter, proposerRouter, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
         var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);

@@ -19,10 +19,6 @@ internal sealed class NodeContext(
     MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, DiskHealth disk,
     ILogger logger)
 {
-    private readonly Lock _retirementLock = new();
-    private long _issuedProposerIdCount;
-    private long _retiredProposerIdCount;
-
     internal string SelfId => members.SelfId;
 
     internal MemberTable Members => members;
@@ -66,29 +62,6 @@ internal sealed class NodeContext(
         if (!present.IsEmpty)
         {
             clusterTime.Update(present.Remove(SelfId));
-        }
-    }
-
-    /// <summary>
-    /// Returns a new proposer ID for a Paxos ballot. IDs count up from the random session number, so they stay unique across nodes,
-    /// restarts and lost disks.
-    /// </summary>
-    internal ulong NextProposerId() => session + (ulong)Interlocked.Increment(ref _issuedProposerIdCount);
-
-    /// <summary>Returns whether the given Paxos proposer ID was issued by <see cref="NextProposerId"/> since this node started.</summary>
-    internal bool HasIssuedProposerId(ulong proposerId) =>
-        unchecked(proposerId - session - 1) < (ulong)Interlocked.Read(ref _issuedProposerIdCount);
-
-    /// <summary>Returns whether a proposer that remembers nothing of a key may continue with a ballot of this ID.</summary>
-    internal bool MayReuseProposerId(ulong proposerId) =>
-        HasIssuedProposerId(proposerId) && unchecked(proposerId - session) > (ulong)Interlocked.Read(ref _retiredProposerIdCount);
-
-    /// <summary>Forbids the reuse of all proposer IDs issued so far.</summary>
-    internal void RetireProposerIds()
-    {
-        lock (_retirementLock)
-        {
-            Interlocked.Exchange(ref _retiredProposerIdCount, Interlocked.Read(ref _issuedProposerIdCount));
         }
     }
 }

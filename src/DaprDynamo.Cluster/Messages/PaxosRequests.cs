@@ -4,13 +4,20 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Messages;
 
+/// <summary>A request to the Paxos acceptor of a key.</summary>
+internal interface IAcceptorRequest
+{
+    Key Key { get; }
+}
+
 /// <summary>
 /// Paxos phase 1: asks an acceptor to promise a ballot, and to return the key's Paxos state (register) and record. Without a ballot it is a
 /// plain read.
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Ballot">The ballot; <see cref="Core.Paxos.Ballot.None"/> to promise nothing.</param>
-internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true)
+internal sealed record PrepareRequest(Key Key, Ballot Ballot)
+    : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true), IAcceptorRequest
 {
     /// <summary>The IDs of the idempotent requests whose stored outcomes (receipts) the acceptor should return.</summary>
     public ImmutableArray<ulong> RequestIds { get; init; } = [];
@@ -32,7 +39,7 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot) : PeerRequest(Requ
 /// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed request; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true)
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest
 {
     /// <summary>The <see cref="PeerVote.PeerCount"/> of the receiver's vote; 0 if readers must not count it.</summary>
     public int PeerCount { get; init; }
@@ -47,7 +54,7 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 /// <param name="ReceiverClockReading">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>
 /// Like <see cref="CommitRequest"/>, for a replica that has accepted the proposal. If it has not, it rejects the request.
@@ -56,7 +63,7 @@ internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho Recei
 /// <param name="Id">The proposal's ID.</param>
 /// <param name="ReceiverClockReading">See <see cref="ClockEcho"/>.</param>
 internal sealed record CommitByIdRequest(Key Key, ProposalId Id, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true);
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>
 /// Asks for one page of a partition's receipts (stored outcomes of idempotent writes). It is sent only to a member that has set

@@ -19,7 +19,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// A quorum (non-linearizable) write takes this path:
 /// </para>
 /// <list type="number">
-/// <item>If necessary, <see cref="OperationForwarder"/> sends it to a replica, where it arrives in
+/// <item>If necessary, <see cref="QuorumWriteRouter"/> sends it to a replica, where it arrives in
 /// <see cref="ExecuteForwardedAsync"/>.</item>
 /// <item><see cref="KeyOperationCoordinator"/> computes the new record. A plain PUT has no condition. A create (the key must have no
 /// value), a delete and a PUT that keeps the expiry (the key must have one) are first checked against a quorum read. That check is
@@ -44,7 +44,8 @@ internal sealed class OperationRouter(
     MemberGossip gossip,
     CoordinatorSelector selector,
     LocalCoordinator local,
-    OperationForwarder forwarder,
+    QuorumWriteRouter writes,
+    ProposerRouter proposers,
     IOperationObserver? observer)
 {
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
@@ -172,7 +173,7 @@ internal sealed class OperationRouter(
         RunningOperation operation, OperationResult stopped, CancellationToken cancellationToken)
     {
         var strongRead = operation with { Operation = new ReadKey(operation.Key, Quorum: null) { IsLinearizable = true } };
-        var result = await forwarder.RouteLinearizableAsync(strongRead, cancellationToken);
+        var result = await proposers.RouteAsync(strongRead, cancellationToken);
         return result switch
         {
             { Status: OperationStatus.Found or OperationStatus.NotFound } => null,
@@ -224,17 +225,12 @@ internal sealed class OperationRouter(
 
         if (operation.Operation.IsLinearizable)
         {
-            return forwarder.RouteLinearizableAsync(operation, cancellationToken);
+            return proposers.RouteAsync(operation, cancellationToken);
         }
 
-        if (operation.Operation.IsRead)
-        {
-            return local.CoordinateAsync(operation, cancellationToken);
-        }
-
-        return selector.ShouldCoordinateWrite(operation)
-            ? forwarder.WriteAsync(operation, cancellationToken)
-            : forwarder.ForwardAsync(operation, isLocalDiskFull: false, cancellationToken);
+        return operation.Operation.IsRead
+            ? local.CoordinateAsync(operation, cancellationToken)
+            : writes.RouteAsync(operation, cancellationToken);
     }
 
     private MemberState? GetOwnMemberState(ClusterView view) => view.Members.GetValueOrDefault(node.SelfId)?.State;

@@ -21,9 +21,9 @@ internal sealed class Acceptor(
 
     private static readonly PeerFailure StaleProposalFailure = new(PeerFailureKind.Stale, "The proposal arrived too late.");
 
-    /// <summary>Handles a prepare, accept or commit request for a key.</summary>
-    internal async Task<PeerResponse> HandleAsync(Key key, PeerRequest request)
+    internal async Task<PeerResponse> HandleAsync(IAcceptorRequest request)
     {
+        var key = request.Key;
         if (Admit(key) is not { } replica)
         {
             return new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");

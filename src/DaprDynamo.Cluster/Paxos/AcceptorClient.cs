@@ -26,7 +26,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     {
         var phase = request.Ballot == Ballot.None ? PaxosPhase.Read : PaxosPhase.Prepare;
         var round = CreateRound(context, phase, nodeId => nodeId == node.SelfId
-            ? acceptor.HandleAsync(context.Key, request)
+            ? acceptor.HandleAsync(request)
             : replicas.RequestAsync(
                 context.View, nodeId, request with { MaxRecordSizeBytes = context.ReadLimitBytes }, context.Deadline,
                 CancellationToken.None, BundlerFor(context, nodeId, phase, context.IsBatched, context.ReadLimitBytes)));
@@ -57,7 +57,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
             ? request with { PeerCount = replicaIds.Length - 1 }
             : request;
         return CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
-            ? acceptor.HandleAsync(context.Key, request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
+            ? acceptor.HandleAsync(request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
             : SendAsync(
                 context, nodeId, toPeers, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, SizeOf(request.Proposal))))
         .SendToAll();
@@ -69,7 +69,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     /// <param name="isAwaited">Whether a client is expected to wait for the commit. If not, it may wait to share a message.</param>
     internal AcceptorRound Commit(RoundContext context, Proposal proposal, bool isAwaited) =>
         CreateRound(context, PaxosPhase.Commit, nodeId => nodeId == node.SelfId
-            ? acceptor.HandleAsync(context.Key, new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
+            ? acceptor.HandleAsync(new CommitRequest(context.Key, proposal, node.Clock.ReadingAt(context.StartedAt)))
             : CommitRemotelyAsync(context, nodeId, proposal, mayWait: context.IsBatched || !isAwaited))
         .SendToAll();
 

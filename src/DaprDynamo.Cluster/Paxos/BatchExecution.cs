@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -211,6 +212,12 @@ internal sealed class BatchExecution(
             }
         }
 
+        var rejections = plan.Results.Where(static result => result.Status == OperationStatus.ConditionFailed);
+        foreach (var rejection in rejections.Where(static result => result.Retry == RetryKind.FirstAttempt))
+        {
+            rejection.Queued.RejectedAgainst = rejection.Versions;
+        }
+
         var chosen = await phases.Accept.ProposeAsync(session, plan);
         if (chosen is null)
         {
@@ -219,7 +226,7 @@ internal sealed class BatchExecution(
 
         // Respond now, without waiting for the commit, to the writes whose condition failed. Their clients get the new ETag early, and can
         // compete for the next write.
-        responder.Respond(plan.Results.Where(static result => result.Status == OperationStatus.ConditionFailed), chosen.Acceptors);
+        responder.Respond(rejections, chosen.Acceptors);
         var mayRespondEarly = plan.HasSuccessfulWriteResult && BatchResponder.MayRespondBeforeCommit(session.View, chosen.Acceptors);
         var committing = phases.Commit.RunAsync(session, chosen.Proposal, isAwaited: !mayRespondEarly);
         if (mayRespondEarly)

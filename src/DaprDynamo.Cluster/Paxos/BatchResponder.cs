@@ -14,12 +14,11 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
 {
     /// <summary>
     /// Returns whether a chosen proposal's writes can be acknowledged before the commit, once all replicas have accepted it. Readers then
-    /// depend on the replicas' marks; see <see cref="Core.Quorum.PendingWrite"/>. With an even number of replicas, a read that is sure to
-    /// meet a majority could be too small to resolve a mark.
+    /// depend on the replicas' marks; see <see cref="Core.Quorum.PendingWrite"/>.
     /// </summary>
     internal static bool MayRespondBeforeCommit(ClusterView view, AcceptorRound accepts) =>
-        view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.AcceptorIds.Length % 2 == 1
-        && accepts.SuspectCount == 0;
+        view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.SuspectCount == 0
+        && UncommittedWrite.IsPossibleWith(accepts.AcceptorIds.Length);
 
     /// <summary>
     /// Acknowledges the successful writes if all replicas accept the proposal before its commit ends. A write whose quorum exceeds a

@@ -11,11 +11,14 @@ internal sealed class PaxosPhases
 {
     internal PaxosPhases(NodeContext node, RegisterStore registers, AcceptorClient acceptors)
     {
-        Read = new ReadPhase(node, registers, acceptors);
+        ProposerIds = new ProposerIds(node.Clock.Now.Session);
+        Read = new ReadPhase(node, registers, acceptors, ProposerIds);
         Accept = new AcceptPhase(acceptors);
         Commit = new CommitPhase(node, acceptors);
-        Prepare = new PreparePhase(node, registers, acceptors, Accept, Commit);
+        Prepare = new PreparePhase(node, registers, acceptors, ProposerIds, Accept, Commit);
     }
+
+    internal ProposerIds ProposerIds { get; }
 
     internal ReadPhase Read { get; }
 

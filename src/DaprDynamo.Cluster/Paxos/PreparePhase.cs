@@ -18,7 +18,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </para>
 /// </summary>
 internal sealed class PreparePhase(
-    NodeContext node, RegisterStore registers, AcceptorClient acceptors, AcceptPhase accept, CommitPhase commit)
+    NodeContext node, RegisterStore registers, AcceptorClient acceptors, ProposerIds proposerIds, AcceptPhase accept, CommitPhase commit)
 {
     /// <summary>Obtains promises, then completes any proposal that an earlier proposer left in progress.</summary>
     /// <returns>Whether this node may now propose.</returns>
@@ -29,7 +29,7 @@ internal sealed class PreparePhase(
         var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress
             && session.View.AllMembersSupport(Feature.CommitById);
         var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);
-        var ballot = isSettled && node.MayReuseProposerId(highest.ProposerId) ? highest : new(highest.Number + 1, node.NextProposerId());
+        var ballot = isSettled && proposerIds.MayReuse(highest.ProposerId) ? highest : new(highest.Number + 1, proposerIds.Next());
         var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIdsToLookUp };
         var promises = acceptors.Prepare(session.Context, request, asksAll: !isSettled);
         var isPromised = await promises.WaitForMajorityAsync(session.Context.Deadline);

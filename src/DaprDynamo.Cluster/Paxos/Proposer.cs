@@ -52,7 +52,7 @@ internal sealed class Proposer(
     BackgroundWork background,
     Random random)
 {
-    private readonly ProposalQueueTable _queues = new(node.Options.Paxos, node.RetireProposerIds);
+    private readonly ProposalQueueTable _queues = new(node.Options.Paxos, phases.ProposerIds.RetireAll);
     private readonly BatchResponder _responder = new(node, background);
 
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>

@@ -34,6 +34,9 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     /// </summary>
     internal bool WasProposed => _wasProposed;
 
+    /// <summary>The record against which the latest proposal rejected this write; null if none did.</summary>
+    internal DottedVersionVectorSet? RejectedAgainst { get; set; }
+
     internal Task<OperationResult> Result => _result.Task;
 
     internal bool IsCompleted => _result.Task.IsCompleted;

@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// linearizable reads. It also fetches the key's latest state for a proposer that reuses its ballot and therefore skips
 /// <see cref="PreparePhase"/>.
 /// </summary>
-internal sealed class ReadPhase(NodeContext node, RegisterStore registers, AcceptorClient acceptors)
+internal sealed class ReadPhase(NodeContext node, RegisterStore registers, AcceptorClient acceptors, ProposerIds proposerIds)
 {
     /// <summary>
     /// Performs a linearizable read: reads from a majority, and makes sure that a majority stores the result, so that no later read returns
@@ -139,7 +139,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     private bool MayHaveActiveRivalProposer(AcceptorRound read, Register joined)
     {
         var promised = joined.PromisedBallot;
-        var isOwnAndCommitted = node.HasIssuedProposerId(promised.ProposerId) && joined.LastCommittedProposalId.Ballot == promised;
+        var isOwnAndCommitted = proposerIds.HasIssued(promised.ProposerId) && joined.LastCommittedProposalId.Ballot == promised;
         return !isOwnAndCommitted && !read.GrantingResponses.All(static grant => IsUnused(grant.Register));
 
         static bool IsUnused(Register register) => register.PromisedBallot == Ballot.None

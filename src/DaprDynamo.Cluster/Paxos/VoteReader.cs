@@ -29,14 +29,16 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
         var round = acceptors.Prepare(context, new(operation.Key, Ballot.None), asksAll: true);
         var deadline = operation.Deadline.Min(Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time));
         var hasMore = await round.WaitForMajorityAsync(deadline);
+        var record = FindRecord(round);
 
         // Stop as soon as the votes suffice, because a replica that has yet to respond may be a proposer that hangs.
-        while (hasMore && FindRecord(round) is null && round.GrantingNodeIds.Length + round.SuspectCount < round.AcceptorIds.Length)
+        while (hasMore && record is null && round.GrantingNodeIds.Length + round.SuspectCount < round.AcceptorIds.Length)
         {
             hasMore = await round.WaitBrieflyForQuorumAsync(round.GrantingNodeIds.Length + 1, deadline);
+            record = FindRecord(round);
         }
 
-        return FindRecord(round) is { } record ? new(record, SizeBytesToReserve: 0) : new(Record: null, round.WithheldSizeBytes);
+        return new(record, record is null ? round.WithheldSizeBytes : 0);
     }
 
     private static DottedVersionVectorSet? FindRecord(AcceptorRound round)

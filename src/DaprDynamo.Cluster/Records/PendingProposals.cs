@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -10,8 +11,7 @@ namespace DaprDynamo.Cluster.Records;
 /// </summary>
 internal sealed class PendingProposals(RegisterStore registers, IRecordIndex index, PartitionSpace space, int replicaCount)
 {
-    // With an even N, no write is acknowledged before its commit, so readers need no marks.
-    private readonly bool _hasMarks = replicaCount % 2 == 1;
+    private readonly bool _hasMarks = UncommittedWrite.IsPossibleWith(replicaCount);
     private readonly bool[] _isLoaded = new bool[space.Count];
 
     /// <summary>Returns whether all proposals of a partition are known, and would be found again after a restart.</summary>

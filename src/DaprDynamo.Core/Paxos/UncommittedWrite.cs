@@ -8,7 +8,7 @@ namespace DaprDynamo.Core.Paxos;
 /// <param name="PeerCount">The number of replicas besides the proposer.</param>
 public readonly record struct PeerVote(ProposalId Id, int PeerCount);
 
-/// <summary>What one replica reports about a key's uncommitted proposal.</summary>
+/// <summary>One replica's state of a key's uncommitted proposal.</summary>
 /// <param name="Accepted">The proposal; null for none.</param>
 /// <param name="LastPeerVote">The latest vote that the replica remembers. A recovery may have replaced that proposal since.</param>
 public readonly record struct Vote(Proposal? Accepted, PeerVote LastPeerVote);
@@ -20,6 +20,12 @@ public readonly record struct Vote(Proposal? Accepted, PeerVote LastPeerVote);
 /// </summary>
 public static class UncommittedWrite
 {
+    /// <summary>
+    /// Returns whether a write to this many replicas may be acknowledged before its commit, so that readers must look for it. With an even
+    /// number, a read that is sure to meet a majority could be too small to resolve a proposal.
+    /// </summary>
+    public static bool IsPossibleWith(int replicaCount) => replicaCount % 2 == 1;
+
     /// <summary>Decides what a second quorum read, which starts after these votes were read, may still lack.</summary>
     /// <returns>The record to merge into that read, which may be empty; null if the votes do not tell.</returns>
     public static DottedVersionVectorSet? Find(ImmutableArray<Vote> votes)

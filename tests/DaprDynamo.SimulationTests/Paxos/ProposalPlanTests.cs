@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.SimulationTests.Cluster;
@@ -27,5 +28,27 @@ public class ProposalPlanTests
         var plan = ProposalPlan.Of([queued], new(withSibling, new TimeReading(1_000, IsKnown: true), default, _ => null));
 
         Assert.Equal((expected, false), (Assert.Single(plan.Results).Status, plan.NeedsProposal));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Recovered_rejection_shows_the_value_that_caused_it_if_that_was_chosen(bool wasValueChosen)
+    {
+        var node = await IdleNode.CreateAsync();
+        var identity = new RequestIdentity(Id: 1, Fingerprint: 1, LegacyId: 1);
+        var create = WriteKey.Linearizable(Key.FromText("lock"), null, "1"u8.ToArray(), Condition.NoValue);
+        var held = StoreSamples.RecordWithExpiries(5_000).Versions;
+        var queued = new QueuedOperation(new(node.Members.Current, create with { IdempotencyIdentity = identity }, Deadline.Never, null))
+        {
+            RejectedAgainst = held,
+        };
+        var current = wasValueChosen ? held.Delete(held.Context) : DottedVersionVectorSet.Empty;
+        var rejection = identity.ReceiptsFor(write: null, expiresAtMs: 0)[0];
+
+        var plan = ProposalPlan.Of([queued], new(current, new TimeReading(1_000, IsKnown: true), default, _ => rejection));
+
+        var result = Assert.Single(plan.Results);
+        Assert.Equal((OperationStatus.ConditionFailed, wasValueChosen ? held : current), (result.Status, result.Versions));
     }
 }
