@@ -16,6 +16,9 @@ namespace DaprDynamo.Aspire.Tests;
 /// <summary>Runs a cluster in an Aspire app host, and checks what dependent projects and the dashboard receive.</summary>
 public sealed class AppHostTests : IDisposable
 {
+    // On a busy machine, a new process needs seconds for its first request.
+    private const string LongTimeoutMs = "120000";
+
     private readonly TempFolder _folder = new();
 
     [Fact]
@@ -29,6 +32,8 @@ public sealed class AppHostTests : IDisposable
             .WithDataFolder(_folder.Path)
             .WithApiToken(builder.AddParameter("api-token", "a;secret", secret: true))
             .WithClusterToken(builder.AddParameter("cluster-token", "another", secret: true))
+            .WithEnvironment("Dynamo__RequestTimeoutMs", LongTimeoutMs)
+            .WithEnvironment("Dynamo__HeartbeatTimeoutMs", "60000")
             .WithEnvironment("Dynamo__Zone", "here");
         // This executable substitutes for a project: it starts once the store is ready, and gets the same environment variables.
         builder.AddExecutable("shop", "dotnet", ".", "--version").WithReference(store).WaitFor(store);
@@ -65,6 +70,7 @@ public sealed class AppHostTests : IDisposable
         var builder = Host.CreateApplicationBuilder();
         builder.Configuration.AddInMemoryCollection(
             variables.Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value)));
+        builder.Configuration["Aspire:DaprDynamo:Client:TimeoutMs"] = LongTimeoutMs;
         builder.AddDaprDynamoClient("store");
         using var host = builder.Build();
         var client = host.Services.GetRequiredService<DaprDynamoClient>();
