@@ -103,6 +103,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
         }
         else
         {
+            _hasAttemptWithUnknownOutcome |= _lastResponse?.Verdict.Outcome == OperationOutcome.Unknown;
             _lastResponse?.Response?.Dispose();
             _lastResponse = result;
         }

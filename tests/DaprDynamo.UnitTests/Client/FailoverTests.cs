@@ -3,6 +3,7 @@ using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Fakes;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -56,6 +57,21 @@ public sealed class FailoverTests
         _responses[0].SetResult(new HttpResponseMessage(HttpStatusCode.OK));
 
         Assert.Equal(OperationOutcome.Applied, (await send).Verdict.Outcome);
+    }
+
+    [Fact]
+    public async Task Rejection_of_a_slow_write_does_not_hide_the_unknown_outcome_of_its_hedge()
+    {
+        var send = SendAsync(RetrySafety.Idempotent, nodeTimeout: TimeSpan.FromMinutes(10));
+        using var unknown = ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached);
+        using var rejection = ScriptedNodes.Rejection();
+        _responses[1].SetResult(unknown);
+        var startedAt = _time.GetTimestamp();
+        await PassUntilAsync(() => _sent.Count == 2 && _time.GetElapsedTime(startedAt) > NodeTimeout * 5);
+
+        _responses[0].SetResult(rejection);
+
+        Assert.Equal(OperationOutcome.Unknown, (await send).Verdict.Outcome);
     }
 
     [Theory]
