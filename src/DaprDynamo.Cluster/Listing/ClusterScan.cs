@@ -130,7 +130,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
 
         var first = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
-        if (first.Status is not (OperationStatus.Found or OperationStatus.NotFound) || IsConfirmedByReplicas(view, key, consistency, first))
+        if (!MayBeOutdated(first))
         {
             return first;
         }
@@ -138,14 +138,10 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         // A fallback node has responded in place of a slow replica. It may lack the key, or still hold an old value as a former owner, and
         // no watch event would correct that. Read again, and require N responses.
         var second = await execute(new ReadKey(key, view.Settings.Quorum.Replicas), deadline, cancellationToken);
-        return second.Status switch
-        {
-            OperationStatus.Found => second,
-            OperationStatus.NotFound when IsConfirmedByReplicas(view, key, consistency, second) => second,
-            _ when first.Status == OperationStatus.Found => first,
-            OperationStatus.NotFound => second with { Status = OperationStatus.QuorumNotReached },
-            _ => second,
-        };
+        return MayBeOutdated(second) ? second with { Status = OperationStatus.QuorumNotReached } : second;
+
+        bool MayBeOutdated(OperationResult read) =>
+            read.Status is OperationStatus.Found or OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, read);
     }
 
     private async Task<KeyPage> ReadPageAsync(

@@ -22,16 +22,18 @@ public class ClusterScanTests
     }
 
     [Theory]
-    [InlineData(OperationStatus.NotFound, OperationStatus.NotFound)]
-    [InlineData(OperationStatus.QuorumNotReached, OperationStatus.Found)]
-    public async Task Scan_keeps_a_value_from_fallback_nodes_only_if_the_replicas_do_not_respond(
-        OperationStatus ofReplicas, OperationStatus expected)
+    [InlineData(OperationStatus.NotFound, 0, OperationStatus.NotFound)]
+    [InlineData(OperationStatus.Found, 1, OperationStatus.Found)]
+    [InlineData(OperationStatus.Found, 2, OperationStatus.QuorumNotReached)]
+    [InlineData(OperationStatus.QuorumNotReached, 0, OperationStatus.QuorumNotReached)]
+    public async Task Scan_trusts_a_value_from_fallback_nodes_only_if_the_replicas_confirm_it(
+        OperationStatus ofSecondRead, int fallbacks, OperationStatus expected)
     {
         var node = await IdleNode.CreateAsync();
         var walk = node.Members.Current.PreferenceListOf(SomeKey).AllMemberIds;
         var scan = new ClusterScan(node, epochs: null!, coverage: null!, (operation, _, _) => Task.FromResult(operation.Quorum is null
             ? new OperationResult(OperationStatus.Found, node.SelfId) { Responders = walk[3..5] }
-            : new OperationResult(ofReplicas, node.SelfId) { Responders = walk[..3] }));
+            : new OperationResult(ofSecondRead, node.SelfId) { Responders = walk[fallbacks..(fallbacks + 3)] }));
 
         Assert.Equal(expected, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
     }
