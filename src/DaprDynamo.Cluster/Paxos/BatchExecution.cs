@@ -215,7 +215,8 @@ internal sealed class BatchExecution(
         var rejections = plan.Results.Where(static result => result.Status == OperationStatus.ConditionFailed);
         foreach (var rejection in rejections.Where(static result => result.Retry == RetryKind.FirstAttempt))
         {
-            rejection.Queued.RejectedAgainst = rejection.Versions;
+            // The receipt may also come from another proposer, so only a record that does not depend on this proposal may be shown.
+            rejection.Queued.RejectedAgainst = plan.NewRecord.Equals(plan.BaseRecord) ? plan.BaseRecord : null;
         }
 
         var chosen = await phases.Accept.ProposeAsync(session, plan);

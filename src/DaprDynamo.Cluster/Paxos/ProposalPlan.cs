@@ -153,7 +153,7 @@ internal sealed class ProposalPlan
             case RetryKind.Replay when receipt.Write is { } dot:
                 AddSuccessResult(queued, write, new(dot, GetExpiryForRetry(receipt, write)), retry);
                 break;
-            case RetryKind.Replay when queued.RejectedAgainst is { } shown && BaseRecord.Context.Descends(shown.Context):
+            case RetryKind.Replay when queued.RejectedAgainst is { } shown:
                 // The receipt is from this operation's own earlier attempt. The key's newer state might not explain the rejection.
                 _results.Add(new(queued, StatusOfRejection(write), shown, RetryKind.FirstAttempt));
                 break;

@@ -34,7 +34,7 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     /// </summary>
     internal bool WasProposed => _wasProposed;
 
-    /// <summary>The record against which the latest proposal rejected this write; null if none did.</summary>
+    /// <summary>The stored record against which the latest proposal rejected this write; null if there is none.</summary>
     internal DottedVersionVectorSet? RejectedAgainst { get; set; }
 
     internal Task<OperationResult> Result => _result.Task;

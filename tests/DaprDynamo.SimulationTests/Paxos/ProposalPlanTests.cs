@@ -30,10 +30,8 @@ public class ProposalPlanTests
         Assert.Equal((expected, false), (Assert.Single(plan.Results).Status, plan.NeedsProposal));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Recovered_rejection_shows_the_value_that_caused_it_if_that_was_chosen(bool wasValueChosen)
+    [Fact]
+    public async Task Recovered_rejection_shows_the_value_that_caused_it()
     {
         var node = await IdleNode.CreateAsync();
         var identity = new RequestIdentity(Id: 1, Fingerprint: 1, LegacyId: 1);
@@ -43,12 +41,12 @@ public class ProposalPlanTests
         {
             RejectedAgainst = held,
         };
-        var current = wasValueChosen ? held.Delete(held.Context) : DottedVersionVectorSet.Empty;
+        var current = held.Delete(held.Context);
         var rejection = identity.ReceiptsFor(write: null, expiresAtMs: 0)[0];
 
         var plan = ProposalPlan.Of([queued], new(current, new TimeReading(1_000, IsKnown: true), default, _ => rejection));
 
         var result = Assert.Single(plan.Results);
-        Assert.Equal((OperationStatus.ConditionFailed, wasValueChosen ? held : current), (result.Status, result.Versions));
+        Assert.Equal((OperationStatus.ConditionFailed, held), (result.Status, result.Versions));
     }
 }
