@@ -42,10 +42,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
     }
 
-    /// <summary>
-    /// Reads a key that a listing returned. It reads again if fallback nodes made up the read quorum, and reports "not found" only if a
-    /// read quorum of the key's replicas agrees.
-    /// </summary>
+    /// <summary>Reads a key that a listing returned. It succeeds only if a read quorum of the key's own replicas responds.</summary>
     internal Task<OperationResult> ReadListedKeyAsync(
         Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
         ReadListedKeyAsync(node.Members.Current, key, consistency, deadline, cancellationToken);
@@ -129,19 +126,18 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
             return await execute(new ReadKey(key, consistency.Quorum) { IsLinearizable = true }, deadline, cancellationToken);
         }
 
-        var first = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
-        if (!MayBeOutdated(first))
-        {
-            return first;
-        }
+        // A fallback node that responds in place of a slow replica may lack the key, or still hold an old value as a former owner, and no
+        // watch event would correct that. The second read therefore requires N responses, and the third asks only replicas.
+        var result = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
+        result = await ReadAgainIfUnconfirmedAsync(result, new(key, view.Settings.Quorum.Replicas));
+        result = await ReadAgainIfUnconfirmedAsync(result, new(key, consistency.Quorum) { IsLinearizable = true });
+        return IsUnconfirmed(result) ? result with { Status = OperationStatus.QuorumNotReached } : result;
 
-        // A fallback node has responded in place of a slow replica. It may lack the key, or still hold an old value as a former owner, and
-        // no watch event would correct that. Read again, and require N responses.
-        var second = await execute(new ReadKey(key, view.Settings.Quorum.Replicas), deadline, cancellationToken);
-        return MayBeOutdated(second) ? second with { Status = OperationStatus.QuorumNotReached } : second;
-
-        bool MayBeOutdated(OperationResult read) =>
+        bool IsUnconfirmed(OperationResult read) =>
             read.Status is OperationStatus.Found or OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, read);
+
+        async ValueTask<OperationResult> ReadAgainIfUnconfirmedAsync(OperationResult read, ReadKey next) =>
+            IsUnconfirmed(read) ? await execute(next, deadline, cancellationToken) : read;
     }
 
     private async Task<KeyPage> ReadPageAsync(

@@ -18,7 +18,7 @@ public class ClusterScanTests
         var (scan, operations) = await CreateScanAsync(keyExists: true);
 
         Assert.Equal(OperationStatus.Found, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
-        Assert.Equal([null, 3], operations.Select(operation => operation.Quorum));
+        Assert.Equal([(null, false), (3, false), (null, true)], operations.Select(read => (read.Quorum, read.IsLinearizable)));
     }
 
     [Theory]
@@ -31,9 +31,10 @@ public class ClusterScanTests
     {
         var node = await IdleNode.CreateAsync();
         var walk = node.Members.Current.PreferenceListOf(SomeKey).AllMemberIds;
-        var scan = new ClusterScan(node, epochs: null!, coverage: null!, (operation, _, _) => Task.FromResult(operation.Quorum is null
-            ? new OperationResult(OperationStatus.Found, node.SelfId) { Responders = walk[3..5] }
-            : new OperationResult(ofSecondRead, node.SelfId) { Responders = walk[fallbacks..(fallbacks + 3)] }));
+        var scan = new ClusterScan(node, epochs: null!, coverage: null!, (operation, _, _) => Task.FromResult(
+            operation is { Quorum: null, IsLinearizable: false }
+                ? new OperationResult(OperationStatus.Found, node.SelfId) { Responders = walk[3..5] }
+                : new OperationResult(ofSecondRead, node.SelfId) { Responders = walk[fallbacks..(fallbacks + 3)] }));
 
         Assert.Equal(expected, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
     }
@@ -64,7 +65,7 @@ public class ClusterScanTests
     /// <summary>
     /// Creates a <see cref="ClusterScan"/> over a fake cluster in which one replica and two fallback nodes respond. Every operation returns
     /// "not found" at first. If <paramref name="keyExists"/> is true, a read with quorum 3 finds and repairs the key, and operations
-    /// succeed from then on.
+    /// succeed from then on. Only a strong read of such a key reaches a second replica.
     /// </summary>
     private static async Task<(ClusterScan Scan, List<KeyOperation> Asked)> CreateScanAsync(bool keyExists)
     {
@@ -80,7 +81,10 @@ public class ClusterScanTests
             isRepaired |= keyExists && operation.Quorum == 3;
             var success = operation is WriteKey ? OperationStatus.Deleted : OperationStatus.Found;
             var status = isRepaired ? success : OperationStatus.NotFound;
-            return Task.FromResult(new OperationResult(status, node.SelfId) { Responders = [walk[0], walk[3], walk[4]] });
+            return Task.FromResult(new OperationResult(status, node.SelfId)
+            {
+                Responders = keyExists && operation.IsLinearizable ? walk[..2] : [walk[0], walk[3], walk[4]],
+            });
         }
     }
 }
