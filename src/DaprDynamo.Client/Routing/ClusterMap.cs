@@ -24,13 +24,14 @@ internal sealed record ClusterMap(
     /// <param name="body">The response's body.</param>
     /// <param name="addressOf">Maps a member's ID and advertised address to the URL for this client, or to null if there is none.</param>
     /// <returns>Null if the body is not a valid list of nodes, for example because it is a proxy's page.</returns>
-    internal static ClusterMap? Parse(string? tag, ReadOnlySpan<byte> body, Func<string, string, Uri?> addressOf)
-    {
-        if (ResponseJson.ReadOrNull(body, ApiJson.Context.NodesResponse) is not { } response || !IsValid(response))
-        {
-            return null;
-        }
+    internal static ClusterMap? Parse(string? tag, ReadOnlySpan<byte> body, Func<string, string, Uri?> addressOf) =>
+        ResponseJson.ReadOrNull(body, ApiJson.Context.NodesResponse) is { } response && IsValid(response)
+            ? From(tag, response, addressOf)
+            : null;
 
+    /// <summary>Converts a valid list of nodes. See <see cref="Parse"/> for the parameters.</summary>
+    internal static ClusterMap From(string? tag, NodesResponse response, Func<string, string, Uri?> addressOf)
+    {
         // Omit members without a usable address. This shifts the other members' indexes, so the replica lists are renumbered.
         var nodes = new List<NodeAddress>();
         var newIndexes = new int?[response.Nodes.Count];

@@ -15,6 +15,7 @@ internal sealed class ClusterRouter : INodeObserver
     // The fraction of a request's timeout for which the client waits for one node before it also tries the next node.
     private const double PerNodeTimeoutFraction = 0.25;
 
+    private readonly DaprDynamoClientOptions _options;
     private readonly NodeHealthTracker _nodeHealth;
     private readonly NodeDiscovery _discovery;
     private readonly ClusterGuard _guard;
@@ -29,13 +30,20 @@ internal sealed class ClusterRouter : INodeObserver
             throw new ArgumentException($"Set {nameof(options.Nodes)} or {nameof(options.BaseAddress)}.", nameof(options));
         }
 
+        _options = options;
         Log = new ClientLog(logger ?? NullLogger.Instance, time);
         Failover = new Failover(TimeSpan.FromMilliseconds(options.TimeoutMs * PerNodeTimeoutFraction), time, this);
         StreamRouting = new StreamRouting(time);
         _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time);
         _guard = new ClusterGuard(KeyApi.NodesPath, time);
-        _discovery = new NodeDiscovery(_nodeHealth, http, options, _guard, Log, time);
+        _discovery = new NodeDiscovery(_nodeHealth, http, options, _guard, Log, time, () => OnMapChanged?.Invoke());
     }
+
+    /// <summary>The most recently discovered or restored members.</summary>
+    internal ClusterMap Map => _nodeHealth.Map;
+
+    /// <summary>Is called in the background after discovery has replaced <see cref="Map"/>. It must not throw.</summary>
+    internal Action? OnMapChanged { get; init; }
 
     internal ClientLog Log { get; }
 
@@ -51,6 +59,16 @@ internal sealed class ClusterRouter : INodeObserver
     {
         _nodeHealth.MarkSlow(node);
         _discovery.StartIfDue();
+    }
+
+    /// <summary>
+    /// Adds members that were discovered earlier, so that requests can fail over even if no configured node responds. Call it before the
+    /// first request.
+    /// </summary>
+    internal void RestoreMembers(string clusterId, IReadOnlyList<NodeResponse> members)
+    {
+        var response = new NodesResponse { Formation = clusterId, Nodes = members, Replicas = [] };
+        _nodeHealth.RestoreMap(ClusterMap.From(tag: null, response, _options.ResolveMemberAddress));
     }
 
     /// <summary>Returns the nodes for a request, best first, and starts discovery and probes in the background if they are due.</summary>

@@ -15,8 +15,15 @@ namespace DaprDynamo.Client.Routing;
 /// <param name="guard">Learns from the probes which members check cluster IDs.</param>
 /// <param name="log">Logs rejected discovery requests and nodes of other clusters.</param>
 /// <param name="time">The clock of the probes' timeout.</param>
+/// <param name="onMapChanged">Is called after a new cluster map has been applied.</param>
 internal sealed class NodeDiscovery(
-    NodeHealthTracker nodes, Func<HttpClient> http, DaprDynamoClientOptions options, ClusterGuard guard, ClientLog log, TimeProvider time)
+    NodeHealthTracker nodes,
+    Func<HttpClient> http,
+    DaprDynamoClientOptions options,
+    ClusterGuard guard,
+    ClientLog log,
+    TimeProvider time,
+    Action onMapChanged)
 {
     private const int MaxNodesPerRefresh = 4;
     private const int MaxConcurrentProbes = 8;
@@ -47,7 +54,12 @@ internal sealed class NodeDiscovery(
             var client = http();
             if (nodes.IsClusterMapRefreshDue)
             {
-                nodes.ApplyMap(await FetchClusterMapAsync(client).ConfigureAwait(false));
+                var map = await FetchClusterMapAsync(client).ConfigureAwait(false);
+                nodes.ApplyMap(map);
+                if (map is not null)
+                {
+                    onMapChanged();
+                }
             }
 
             foreach (var chunk in nodes.FindNodesToProbe().Chunk(MaxConcurrentProbes))

@@ -2,7 +2,8 @@ namespace DaprDynamo.Client.Routing;
 
 /// <summary>
 /// Tracks the health of the configured and the discovered nodes, and maintains the routing table. A discovered node gets requests only
-/// after a probe has shown that this client can reach its advertised address and that it belongs to the cluster. Thread-safe.
+/// after a probe has shown that this client can reach its advertised address and that it belongs to the cluster. For the exception, see
+/// <see cref="RestoreMap"/>. Thread-safe.
 /// </summary>
 /// <param name="configured">The configured addresses of nodes or the portal; at least one.</param>
 /// <param name="time">The clock.</param>
@@ -126,6 +127,25 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
         UpdateHealth(
             node, health =>
                 isHealthy ? new NodeHealth(IsConfirmedMember: true) { NextProbeAt = Now + MinProbeInterval } : WithFailure(health));
+
+    /// <summary>
+    /// Starts with a map that was discovered earlier. Its members are usable without a probe, because the first request may need them.
+    /// Their addresses may be unreachable from here, so they rank as failed, after the configured addresses, until they respond.
+    /// </summary>
+    internal void RestoreMap(ClusterMap map)
+    {
+        lock (_lock)
+        {
+            foreach (var node in map.Nodes)
+            {
+                var isConfigured = configured.Any(address => address.Uri == node.Uri);
+                _health[node] = new NodeHealth(IsConfirmedMember: true) { ConsecutiveFailures = isConfigured ? 0 : 1 };
+            }
+
+            _map = map;
+            RebuildRoutingTable();
+        }
+    }
 
     /// <summary>Applies a newly discovered cluster map, if there is one, and schedules the next refresh.</summary>
     internal void ApplyMap(ClusterMap? map)

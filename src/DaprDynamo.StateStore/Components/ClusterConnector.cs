@@ -1,10 +1,13 @@
+using System.Net;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Configuration;
 
 namespace DaprDynamo.StateStore.Components;
 
-/// <summary>Creates the clients of all components. They share one pool of HTTP connections.</summary>
+/// <summary>Probes the clusters of all components, and creates their clients. They share one pool of HTTP connections.</summary>
 internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprDynamoClient> logger) : IDisposable
 {
     // The key need not exist.
@@ -14,10 +17,10 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     private readonly HttpClient _http = new(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
 
     /// <summary>
-    /// How long <see cref="ProbeAsync"/> tries. A sidecar waits five seconds for Init, and then exits with a message that names no cause.
-    /// The rest of that time is for the check of the component's name.
+    /// How long a probe waits for a node. It must be well below a sidecar's default <c>initTimeout</c> of five seconds, so that one
+    /// unresponsive node does not fail Init.
     /// </summary>
-    internal int ProbeTimeoutMs { get; init; } = 3500;
+    internal int ProbeTimeoutMs { get; init; } = 2000;
 
     internal static HttpMessageHandler CreateHandler() => new SocketsHttpHandler
     {
@@ -32,32 +35,64 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         ActivityHeadersPropagator = null,
     };
 
-    /// <summary>Reads a key, to find out whether a component's addresses and token are right.</summary>
-    /// <returns>The failure; null if a node accepted the token, even if the cluster is currently overloaded or lacks replicas.</returns>
-    internal async Task<DaprDynamoException?> ProbeAsync(ClusterSettings settings, CancellationToken cancellationToken)
+    /// <summary>Asks every listed node for its cluster's members, once. That also checks the addresses and the token.</summary>
+    internal async Task<ProbeResult> ProbeAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
-        var client = new DaprDynamoClient(_http, OptionsFor(settings) with { TimeoutMs = ProbeTimeoutMs }, time: null, logger);
-        try
+        var results = await Task.WhenAll(settings.Nodes.Split(',').Select(node => ProbeAsync(node, settings.ApiToken, cancellationToken)));
+        var clusters = results.SelectMany(static result => result.Clusters).DistinctBy(static cluster => cluster.ClusterId);
+
+        // One node that accepts the token is enough. Otherwise, report a rejected token first, and then a failure that waiting may end.
+        var failure = results.Select(static result => result.Failure).OrderBy(static failure => failure switch
         {
-            await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
-            return null;
-        }
-        catch (DaprDynamoException failure)
-        {
-            return failure is (DaprDynamoOverloadedException or QuorumNotReachedException) and { ProblemType: not null } ? null : failure;
-        }
+            null => 0,
+            DaprDynamoUnauthorizedException => 1,
+            { IsTransient: true } => 2,
+            _ => 3,
+        }).First();
+        return new([.. clusters], failure);
     }
 
-    /// <summary>Creates the client that serves a component's requests.</summary>
-    internal DaprDynamoClient CreateClient(ClusterSettings settings)
+    /// <summary>Creates the client that serves a component's requests. This method sends no request.</summary>
+    /// <param name="settings">The listed nodes and the token.</param>
+    /// <param name="members">The members that are already known; null if there are none.</param>
+    /// <param name="onMembersChanged">Is called in the background when the client's members may have changed.</param>
+    internal ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members, Action onMembersChanged)
     {
-        var client = new DaprDynamoClient(_http, OptionsFor(settings), time: null, logger);
+        var options = new DaprDynamoClientOptions { Nodes = settings.Nodes.Split(','), BearerToken = settings.ApiToken };
+        var router = new ClusterRouter(() => _http, options, TimeProvider.System, logger) { OnMapChanged = onMembersChanged };
+        if (members is not null)
+        {
+            router.RestoreMembers(members.ClusterId, members.Nodes);
+        }
+
+        var client = new DaprDynamoClient(_http, options, router, TimeProvider.System);
         client.EnableCoalescing();
-        return client;
+        return new(client, router);
     }
 
     public void Dispose() => _http.Dispose();
 
-    private static DaprDynamoClientOptions OptionsFor(ClusterSettings settings) =>
-        new() { Nodes = settings.Nodes.Split(','), BearerToken = settings.ApiToken };
+    private async Task<ProbeResult> ProbeAsync(string node, string? apiToken, CancellationToken cancellationToken)
+    {
+        var client = new DaprDynamoClient(_http, new() { BaseAddress = new(node), BearerToken = apiToken, TimeoutMs = ProbeTimeoutMs });
+        var request = new KeyRequest(HttpMethod.Get, Key: "", Quorum: null) { MultiKeyPathAndQuery = KeyApi.NodesPath };
+        try
+        {
+            using var response = await client.KeyConnection.SendAtMostOnceAsync(request, cancellationToken);
+            if (response.Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError)
+            {
+                // The portal and some proxies serve keys, but not the list of members.
+                await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
+                return new([], Failure: null);
+            }
+
+            var cluster = response.ReadBody(ApiJson.Context.NodesResponse);
+            return new([new(cluster.Formation, cluster.Nodes)], Failure: null);
+        }
+        catch (DaprDynamoException failure)
+        {
+            var isAccepted = failure is (DaprDynamoOverloadedException or QuorumNotReachedException) and { ProblemType: not null };
+            return new([], isAccepted ? null : failure);
+        }
+    }
 }

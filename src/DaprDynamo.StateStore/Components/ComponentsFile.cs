@@ -25,9 +25,13 @@ internal sealed partial class ComponentsFile(string socketsFolder)
     {
         CreatePrivateFolder();
         var components = File.Exists(FullPath) ? JsonSerializer.Deserialize(File.ReadAllBytes(FullPath), Json.Default.Components) : [];
-        return components is not null && Array.TrueForAll(components, static component => component is not null)
+        return components is not null && Array.TrueForAll(components, IsComplete)
             ? components
             : throw new JsonException("The file is not a list of components.");
+
+        // The serializer checks properties for null, but not the elements of lists.
+        static bool IsComplete(SavedComponent? component) =>
+            component is not null && (component.Members?.Nodes ?? []).All(static node => node is not null);
     }
 
     /// <summary>

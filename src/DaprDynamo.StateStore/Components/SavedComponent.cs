@@ -10,4 +10,6 @@ namespace DaprDynamo.StateStore.Components;
 /// The visible processes that initialized the component. A sidecar closes its connection after 30 idle minutes, and does not reconnect to
 /// a restarted state store until its next request. Open connections alone therefore do not show whether a component is in use.
 /// </param>
-internal sealed record SavedComponent(string Name, ClusterSettings Settings, IReadOnlyList<SidecarProcess> Sidecars);
+/// <param name="Members">The nodes to fail over to after a restart; null if they are unknown, as in a file of release 0.3.0.</param>
+internal sealed record SavedComponent(
+    string Name, ClusterSettings Settings, IReadOnlyList<SidecarProcess> Sidecars, ClusterMembers? Members = null);

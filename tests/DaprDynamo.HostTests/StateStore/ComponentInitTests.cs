@@ -7,6 +7,7 @@ using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Grpc.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 using static DaprDynamo.HostTests.StateStore.FakeSidecar;
 
@@ -29,7 +30,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
         using var sidecar = store.Connect();
 
         await AssertInitFailsAsync(sidecar.Grpc.InitAsync(new()).ResponseAsync, StatusCode.InvalidArgument, "'nodes'");
-        await AssertInitFailsAsync(sidecar.InitAsync(new(cluster.NodeAddress, "/wrong")), StatusCode.Unavailable, "Check 'nodes'");
+        await AssertInitFailsAsync(sidecar.InitAsync(new Uri(cluster.NodeAddress, "/wrong")), StatusCode.Unavailable, "Check 'nodes'");
 
         await AssertFailsAsync(sidecar.GetAsync(_key), 500, "no settings for the component 'statestore'");
     }
@@ -107,6 +108,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     [InlineData("")]
     [InlineData("[null]")]
     [InlineData("""[{"name":"statestore"}]""")]
+    [InlineData("""[{"name":"a","settings":{"nodes":"a","apiToken":null},"sidecars":[],"members":{"clusterId":"c","nodes":[null]}}]""")]
     public async Task Corrupt_settings_are_reported_and_repaired_by_the_next_Init(string contents)
     {
         Needs.Unix("Dapr's pluggable components use Unix sockets");
@@ -126,6 +128,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     public async Task Name_in_use_keeps_its_cluster_until_its_last_sidecar_has_gone()
     {
         await using var otherNode = await TestNode.StartAsync();
+        await otherNode.WaitUntilReadyAsync();
         await using var store = await TestStateStore.StartAsync(_folder.Path);
         using var first = store.Connect();
         using var second = store.Connect();
@@ -133,7 +136,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
         await first.InitAsync(cluster.NodeAddress);
         await first.SetAsync(_key, "1");
 
-        await AssertInitFailsAsync(second.InitAsync(otherNode.Address), StatusCode.AlreadyExists, "Rename this component");
+        await AssertInitFailsAsync(second.InitAsync(otherNode.Address), StatusCode.AlreadyExists, "belong to another cluster. Rename");
         await otherName.InitAsync(otherNode.Address);
         await second.InitAsync(cluster.NodeAddress);
 
@@ -149,23 +152,24 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     [Fact]
     public async Task Name_is_in_use_while_its_sidecar_runs_even_without_a_connection()
     {
+        await using var otherNode = await TestNode.StartAsync();
         await InitAndStopAsync(cluster.NodeAddress);
         var saved = Assert.Single(SavedFile.Read());
         Assert.Equal(Environment.ProcessId, Assert.Single(saved.Sidecars).Id);
 
-        // This process waits for input. It stands in for an idle sidecar that initialized the component with other nodes.
+        // This process waits for input. It stands in for an idle sidecar that initialized the component.
         using var idle = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, RedirectStandardOutput = true })!;
         await idle.StandardInput.WriteLineAsync("running");
         Assert.Equal("running", await idle.StandardOutput.ReadLineAsync());
-        SavedFile.Write([new(saved.Name, new("http://other.invalid", null), [new(idle.Id, idle.ProcessName)])]);
+        SavedFile.Write([saved with { Sidecars = [new(idle.Id, idle.ProcessName)] }]);
         await using var store = await TestStateStore.StartAsync(_folder.Path);
         using var sidecar = store.Connect();
 
-        await AssertInitFailsAsync(sidecar.InitAsync(cluster.NodeAddress), StatusCode.AlreadyExists, $"process {idle.Id}");
+        await AssertInitFailsAsync(sidecar.InitAsync(otherNode.Address), StatusCode.AlreadyExists, $"process {idle.Id}");
 
         idle.StandardInput.Close();
         await idle.WaitForExitAsync();
-        await sidecar.InitAsync(cluster.NodeAddress);
+        await sidecar.InitAsync(otherNode.Address);
     }
 
     [Fact]
@@ -183,6 +187,7 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
 
         // During an outage, only the settings that worked earlier are accepted.
         await nodes.StopAsync("node-1");
+        store.Services.GetRequiredService<ComponentRegistry>().MaxInitWait = TimeSpan.Zero;
         await AssertInitFailsAsync(second.InitAsync(address, "new-secret"), StatusCode.Unavailable, "No DaprDynamo node responds");
         await second.InitAsync(address, "old-secret");
 
@@ -197,13 +202,6 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
     }
 
     public void Dispose() => _folder.Dispose();
-
-    private static async Task AssertInitFailsAsync(Task init, StatusCode code, string text)
-    {
-        var status = (await Assert.ThrowsAsync<RpcException>(() => init)).Status;
-        Assert.Contains(text, status.Detail, StringComparison.Ordinal);
-        Assert.Equal(code, status.StatusCode);
-    }
 
     private async Task InitAndStopAsync(Uri node)
     {

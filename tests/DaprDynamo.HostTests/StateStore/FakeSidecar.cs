@@ -76,8 +76,17 @@ internal sealed class FakeSidecar : IDisposable
         Assert.Equal(("true", status), (metadata["kit_error"], int.Parse(metadata["http_code"], CultureInfo.InvariantCulture)));
     }
 
-    internal async Task InitAsync(Uri node, string? apiToken = null) => await Grpc.InitAsync(
-        new() { Metadata = new() { Entries = { ["nodes"] = node.ToString(), ["apiToken"] = apiToken ?? "" } } });
+    internal static async Task AssertInitFailsAsync(Task init, StatusCode code, string text)
+    {
+        var status = (await Assert.ThrowsAsync<RpcException>(() => init)).Status;
+        Assert.Contains(text, status.Detail, StringComparison.Ordinal);
+        Assert.Equal(code, status.StatusCode);
+    }
+
+    internal Task InitAsync(Uri node, string? apiToken = null) => InitAsync([node], apiToken);
+
+    internal async Task InitAsync(IEnumerable<Uri> nodes, string? apiToken = null) => await Grpc.InitAsync(
+        new() { Metadata = new() { Entries = { ["nodes"] = string.Join(',', nodes), ["apiToken"] = apiToken ?? "" } } });
 
     internal async Task<GetResponse> GetAsync(string key, Consistency consistency = Consistency.Unspecified) =>
         await Grpc.GetAsync(new() { Key = key, Consistency = consistency });

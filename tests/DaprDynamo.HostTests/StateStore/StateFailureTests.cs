@@ -168,22 +168,22 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     {
         var sidecarInitTimeout = TimeSpan.FromSeconds(5);
         var probes = 0;
-        using var handler = new StubHandler(request =>
+        using var handler = new StubHandler(_ =>
         {
-            Interlocked.Add(ref probes, request.RequestUri!.AbsolutePath == KeyApi.NodesPath ? 0 : 1);
+            Interlocked.Increment(ref probes);
             var response = Problem(HttpStatusCode.ServiceUnavailable, type);
             response.Headers.RetryAfter = new(sidecarInitTimeout);
             return response;
         });
         using var connector = new ClusterConnector(handler, NullLogger<DaprDynamoClient>.Instance);
 
-        var failure = await connector.ProbeAsync(new("http://node.invalid", ApiToken: null), CancellationToken.None);
+        var probe = await connector.ProbeAsync(new("http://node.invalid", ApiToken: null), CancellationToken.None);
 
         Assert.True(TimeSpan.FromMilliseconds(connector.ProbeTimeoutMs) + ComponentRegistry.CloseTimeout < sidecarInitTimeout);
-        Assert.Equal(isAccepted, failure is null);
+        Assert.Equal(isAccepted, probe.Failure is null);
 
         // A second request to a node would mean that the probe had waited for as long as the node asked.
-        Assert.True(!isAccepted || probes == 1, $"{probes} requests were sent.");
+        Assert.Equal(1, probes);
     }
 
     public async Task DisposeAsync()

@@ -17,7 +17,9 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
 
     internal FakeSidecar Sidecar => _sidecar!;
 
-    internal Uri NodeAddress => _cluster![1].Address;
+    internal Uri NodeAddress => AddressOf(1);
+
+    internal Uri AddressOf(int number) => _cluster![number].Address;
 
     /// <summary>Returns a client that bypasses the state store.</summary>
     internal DaprDynamoClient ClientOfNode(int number) => new(_cluster!.Http, new() { BaseAddress = _cluster[number].Address });

@@ -99,16 +99,14 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
     }
 
     [Fact]
-    public async Task Sidecar_with_a_wrong_token_or_conflicting_nodes_does_not_start()
+    public async Task Sidecar_starts_with_other_URLs_of_the_cluster_but_not_with_a_wrong_token()
     {
         var nodes = dapr.Cluster.Nodes;
 
         var wrongToken = await Assert.ThrowsAsync<InvalidOperationException>(() => dapr.StartSidecarAsync(nodes[0].Address, "wrong"));
-        var conflict = await Assert.ThrowsAsync<InvalidOperationException>(() => dapr.StartSidecarAsync(nodes[2].Address));
+        await using var otherUrls = await dapr.StartSidecarAsync(nodes[2].Address);
 
         Assert.Contains("rejected 'apiToken'", wrongToken.Message, StringComparison.Ordinal);
-        Assert.Matches(@"Another sidecar \(process \d+\) uses the component 'statestore'", conflict.Message);
-        await using var sameSettings = await dapr.StartSidecarAsync(nodes[0].Address);
         Assert.Equal(Done, await dapr.Api("HTTP").SetAsync(_key, 1));
     }
 

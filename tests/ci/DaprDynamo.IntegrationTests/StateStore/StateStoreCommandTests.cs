@@ -68,15 +68,8 @@ public sealed class StateStoreCommandTests : IDisposable
         await cluster.WaitUntilClusterReadyAsync();
         Assert.True(cluster.Output.Contains($"Dapr state store: {SocketPath}") && File.Exists(SocketPath), cluster.Output.ToString());
 
-        // Init fails if the node is too slow to respond before a sidecar would time out.
-        var settingsFile = Path.Combine(SocketsFolder, ".daprdynamo", "components.json");
-        await Poll.UntilAsync(
-            async () =>
-            {
-                await SendInitAsync($"http://127.0.0.1:{port + 1}");
-                return File.Exists(settingsFile);
-            },
-            cluster.Output.ToString);
+        await SendInitAsync($"http://127.0.0.1:{port + 1}");
+        Assert.True(File.Exists(Path.Combine(SocketsFolder, ".daprdynamo", "components.json")));
         cluster.SendInterrupt();
 
         Assert.Equal(0, await cluster.WaitForExitAsync());
@@ -98,7 +91,7 @@ public sealed class StateStoreCommandTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>Tries to initialize a component as a sidecar does.</summary>
+    /// <summary>Initializes a component as a sidecar does.</summary>
     private async Task SendInitAsync(string node)
     {
         using var handler = new SocketsHttpHandler
@@ -113,8 +106,7 @@ public sealed class StateStoreCommandTests : IDisposable
         };
         using var channel = GrpcChannel.ForAddress("http://localhost", new() { HttpHandler = handler });
         var request = new InitRequest { Metadata = new() { Entries = { ["nodes"] = node, ["apiToken"] = "secret" } } };
-        var init = new StateStoreClient(channel).InitAsync(request, new Metadata { { "x-component-instance", "statestore" } });
-        await Record.ExceptionAsync(() => init.ResponseAsync);
+        await new StateStoreClient(channel).InitAsync(request, new Metadata { { "x-component-instance", "statestore" } });
     }
 
     private ChildProcess StartTool(params string[] arguments) =>

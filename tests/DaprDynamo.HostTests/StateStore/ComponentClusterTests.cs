@@ -1,0 +1,194 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Runtime.Versioning;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.StateStore.Components;
+using DaprDynamo.TestKit.Fakes;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Grpc.Core;
+using Xunit;
+using static DaprDynamo.HostTests.StateStore.FakeSidecar;
+
+namespace DaprDynamo.HostTests.StateStore;
+
+/// <summary>How the state store identifies a component's cluster, and finds its members while the listed nodes are down.</summary>
+[UnsupportedOSPlatform("windows")]
+[Collection(StateStoreFixture.Collection)]
+public sealed class ComponentClusterTests(StateStoreFixture cluster) : IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly string _key = NewKey();
+
+    // The ports to which the state store cannot connect.
+    private readonly ConcurrentDictionary<int, bool> _unreachablePorts = new();
+
+    private ComponentsFile SavedFile => new(_folder.Path);
+
+    [Fact]
+    public async Task Name_in_use_accepts_other_URLs_of_the_same_cluster()
+    {
+        await using var store = await StartStoreAsync();
+        using var first = store.Connect();
+        using var second = store.Connect();
+        await first.InitAsync(cluster.AddressOf(1));
+        Disconnect(3);
+
+        await second.InitAsync([cluster.AddressOf(1), cluster.AddressOf(3)]);
+        await second.InitAsync(cluster.AddressOf(2));
+
+        await first.SetAsync(_key, "1");
+        Assert.Equal("1", await second.ReadAsync(_key));
+    }
+
+    [Fact]
+    public async Task Name_in_use_accepts_other_URLs_if_its_members_were_never_saved()
+    {
+        await using var store = await StartStoreWithoutSavedMembersAsync();
+        using var first = store.Connect();
+        using var second = store.Connect();
+
+        // An invalid request marks the name as used, but reaches no node.
+        await AssertFailsAsync(first.GetAsync(""), 400, "key");
+
+        await second.InitAsync(cluster.AddressOf(2));
+    }
+
+    [Fact]
+    public async Task Init_rejects_URLs_of_two_clusters()
+    {
+        await using var otherNode = await TestNode.StartAsync();
+        await otherNode.WaitUntilReadyAsync();
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+
+        await AssertInitFailsAsync(
+            sidecar.InitAsync([cluster.NodeAddress, otherNode.Address]), StatusCode.InvalidArgument, "belong to different clusters");
+    }
+
+    [Fact]
+    public async Task First_request_fails_over_if_the_listed_node_stops_after_Init()
+    {
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+        await sidecar.InitAsync(cluster.AddressOf(1));
+
+        Disconnect(1);
+
+        await sidecar.SetAsync(_key, "1");
+    }
+
+    [Fact]
+    public async Task Restarted_state_store_fails_over_while_the_listed_node_is_down()
+    {
+        await using (var earlier = await StartStoreAsync())
+        {
+            using var initializing = earlier.Connect();
+            await initializing.InitAsync(cluster.AddressOf(1));
+        }
+
+        Disconnect(1);
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+
+        await sidecar.SetAsync(_key, "1");
+    }
+
+    [Fact]
+    public async Task Members_that_are_discovered_after_Init_are_saved()
+    {
+        await using var store = await StartStoreWithoutSavedMembersAsync();
+        using var sidecar = store.Connect();
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await sidecar.GetAsync(_key);
+                return (await File.ReadAllTextAsync(SavedFile.FullPath)).Contains("node-3", StringComparison.Ordinal);
+            },
+            store.Output.ToString);
+    }
+
+    [Fact]
+    public async Task Saved_member_gets_no_write_after_another_cluster_took_its_address()
+    {
+        await using var otherNode = await TestNode.StartAsync();
+        await using (var earlier = await StartStoreAsync())
+        {
+            using var initializing = earlier.Connect();
+            await initializing.InitAsync(cluster.AddressOf(1));
+        }
+
+        var saved = await File.ReadAllTextAsync(SavedFile.FullPath);
+        var changed = saved.Replace(cluster.AddressOf(2).ToString(), otherNode.Address.ToString(), StringComparison.Ordinal);
+        Assert.NotEqual(saved, changed);
+        await File.WriteAllTextAsync(SavedFile.FullPath, changed);
+        Disconnect(1);
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+
+        await sidecar.SetAsync(_key, "1");
+
+        Assert.True((await cluster.ClientOfNode(3).GetAsync<int>(_key, quorum: 3)).Exists);
+    }
+
+    [Fact]
+    public async Task Restarted_state_store_uses_a_cluster_that_replaced_the_saved_one()
+    {
+        Needs.Unix("Dapr's pluggable components use Unix sockets");
+        var node = cluster.NodeAddress.GetLeftPart(UriPartial.Authority);
+        var members = new ClusterMembers("replaced", [new("node-1", node), new("node-2", cluster.AddressOf(2).AbsoluteUri)]);
+        SavedFile.Write([new("statestore", new(node, ApiToken: null), Sidecars: [], members)]);
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+
+        await sidecar.SetAsync(_key, "1");
+    }
+
+    [Fact]
+    public async Task Init_waits_for_a_cluster_that_starts_later()
+    {
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+        Disconnect(1);
+
+        var init = sidecar.InitAsync(cluster.AddressOf(1));
+        await Poll.UntilAsync(() => init.IsCompleted || store.Output.Contains("is waiting for a node"), store.Output.ToString);
+        _unreachablePorts.Clear();
+
+        await init;
+    }
+
+    [Fact]
+    public async Task Init_accepts_a_proxy_that_serves_only_the_key_API()
+    {
+        using var proxy = new InterceptingHandler(async (request, send) =>
+            request.RequestUri!.AbsolutePath == KeyApi.NodesPath ? new(HttpStatusCode.NotFound) : await send());
+        await using var store = await TestStateStore.StartAsync(_folder.Path, proxy);
+        using var sidecar = store.Connect();
+
+        await sidecar.InitAsync(cluster.NodeAddress);
+
+        await sidecar.SetAsync(_key, "1");
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private void Disconnect(int node) => _unreachablePorts[cluster.AddressOf(node).Port] = true;
+
+    private Task<TestStateStore> StartStoreAsync() => TestStateStore.StartAsync(_folder.Path, new InterceptingHandler((request, send) =>
+        _unreachablePorts.ContainsKey(request.RequestUri!.Port)
+            ? throw new HttpRequestException(HttpRequestError.ConnectionError)
+            : send()));
+
+    /// <summary>Starts a state store with a file in the format of release 0.3.0, which saved no members.</summary>
+    private async Task<TestStateStore> StartStoreWithoutSavedMembersAsync()
+    {
+        Needs.Unix("Dapr's pluggable components use Unix sockets");
+        var node = cluster.AddressOf(1).GetLeftPart(UriPartial.Authority);
+        SavedFile.Write([]);
+        await File.WriteAllTextAsync(
+            SavedFile.FullPath, $$"""[{"name":"statestore","settings":{"nodes":"{{node}}","apiToken":null},"sidecars":[]}]""");
+        return await StartStoreAsync();
+    }
+}
