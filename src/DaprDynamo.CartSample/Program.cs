@@ -26,6 +26,9 @@ app.MapPost("/carts/{id}/{item}", async (string id, string item, DaprClient dapr
         {
             return Results.Ok(updated);
         }
+
+        // A random pause that grows with each attempt keeps the same requests from colliding again.
+        await Task.Delay(Random.Shared.Next(10 * (attempt + 1)));
     }
 
     return Results.Conflict();
