@@ -29,7 +29,8 @@ public sealed partial class DaprDynamoClient
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return new BatchSender(_keyConnection, Json, _time).SendAsync(batch.Operations, cancellationToken);
+        var sender = new BatchSender(_keyConnection, Json, _time) { RetriesRejectedOperations = batch.RetriesRejectedOperations };
+        return sender.SendAsync(batch.Operations, cancellationToken);
     }
 
     /// <summary>

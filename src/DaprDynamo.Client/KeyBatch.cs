@@ -18,6 +18,12 @@ public sealed partial class KeyBatch
 
     internal IReadOnlyList<BatchOperation> Operations => _operations;
 
+    /// <summary>
+    /// Whether a read or linearizable write that fails without effect, with a 5xx status, is resent as a request of its own. That request
+    /// fails over to other nodes. The batch itself does not, because a node without a majority accepts it and rejects each operation.
+    /// </summary>
+    internal bool RetriesRejectedOperations { get; init; }
+
     /// <summary>Adds a read. See <see cref="DaprDynamoClient.GetAsync{T}(string, ReadConsistency, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="consistency">The consistency level. <see cref="ReadConsistency.Strong"/> makes the read linearizable.</param>
@@ -174,6 +180,16 @@ public sealed partial class KeyBatch
             await call(client, cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>
+    /// Adds a read whose result is converted as soon as it arrives. If <paramref name="convert"/> throws, no further request is sent, so a
+    /// caller can limit the memory that a batch of large values uses. The client converts one result at a time.
+    /// </summary>
+    internal BatchOperation<TResult> Get<T, TResult>(string key, ReadConsistency consistency, Func<Versioned<T>, TResult> convert) => Add(
+        key,
+        _ => KeyRequest.Read(key, consistency, quorum: null),
+        (response, json) => convert(response.ToGetResult<T>(json)),
+        async (client, token) => convert(await client.GetAsync<T>(key, consistency, quorum: null, token).ConfigureAwait(false)));
 
     private BatchOperation<T> Add<T>(
         string key,

@@ -6,8 +6,8 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Transfer;
 
 /// <summary>
-/// Writes one batch of entries, and retries those that fail temporarily. Every write is linearizable and sets all values of its key
-/// atomically, so repeating it never adds siblings. Thread-safe.
+/// Writes one batch of entries. The client retries rejected entries on other nodes; this class waits out outages that exceed the client's
+/// timeout. Every write is linearizable and sets all values of its key atomically, so repeating it never adds siblings. Thread-safe.
 /// </summary>
 internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options)
 {
@@ -121,7 +121,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             return;
         }
 
-        var batch = new KeyBatch();
+        var batch = new KeyBatch { RetriesRejectedOperations = true };
         var operations = entries.ConvertAll(each => AddOperation(batch, each));
         DaprDynamoException? batchFailure = null;
         try

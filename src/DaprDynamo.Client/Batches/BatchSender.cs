@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
@@ -14,14 +15,21 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
 {
     private const int MaxRetries = 5;
 
+    // Limits the extra load on a cluster that is already rejecting operations, and the memory for the responses.
+    private const int MaxConcurrentSingleRequests = 32;
+
     // An upper bound for the size of the JSON that encloses the list of operations in a batch request.
     private const int EnvelopeSizeBytes = 32;
 
     private readonly string _idempotencyKey = Guid.NewGuid().ToString("N");
 
+    /// <summary>Whether a read or linearizable write that a node rejects without effect is resent as a single request.</summary>
+    internal bool RetriesRejectedOperations { get; init; }
+
     internal async Task SendAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken)
     {
         var remaining = CreatePendingOperations(operations);
+        var rejected = new List<PendingOperation>();
         var retries = 0;
         while (remaining.Count > 0)
         {
@@ -36,13 +44,25 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             }
 
             remaining = round.OperationsToResend;
+            rejected.AddRange(round.RejectedOperations);
             if (round.NeedsBackoff)
             {
                 retries++;
                 await Task.Delay(Backoff.DelayAfterAttempts(retries), time, cancellationToken).ConfigureAwait(false);
             }
         }
+
+        if (RetriesRejectedOperations)
+        {
+            await ResendIndividuallyAsync(rejected, cancellationToken).ConfigureAwait(false);
+        }
     }
+
+    /// <summary>Whether an operation failed without effect, for a reason that another node or a later attempt may not have.</summary>
+    private static bool IsTemporaryRejection(KeyRequest request, KeyResponse result) =>
+        (request.IsReadOnly || request.IsLinearizableWrite)
+        && result is { Status: >= HttpStatusCode.InternalServerError, IsOutcomeUnknown: false }
+        && result.ProblemType != ProblemTypes.NotSupportedYet;
 
     /// <summary>Splits the operations into chunks that each fit into one request.</summary>
     private static IEnumerable<IReadOnlyList<PendingOperation>> SplitIntoChunks(IReadOnlyList<PendingOperation> all)
@@ -110,6 +130,48 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         else
         {
             pending.Operation.ApplyResponse(result, json);
+            if (IsTemporaryRejection(pending.Request, result))
+            {
+                round.RejectedOperations.Add(pending);
+            }
+        }
+    }
+
+    /// <summary>Resends operations as single requests. Those that are not resent keep the failure that they got in the batch.</summary>
+    private async Task ResendIndividuallyAsync(List<PendingOperation> rejected, CancellationToken cancellationToken)
+    {
+        foreach (var group in rejected.Chunk(MaxConcurrentSingleRequests))
+        {
+            var responses = await Task.WhenAll(group.Select(ResendAsync)).ConfigureAwait(false);
+            foreach (var (pending, response) in group.Zip(responses))
+            {
+                using (response)
+                {
+                    if (response is not null)
+                    {
+                        pending.Operation.ApplyResponse(response, json);
+                    }
+                }
+            }
+
+            // Stop at a failure, because each further group could also take the whole timeout.
+            if (Array.Exists(group, static pending => pending.Operation.Failure is not null))
+            {
+                return;
+            }
+        }
+
+        async Task<KeyResponse?> ResendAsync(PendingOperation pending)
+        {
+            try
+            {
+                return await store.SendIdempotentAsync(pending.Request, cancellationToken).ConfigureAwait(false);
+            }
+            catch (DaprDynamoException failure)
+            {
+                pending.Operation.Fail(failure);
+                return null;
+            }
         }
     }
 
@@ -173,6 +235,9 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         internal bool MayRetry => mayRetry;
 
         internal List<PendingOperation> OperationsToResend { get; } = [];
+
+        /// <summary>The operations that have failed, but could succeed as single requests.</summary>
+        internal List<PendingOperation> RejectedOperations { get; } = [];
 
         /// <summary>Whether to wait before resending operations. True if one of them is a write whose outcome is unknown.</summary>
         internal bool NeedsBackoff { get; set; }

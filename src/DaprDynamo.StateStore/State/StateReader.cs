@@ -12,9 +12,6 @@ internal static class StateReader
     // The largest message that a sidecar accepts from a component. The sidecar's --max-body-size does not change it.
     private const int MaxResponseSizeBytes = 4 * 1024 * 1024;
 
-    // The response's size is checked after each batch. Small batches therefore limit the memory that a bulk get of large values uses.
-    private const int KeysPerBatch = 32;
-
     /// <summary>Reads one key.</summary>
     /// <exception cref="RpcException">The key is invalid, or cannot be read.</exception>
     internal static async Task<GetResponse> GetAsync(DaprDynamoClient client, GetRequest request, CancellationToken cancellationToken)
@@ -44,45 +41,30 @@ internal static class StateReader
             StateKey.ThrowIfInvalid(item.Key);
         }
 
-        var response = new BulkGetResponse();
         var sizeBytes = 0;
-        foreach (var reads in request.Items.Chunk(KeysPerBatch))
-        {
-            var part = await GetBatchAsync(client, reads, cancellationToken);
-            sizeBytes += part.CalculateSize();
-            if (sizeBytes > MaxResponseSizeBytes)
-            {
-                throw StateErrors.ResponseTooLarge(
-                    "The keys and values of this bulk get exceed 4 MiB, Dapr's limit for a component's response. Read fewer keys.");
-            }
-
-            response.Items.AddRange(part.Items);
-        }
-
-        return response;
-    }
-
-    private static async Task<BulkGetResponse> GetBatchAsync(
-        DaprDynamoClient client, GetRequest[] reads, CancellationToken cancellationToken)
-    {
-        var batch = new KeyBatch();
-        var operations = Array.ConvertAll(reads, read => batch.Get<RawJson>(read.Key, ConsistencyOf(read)));
+        var batch = new KeyBatch { RetriesRejectedOperations = true };
+        var reads = request.Items
+            .Select(read => batch.Get(read.Key, ConsistencyOf(read), (Versioned<RawJson> stored) => ToCountedItem(read.Key, stored)))
+            .ToList();
         try
         {
             await client.BatchAsync(batch, cancellationToken);
+            return new() { Items = { reads.Select(static read => read.Result) } };
         }
         catch (DaprDynamoException failure)
         {
             throw StateErrors.From(failure);
         }
 
-        return new() { Items = { await Task.WhenAll(reads.Zip(operations, CompleteAsync)) } };
-
-        // The client does not retry a read that failed within a batch. Sent alone, the read is retried on other nodes.
-        async Task<BulkGetItem> CompleteAsync(GetRequest read, BatchOperation<Versioned<RawJson>> operation)
+        // Check the size as each value arrives, so that a bulk get of many large values never has them all in memory.
+        BulkGetItem ToCountedItem(string key, Versioned<RawJson> stored)
         {
-            var response = operation.Succeeded ? ToResponse(operation.Result) : await GetAsync(client, read, cancellationToken);
-            return ToItem(read.Key, response);
+            var item = ToItem(key, ToResponse(stored));
+            sizeBytes += new BulkGetResponse { Items = { item } }.CalculateSize();
+            return sizeBytes <= MaxResponseSizeBytes
+                ? item
+                : throw StateErrors.ResponseTooLarge(
+                    "The keys and values of this bulk get exceed 4 MiB, Dapr's limit for a component's response. Read fewer keys.");
         }
     }
 

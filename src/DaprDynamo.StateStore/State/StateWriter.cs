@@ -61,35 +61,21 @@ internal static class StateWriter
     /// <summary>Sends writes to different keys. The client splits a batch that exceeds the store's size limit.</summary>
     private static async Task<WriteResult[]> SendAsync(DaprDynamoClient client, StateWrite[] writes, CancellationToken cancellationToken)
     {
-        if (writes is [var single])
-        {
-            return [await SendAloneAsync(client, single, cancellationToken)];
-        }
-
-        var batch = new KeyBatch();
+        var batch = new KeyBatch { RetriesRejectedOperations = true };
         var results = Array.ConvertAll(writes, write => new WriteResult(write, write.AddTo(batch)));
         try
         {
-            await client.BatchAsync(batch, cancellationToken);
+            // A single request goes to a replica of its key, and can share a batch with concurrent requests.
+            await (writes.Length == 1
+                ? batch.ExecuteIndividuallyAsync(client, cancellationToken)
+                : client.BatchAsync(batch, cancellationToken));
         }
         catch (DaprDynamoException)
         {
             // The client has recorded the failure in each operation of the failed request, and the caller reports it from there.
-            return results;
         }
 
-        // The client fails over only if a batch fails as a whole, but a node without a majority rejects each operation separately.
-        return await Task.WhenAll(results.Select(async result =>
-            result.CanBeResent ? await SendAloneAsync(client, result.Write, cancellationToken) : result));
-    }
-
-    /// <summary>Sends a write as its own request, which the client routes to a replica of the key, and retries on other nodes.</summary>
-    private static async Task<WriteResult> SendAloneAsync(DaprDynamoClient client, StateWrite write, CancellationToken cancellationToken)
-    {
-        var batch = new KeyBatch();
-        var operation = write.AddTo(batch);
-        await batch.ExecuteIndividuallyAsync(client, cancellationToken);
-        return new(write, operation);
+        return results;
     }
 
     private readonly record struct WriteResult(StateWrite Write, BatchOperation Operation)
@@ -97,8 +83,5 @@ internal static class StateWriter
         internal bool IsConflict => Write.IsConflict(Operation);
 
         internal DaprDynamoException? Failure => Operation.Failure;
-
-        // A resent write gets a new idempotency key, so one with an unknown outcome could take effect twice.
-        internal bool CanBeResent => Failure is DaprDynamoOverloadedException { Outcome: OperationOutcome.NotApplied };
     }
 }

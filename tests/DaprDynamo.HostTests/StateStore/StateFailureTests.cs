@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Runtime.Versioning;
 using System.Text;
@@ -19,6 +20,7 @@ namespace DaprDynamo.HostTests.StateStore;
 public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetime, IDisposable
 {
     private const string NoMajorityResult = $$"""{"status":503,"type":"{{ProblemTypes.NoMajority}}","detail":"the cause"}""";
+    private const string NotFoundResult = $$"""{"status":404,"type":"{{ProblemTypes.NotFound}}"}""";
 
     private readonly TempFolder _folder = new();
     private readonly string _key = NewKey();
@@ -112,7 +114,7 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     [Fact]
     public async Task Bulk_request_fails_if_one_key_fails_even_beside_an_ETag_mismatch()
     {
-        var other = $$"""{"status":404,"type":"{{ProblemTypes.NotFound}}"}""";
+        var other = NotFoundResult;
         _intercept = (request, _) => Task.FromResult(
             IsBatch(request) ? BatchResults(other, NoMajorityResult) : Problem(HttpStatusCode.ServiceUnavailable, ProblemTypes.NoMajority));
 
@@ -137,6 +139,42 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
 
         await AssertETagErrorAsync(_sidecar.BulkDeleteAsync(Delete(_key), Delete(other, "etag")));
         Assert.Equal((null, "2"), (await _sidecar.ReadAsync(_key), await _sidecar.ReadAsync(other)));
+    }
+
+    [Fact]
+    public async Task Bulk_get_of_many_small_values_is_one_request()
+    {
+        var batches = 0;
+        _intercept = (request, _) =>
+        {
+            Interlocked.Add(ref batches, IsBatch(request) ? 1 : 0);
+            return Task.FromResult(BatchResults([.. Enumerable.Repeat(NotFoundResult, 200)]));
+        };
+
+        var items = await _sidecar.BulkGetAsync(Enumerable.Range(0, 200).Select(number => $"{_key}-{number}"));
+
+        Assert.Equal((200, 1), (items.Count, batches));
+    }
+
+    [Fact]
+    public async Task Bulk_get_stops_reading_as_soon_as_it_exceeds_the_limit()
+    {
+        await _sidecar.SetAsync(_key, $"\"{new string('v', 1_000_000)}\"");
+        var batchBodies = new ConcurrentDictionary<string, bool>();
+        _intercept = async (request, send) =>
+        {
+            // Failover can repeat a request, so count only different ones.
+            if (IsBatch(request))
+            {
+                batchBodies[await request.Content!.ReadAsStringAsync()] = true;
+            }
+
+            return await send();
+        };
+
+        await AssertFailsAsync(_sidecar.BulkGetAsync(Enumerable.Repeat(_key, 40)), 413, "4 MiB");
+
+        Assert.InRange(batchBodies.Count, 1, 2);
     }
 
     [Fact]
