@@ -10,7 +10,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 /// </summary>
 public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
 {
-    private const string Token = "state-token";
+    internal const string Token = "state-token";
 
     private const string TokenEntry = """
             - name: apiToken
