@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster;
@@ -15,13 +16,16 @@ public sealed class KeyService
 
     private readonly OperationRouter _router;
     private readonly BatchExecutor _batchExecutor;
+    private readonly TransactionCoordinator _transactions;
     private readonly ClusterScan _scan;
     private readonly HintCounter _hints;
 
-    internal KeyService(OperationRouter router, BatchExecutor batches, ClusterScan scan, HintCounter hints)
+    internal KeyService(
+        OperationRouter router, BatchExecutor batches, TransactionCoordinator transactions, ClusterScan scan, HintCounter hints)
     {
         _router = router;
         _batchExecutor = batches;
+        _transactions = transactions;
         _scan = scan;
         _hints = hints;
     }
@@ -67,6 +71,17 @@ public sealed class KeyService
     {
         ArgumentNullException.ThrowIfNull(operations);
         return _batchExecutor.ExecuteAsync(operations, maxReadSizeBytes, response, deadline, cancellationToken);
+    }
+
+    /// <summary>Executes operations on any keys, so that all or none of them take effect. It continues if the client disconnects.</summary>
+    /// <param name="transaction">The transaction.</param>
+    /// <param name="response">Grows for the values in the result; null if the caller has reserved that memory already.</param>
+    /// <param name="deadline">When the client stops waiting.</param>
+    /// <exception cref="ArgumentException">There is no operation, or gets are mixed with writes.</exception>
+    public Task<TransactionResult> TransactAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
+    {
+        ArgumentNullException.ThrowIfNull(transaction);
+        return _transactions.ExecuteAsync(transaction, response, deadline);
     }
 
     /// <summary>Lists one page of keys with the cluster's read quorum.</summary>

@@ -10,6 +10,7 @@ using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Core.Membership;
 
@@ -27,6 +28,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly ChangeLogStore _changeLog;
     private readonly PeerRequestHandler _peerRequestHandler;
     private readonly BackgroundWork _background;
+    private readonly StepScheduler _stepScheduler;
     private readonly BackgroundLoops _loops;
 
     private StorageNode(NodeContext node, LocalState local, ActorEpochAllocator epochs, ChangeLogStore changeLog, NodePorts ports)
@@ -71,7 +73,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Pending, local.Fences);
         var acceptors = new AcceptorClient(node, acceptor, replicas, peers.Detector);
         var phases = new PaxosPhases(node, local.Registers, acceptors);
-        var proposer = new Proposer(node, ringEpochs, localReplica, local.Records, phases, epochs, _background, new Random(random.Next()));
+        var forProposals = new Random(random.Next());
+        var proposer = new Proposer(
+            node, ringEpochs, localReplica, local.Records, phases, epochs, _background, forProposals,
+            (queue, batch) => _stepScheduler!.RunAsync(queue, batch));
         var operations = new KeyOperationCoordinator(node, reads, writes, proposer, new VoteReader(node, acceptors));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
@@ -81,10 +86,14 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var router = new OperationRouter(
             node, ringEpochs, _gossip, selector, localCoordinator, writeRouter, proposerRouter, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
+        var steps = new StepClient(router, batches);
+        var resolver = new BlockerResolver(node, proposer, steps, _background);
+        _stepScheduler = new StepScheduler(node, proposer, resolver, new(phases, epochs, new(node, _background), forProposals));
+        var transactions = new TransactionCoordinator(node, steps, _background, forProposals);
         var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
-        Keys = new KeyService(router, batches, scan, hintCounter);
+        Keys = new KeyService(router, batches, transactions, scan, hintCounter);
         Admin = new AdminService(
             node, local.Ledger, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
@@ -94,7 +103,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
-        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, proposer, peers.Detector);
+        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, proposer, peers.Detector, steps.AwaitUnlockedAsync);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),

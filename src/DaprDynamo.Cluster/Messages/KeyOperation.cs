@@ -23,13 +23,13 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     public bool IsRead => this is ReadKey { ExtendExpiryToMs: 0 };
 
     /// <summary>The total size of the values that the operation writes.</summary>
-    public int ValuesSizeBytes =>
+    public virtual int ValuesSizeBytes =>
         this is WriteKey { Value.Length: var sizeBytes, FurtherSiblings: var further }
             ? further.Aggregate(sizeBytes, static (sum, sibling) => sum + sibling.Value.Length)
             : 0;
 
     /// <summary>Whether the client's response can contain stored values. A put without a condition never returns any.</summary>
-    internal bool MayReturnValues => this is not WriteKey { Value: not null, Expected.IsAlwaysMet: true };
+    internal virtual bool MayReturnValues => this is not WriteKey { Value: not null, Expected.IsAlwaysMet: true };
 
     /// <summary>The kind of operation.</summary>
     public Verb Verb => this switch

@@ -119,6 +119,9 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// </summary>
     internal PendingWrite PendingWrite { get; init; }
 
+    /// <summary>The result of a <see cref="TransactionStep"/> that has succeeded; otherwise null.</summary>
+    internal StepReply? Step { get; init; }
+
     internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
         new(status, coordinator) { HadNoEffect = true };
 

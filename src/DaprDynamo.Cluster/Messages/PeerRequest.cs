@@ -152,7 +152,7 @@ public abstract record PeerRequest
 
             // Encode a forwarded linearizable operation as its own message kind. An older release then rejects it as unknown, instead of
             // executing it as an ordinary quorum write.
-            ?? VariantField(ref f, 23, m as CoordinateOperation, (ref f, m) =>
+            ?? VariantField(ref f, 23, m is CoordinateOperation { Operation: not TransactionStep } single ? single : null, (ref f, m) =>
                 new(
                     LinearizableOperationFields(ref f, m?.Operation),
                     new(f.Fixed64(9, m?.Id.Session), f.Number(10, m?.Id.Number)),
@@ -175,6 +175,11 @@ public abstract record PeerRequest
             ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
             ?? VariantField(ref f, 32, m as CommitByIdRequest, (ref f, m) => new(
                 f.Key(1, m?.Key), new(CoreTypeCodecs.Ballot(ref f, 2, m?.Id.Ballot), f.Number(3, m?.Id.Step)),
+                f.PeerClockReading(4, m?.ReceiverClockReading)))
+            ?? VariantField(ref f, 33, m as CoordinateOperation, (ref f, m) => new(
+                f.LengthDelimitedField(1, m?.Operation as TransactionStep, TransactionStepFields.Step)
+                    ?? throw FieldCodec.CreateMissingFieldException("step"),
+                new(f.Fixed64(2, m?.Id.Session), f.Number(3, m?.Id.Number)),
                 f.PeerClockReading(4, m?.ReceiverClockReading)))
             ?? throw new InvalidDataException("Unknown request from a peer.");
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
@@ -233,7 +238,7 @@ public abstract record PeerRequest
         var renewsIf = (m as ReadKey)?.RenewalCondition ?? Condition.None;
         renewsIf =
             f.LengthDelimitedField(
-                5, renewsIf, (ref f, m) => ConditionFields(ref f, m), absent: Condition.None, isPresent: renewsIf != Condition.None);
+                5, renewsIf, CoreTypeCodecs.Condition, absent: Condition.None, isPresent: renewsIf != Condition.None);
         return m ?? write ?? (KeyOperation)new ReadKey(key, quorum)
         {
             IsLinearizable = true,
@@ -246,7 +251,7 @@ public abstract record PeerRequest
     {
         var isDelete = f.Flag(1, m is { Value: null });
         var value = f.Bytes(2, m?.Value);
-        var expected = ConditionFields(ref f, m?.Expected);
+        var expected = CoreTypeCodecs.Condition(ref f, m?.Expected);
         var legacyId = f.Fixed64(6, m?.IdempotencyIdentity.LegacyId);
         var expiresAtMs = f.Number(7, m?.ExpiresAtMs);
         var keepsExpiry = f.Flag(8, m?.KeepsExpiry);
@@ -267,21 +272,6 @@ public abstract record PeerRequest
                 13, m?.FurtherSiblings, (ref f, m) => new(f.Bytes(1, m.Value), f.Number(2, m.ExpiresAtMs))),
         };
     }
-
-    private static Condition ConditionFields(ref FieldCodec f, Condition? m) =>
-        new(ValueRequirementField(ref f, 3, m?.Requirement))
-        {
-            IfMatchTags = f.List(4, m?.IfMatchTags, CoreTypeCodecs.Tag),
-            IfNoneMatchTags = f.List(5, m?.IfNoneMatchTags, CoreTypeCodecs.Tag),
-        };
-
-    private static ValueRequirement ValueRequirementField(ref FieldCodec f, int number, ValueRequirement? m) =>
-        f.Number(number, m switch { ValueRequirement.Absent => 1, ValueRequirement.Present => 2, _ => 0 }) switch
-        {
-            0 => ValueRequirement.None,
-            1 => ValueRequirement.Absent,
-            _ => ValueRequirement.Present,
-        };
 
     /// <summary>Encodes or decodes an optional quorum. An absent field decodes as null, which means the cluster's default.</summary>
     private static int? QuorumField(ref FieldCodec f, int number, int? m) => f.Number(number, m) is > 0 and var quorum ? quorum : null;

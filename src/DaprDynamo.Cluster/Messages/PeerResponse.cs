@@ -130,6 +130,7 @@ public abstract record PeerResponse
             RetryKind = f.EnumValue(9, m?.RetryKind),
             IsClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown),
             SizeBytesToReserve = f.Number(11, m?.SizeBytesToReserve),
+            Step = f.LengthDelimitedField(12, m?.Step, TransactionStepFields.Result),
         };
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>

@@ -52,7 +52,7 @@ internal static class CoordinatorRules
 
     /// <summary>Returns whether two proposers may execute a linearizable operation at once, without applying it twice.</summary>
     internal static bool MayHedge(KeyOperation operation) =>
-        operation.IsRead || operation is WriteKey { IdempotencyIdentity.IsIdempotent: true };
+        operation.IsRead || operation is TransactionStep or WriteKey { IdempotencyIdentity.IsIdempotent: true };
 
     /// <summary>Returns whether the result of a hedged operation holds, whatever the other proposer does.</summary>
     internal static bool IsFinal(OperationResult result) => result.HasWritten

@@ -48,6 +48,7 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
 
     private Task<OperationResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         operation.RecordSizeBytes > 0 || BeginsWithQuorumRead(operation.Operation)
+            || operation.Operation is TransactionStep { IsExemptFromMemoryLimit: true }
             ? operations.ExecuteAsync(operation, cancellationToken)
             : ExecuteIfSmallAsync(operation, cancellationToken);
 

@@ -122,8 +122,9 @@ internal sealed class OperationRouter(
         RingEpochTracker.ViewLease viewLease, KeyOperation requested, Origin origin, Deadline deadline, CancellationToken cancellationToken)
     {
         using var _ = viewLease;
-        var trace =
-            OperationTrace.Begin(observer, requested, origin.IsForwarded, origin.Bundler?.TryBecomeTracedOperation() != false, node.Time);
+        var trace = requested is TransactionStep
+            ? null
+            : OperationTrace.Begin(observer, requested, origin.IsForwarded, origin.Bundler?.TryBecomeTracedOperation() != false, node.Time);
         var operation = new RunningOperation(viewLease.View, requested, deadline, trace) { Bundler = origin.Bundler };
         try
         {

@@ -13,7 +13,12 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 {
     internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        var feature = operation.Operation is WriteKey { FurtherSiblings.IsEmpty: false } ? Feature.Backups : Feature.DecidedOperations;
+        var feature = operation.Operation switch
+        {
+            TransactionStep => Feature.Transactions,
+            WriteKey { FurtherSiblings.IsEmpty: false } => Feature.Backups,
+            _ => Feature.DecidedOperations,
+        };
         return operation.View.AllMembersSupport(feature)
             ? TryProposersAsync(
                 operation, selector.RankProposers(operation), CoordinatorRules.MayHedge(operation.Operation), cancellationToken)

@@ -19,25 +19,26 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     // One counter for all keys: a ballot outlives the proposer's state of a key, and acceptors take a repeated ID for a duplicate.
     private ulong _lastStep;
 
-    /// <summary>Checks that this node can store a plan, so that a full disk fails a write before its outcome becomes unknown.</summary>
+    /// <summary>Checks that this node can store a change, so that a full disk fails a write before its outcome becomes unknown.</summary>
     /// <exception cref="StoreFullException">The disk is full.</exception>
-    internal async ValueTask EnsureSpaceAsync(PaxosSession session, ProposalPlan plan)
+    internal async ValueTask EnsureSpaceAsync(DottedVersionVectorSet change)
     {
-        var hasSpace = await acceptors.HasLocalSpaceForAsync(ChangeOf(session, plan));
+        var hasSpace = await acceptors.HasLocalSpaceForAsync(change);
         if (!hasSpace)
         {
             throw new StoreFullException(Acceptor.NoSpaceFailure.Detail);
         }
     }
 
-    /// <summary>
-    /// Proposes the new record and the receipts (stored outcomes of idempotent writes) that a batch has produced. If no write of the batch
-    /// succeeded and a majority already stores the record, only the receipts are proposed, so that recording a failed condition does not
-    /// rewrite the value.
-    /// </summary>
+    /// <summary>Proposes a change of <see cref="PaxosSession.MergedRecord"/>.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="change">See <see cref="Proposal.NewRecord"/>.</param>
+    /// <param name="receipts">The outcomes of the idempotent requests that the proposal decides.</param>
+    /// <param name="role">The proposal's part in a transaction, which makes it a <see cref="HeldProposal"/>; null for none.</param>
     /// <returns>The chosen proposal; null if it is not known to be chosen, in which case a later proposer may still complete it.</returns>
-    internal Task<ChosenProposal?> ProposeAsync(PaxosSession session, ProposalPlan plan) =>
-        RunAsync(session, ChangeOf(session, plan), plan.Receipts, ProposalBasis.Of(plan.BaseRecord));
+    internal Task<ChosenProposal?> ProposeAsync(
+        PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role = null) =>
+        RunAsync(session, change, receipts, role, ProposalBasis.Of(session.MergedRecord));
 
     /// <summary>
     /// Proposes again, unchanged, a proposal that an earlier proposer left accepted but uncommitted. It may already be chosen, so its
@@ -45,25 +46,28 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     /// </summary>
     /// <returns>Null if the proposal is not known to be chosen.</returns>
     internal Task<ChosenProposal?> ProposeAgainAsync(PaxosSession session, Proposal inProgress) =>
-        RunAsync(session, inProgress.NewRecord, inProgress.Receipts, basis: null);
+        RunAsync(session, inProgress.NewRecord, inProgress.Receipts, inProgress.Role, basis: null);
 
-    private static DottedVersionVectorSet ChangeOf(PaxosSession session, ProposalPlan plan)
-    {
-        var isUnchanged = !plan.HasSuccessfulWriteResult && plan.NewRecord.Equals(session.RecordStoredOnMajority);
-        return isUnchanged ? DottedVersionVectorSet.Empty : plan.NewRecord;
-    }
+    /// <summary>
+    /// Creates the proposal whose commit removes a chosen intent. It needs no phase 2, because the anchor has decided the outcome for every
+    /// proposer. Its later ID tells a replica's register apart from one that has committed the intent.
+    /// </summary>
+    internal Proposal CreateAbortOf(Proposal intent) => new(NextId(intent.Id.Ballot), DottedVersionVectorSet.Empty, intent.Receipts);
+
+    private ProposalId NextId(Ballot ballot) => new(ballot, Interlocked.Increment(ref _lastStep));
 
     private async Task<ChosenProposal?> RunAsync(
-        PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, ProposalBasis? basis)
+        PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role, ProposalBasis? basis)
     {
         var inherited = session.State.Leadership!.InheritedReceipts;
-        var id = new ProposalId(session.State.Leadership.Ballot, Interlocked.Increment(ref _lastStep));
+        var id = NextId(session.State.Leadership.Ballot);
         session.State.OnProposalInProgress();
-        var proposal = new Proposal(id, change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]);
+        var proposal = new Proposal(id, change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]) { Role = role };
         var accepts = acceptors.Accept(session.Context, new(session.Key, proposal, basis, ReceiverClockReading: default));
         var isChosen = await accepts.WaitForMajorityAsync(session.Context.Deadline);
         if (isChosen)
         {
+            session.State.OnChosen(proposal, session.Context.StartedAt);
             return new(proposal, accepts);
         }
 

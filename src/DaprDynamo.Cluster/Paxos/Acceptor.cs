@@ -148,7 +148,7 @@ internal sealed class Acceptor(
         }
 
         return new(
-            register.Commit(proposal.Id, proposal.Receipts),
+            register.Commit(proposal.Id, proposal.ReceiptsToCommit),
             LocalReplica.MergeIntoRecord(record, change, nowMs),
             CreateVote(replica, isGranted: true, promised));
     }

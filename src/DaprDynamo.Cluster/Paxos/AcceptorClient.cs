@@ -59,7 +59,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         return CreateRound(context, PaxosPhase.Accept, nodeId => nodeId == node.SelfId
             ? acceptor.HandleAsync(request with { ReceiverClockReading = node.Clock.ReadingAt(context.StartedAt) })
             : SendAsync(
-                context, nodeId, toPeers, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, SizeOf(request.Proposal))))
+                context, nodeId, toPeers, BundlerFor(context, nodeId, PaxosPhase.Accept, context.IsBatched, request.Proposal.SizeBytes)))
         .SendToAll();
     }
 
@@ -97,27 +97,28 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         }
     }
 
-    private static int SizeOf(Proposal proposal) => (int)proposal.NewRecord.ValuesSizeBytes;
-
     /// <summary>Sends only the proposal's ID, and the whole proposal if the replica turns out not to have accepted it.</summary>
     private async Task<PeerResponse> CommitRemotelyAsync(RoundContext context, string nodeId, Proposal proposal, bool mayWait)
     {
-        if (context.View.AllMembersSupport(Feature.CommitById))
+        // A proposal with only receipts is hardly larger than its ID. It may be an abort, which no replica has accepted.
+        var hasContent = proposal is not { NewRecord.IsEmpty: true, Role: null };
+        var bundler = BundlerFor(context, nodeId, PaxosPhase.Commit, mayWait, proposal.SizeBytes);
+        if (hasContent && context.View.AllMembersSupport(Feature.CommitById))
         {
             // The replica loads the proposal from its register, so it needs memory for that too.
-            var isLarge = SizeOf(proposal) > Math.Max(context.RecordSizeBytes, node.Options.Capacity.MaxSmallRecordSizeBytes);
+            var isLarge = proposal.SizeBytes > Math.Max(context.RecordSizeBytes, node.Options.Capacity.MaxSmallRecordSizeBytes);
             var response = await SendAsync(
-                isLarge ? context with { RecordSizeBytes = SizeOf(proposal) } : context,
+                isLarge ? context with { RecordSizeBytes = proposal.SizeBytes } : context,
                 nodeId,
                 new CommitByIdRequest(context.Key, proposal.Id, default),
-                BundlerFor(context, nodeId, PaxosPhase.Commit, mayWait, SizeOf(proposal)));
+                bundler);
             if (response is not AcceptorResponse { IsGranted: false })
             {
                 return response;
             }
         }
 
-        return await SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default), bundler: null);
+        return await SendAsync(context, nodeId, new CommitRequest(context.Key, proposal, default), hasContent ? null : bundler);
     }
 
     /// <summary>Returns the bundler for a request that may wait for others; null if it may not, or concerns a large record.</summary>

@@ -59,6 +59,7 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
                 CausalContext = planned.Versions.Context,
                 Responders = round.GrantingNodeIds,
                 RetryKind = planned.Retry,
+                Step = planned.Step,
             };
             if (!result.HasWritten || round.HasQuorum(result.RequiredResponses))
             {

@@ -86,6 +86,9 @@ internal sealed class PaxosSession(
         }
     }
 
+    /// <summary>Makes the attempt's further requests as old as data that an earlier batch has read; see <see cref="ClockEcho"/>.</summary>
+    internal void UseDataReadAt(long timestamp) => Context = Context with { StartedAt = timestamp };
+
     internal void CountReadOrPrepareFailure() => ReadOrPrepareFailures++;
 
     internal void OnMajorityMissed(AcceptorRound round) => WithheldSizeBytes = round.WithheldSizeBytes;

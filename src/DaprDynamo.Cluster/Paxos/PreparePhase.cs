@@ -21,7 +21,7 @@ internal sealed class PreparePhase(
     NodeContext node, RegisterStore registers, AcceptorClient acceptors, ProposerIds proposerIds, AcceptPhase accept, CommitPhase commit)
 {
     /// <summary>Obtains promises, then completes any proposal that an earlier proposer left in progress.</summary>
-    /// <returns>Whether this node may now propose.</returns>
+    /// <returns>Whether this node may now propose, unless <see cref="ProposerState.Held"/> locks the key.</returns>
     /// <exception cref="StoreFullException">This node cannot persist its own promise. Another replica may be able to propose.</exception>
     internal async Task<bool> RunAsync(PaxosSession session)
     {
@@ -110,13 +110,18 @@ internal sealed class PreparePhase(
     }
 
     /// <summary>Takes an earlier proposer's proposal through phase 2 and the commit, under this node's ballot.</summary>
-    /// <returns>Whether it is committed, and this node still holds its ballot.</returns>
+    /// <returns>Whether it is committed, or held for its transaction, and this node still has its ballot.</returns>
     private async Task<bool> CompleteInProgressProposalAsync(PaxosSession session, Proposal inProgress)
     {
         var chosen = await accept.ProposeAgainAsync(session, inProgress);
         if (chosen is null)
         {
             return false;
+        }
+
+        if (chosen.Proposal.Role is not null)
+        {
+            return true;
         }
 
         var committed = await commit.RunAsync(session, chosen.Proposal);

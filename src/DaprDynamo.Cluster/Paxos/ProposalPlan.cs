@@ -12,6 +12,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry)
 {
+    internal StepReply? Step { get; init; }
+
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 }
 

@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -31,6 +32,8 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits)
 
     // An operation that times out stays in the queue or in the running batch, so its memory must stay reserved until the next dequeue.
     private List<MemoryLease>? _dequeuedLeases;
+    private List<QueuedOperation>? _parked;
+    private bool _isWakeRequested;
     private bool _isWorkerRunning;
     private bool _isEvicted;
 
@@ -63,7 +66,30 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits)
         }
     }
 
-    /// <summary>Dequeues the next operations that have not timed out.</summary>
+    /// <summary>Sets aside dequeued operations that a transaction blocks. They come first in the next batch.</summary>
+    internal void Park(List<QueuedOperation> blocked)
+    {
+        lock (_lock)
+        {
+            blocked.ForEach(static operation => operation.Operation.Memory?.Retain());
+            _parked = blocked;
+        }
+    }
+
+    /// <summary>Requests a batch for the parked operations, even if no other operation arrives.</summary>
+    /// <returns>Whether the caller must start a worker.</returns>
+    internal bool Wake()
+    {
+        lock (_lock)
+        {
+            var needsWorker = _parked is not null && !_isWorkerRunning;
+            _isWakeRequested = true;
+            _isWorkerRunning |= needsWorker;
+            return needsWorker;
+        }
+    }
+
+    /// <summary>Dequeues the next operations that have not timed out. With parked ones, they may exceed the limit of a proposal.</summary>
     /// <returns>The batch. If it is empty, the worker must exit: the next <see cref="Enqueue"/> asks for a new one.</returns>
     internal List<QueuedOperation> DequeueBatch()
     {
@@ -72,36 +98,49 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits)
             _dequeuedLeases?.ForEach(static lease => lease.Dispose());
             _dequeuedLeases = null;
             var batch = new List<QueuedOperation>();
-            while (batch.Count < limits.MaxOperationsPerProposal && _waiting.Count > 0)
+            if (_parked is not null && (_isWakeRequested || _waiting.Count > 0))
             {
-                var next = _waiting.Dequeue();
-                if (next.IsCompleted)
-                {
-                    next.Operation.Memory?.Dispose();
-                    continue;
-                }
-
-                batch.Add(next);
-                if (next.Operation.Memory is { } lease)
-                {
-                    _dequeuedLeases ??= [];
-                    _dequeuedLeases.Add(lease);
-                }
+                _parked.ForEach(operation => AddUnlessCompleted(batch, operation));
+                _parked = null;
             }
 
+            var maxCount = batch.Count + limits.MaxOperationsPerProposal;
+            while (batch.Count < maxCount && _waiting.Count > 0)
+            {
+                AddUnlessCompleted(batch, _waiting.Dequeue());
+            }
+
+            _isWakeRequested = false;
             _isWorkerRunning = batch.Count > 0;
             return batch;
         }
     }
 
-    /// <summary>Marks the queue as evicted, unless its worker is running.</summary>
+    /// <summary>Marks the queue as evicted, unless it has operations or a recent transaction needs its state.</summary>
     /// <returns>Whether the queue was evicted.</returns>
-    internal bool TryEvict()
+    internal bool TryEvict(TimeProvider time)
     {
         lock (_lock)
         {
-            _isEvicted = !_isWorkerRunning;
+            _isEvicted = !_isWorkerRunning && _parked is null
+                && !(State.IsUsedByTransaction && time.GetElapsedTime(State.LastStepAt) < OpenAttempts.Retention);
             return _isEvicted;
+        }
+    }
+
+    private void AddUnlessCompleted(List<QueuedOperation> batch, QueuedOperation operation)
+    {
+        if (operation.IsCompleted)
+        {
+            operation.Operation.Memory?.Dispose();
+            return;
+        }
+
+        batch.Add(operation);
+        if (operation.Operation.Memory is { } lease)
+        {
+            _dequeuedLeases ??= [];
+            _dequeuedLeases.Add(lease);
         }
     }
 }

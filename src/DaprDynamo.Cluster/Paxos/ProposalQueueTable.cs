@@ -9,8 +9,9 @@ namespace DaprDynamo.Cluster.Paxos;
 /// At <see cref="PaxosLimits.MaxIdleQueues"/>, each new queue evicts an old one (second-chance eviction). Thread-safe.
 /// </summary>
 /// <param name="limits">The limits of the table and its queues.</param>
+/// <param name="time">The node's clock.</param>
 /// <param name="onProposalForgotten">Called before a queue is removed whose last proposal may still be accepted.</param>
-internal sealed class ProposalQueueTable(PaxosLimits limits, Action onProposalForgotten)
+internal sealed class ProposalQueueTable(PaxosLimits limits, TimeProvider time, Action onProposalForgotten)
 {
     // How many old queues a new queue checks. Only the first checks spare a recently reused queue, so that the limit holds even if
     // all queues are being reused.
@@ -62,7 +63,7 @@ internal sealed class ProposalQueueTable(PaxosLimits limits, Action onProposalFo
                 continue;
             }
 
-            var isEvicted = oldest.TryEvict();
+            var isEvicted = oldest.TryEvict(time);
             if (isEvicted && oldest.State.MayHaveProposalInProgress)
             {
                 onProposalForgotten();

@@ -14,7 +14,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// that they do not preempt each other.
 /// </summary>
 internal sealed class ProposalRecovery(
-    NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector)
+    NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector,
+    Func<Key, Deadline, Task<bool>> awaitTransaction)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
@@ -95,6 +96,16 @@ internal sealed class ProposalRecovery(
         if (!hasProposal || !registers.InProgress.Contains(key, pending.Progress.Id))
         {
             return true;
+        }
+
+        if (pending.Progress.IsOfTransaction)
+        {
+            // Leave the key to its current proposer, because a takeover would make a slow transaction repeat its work.
+            var hasEnded = await awaitTransaction(key, Deadline.After(RecoveryTimeout, node.Time));
+            if (!hasEnded || !registers.InProgress.Contains(key, pending.Progress.Id))
+            {
+                return hasEnded;
+            }
         }
 
         return await proposer.RecoverAsync(key, Deadline.After(RecoveryTimeout, node.Time));

@@ -9,6 +9,9 @@ using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Paxos;
 
+/// <summary>Executes a batch that contains a transaction's step, or whose key a transaction has locked.</summary>
+internal delegate Task TransactionBatchHandler(ProposalQueue queue, List<QueuedOperation> batch);
+
 /// <summary>
 /// Runs linearizable operations with per-key Paxos; the key's replicas are the acceptors (<see cref="Acceptor"/>). Operations on one key
 /// are queued (<see cref="ProposalQueue"/>), and <see cref="BatchExecution"/> takes each batch through these steps:
@@ -50,9 +53,10 @@ internal sealed class Proposer(
     PaxosPhases phases,
     ActorEpochAllocator counters,
     BackgroundWork background,
-    Random random)
+    Random random,
+    TransactionBatchHandler onTransaction)
 {
-    private readonly ProposalQueueTable _queues = new(node.Options.Paxos, phases.ProposerIds.RetireAll);
+    private readonly ProposalQueueTable _queues = new(node.Options.Paxos, node.Time, phases.ProposerIds.RetireAll);
     private readonly BatchResponder _responder = new(node, background);
 
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
@@ -87,6 +91,41 @@ internal sealed class Proposer(
         Enqueue(queued);
         var result = await queued.Result;
         return result.Status is OperationStatus.Found or OperationStatus.NotFound;
+    }
+
+    /// <summary>Has the parked operations of a queue examined again.</summary>
+    internal void Wake(ProposalQueue queue)
+    {
+        var needsWorker = queue.Wake();
+        if (needsWorker)
+        {
+            StartWorker(queue);
+        }
+    }
+
+    /// <summary>Executes reads and writes that share a proposal. Only the queue's worker may call it.</summary>
+    /// <returns>See <see cref="PaxosExecution.RunAsync"/>.</returns>
+    internal Task<bool> RunBatchAsync(ProposalQueue queue, List<QueuedOperation> batch) => RunAsync(
+        queue, batch, session => new BatchExecution(node, phases, counters, session, _responder, random, batch));
+
+    /// <summary>Runs an execution with a new session, and fails its operations if it throws. Only the queue's worker may call it.</summary>
+    /// <returns>See <see cref="PaxosExecution.RunAsync"/>.</returns>
+    internal async Task<bool> RunAsync(ProposalQueue queue, List<QueuedOperation> batch, Func<PaxosSession, PaxosExecution> create)
+    {
+        try
+        {
+            using var lease = ringEpochs.AcquireViewLease();
+            return await create(new(node, local, records, lease.View, queue.Key, queue.State)).RunAsync();
+        }
+        catch (Exception failure)
+        {
+            // Fail only this batch, and keep the worker running. If the worker died, the key's queue would never be served again.
+            queue.State.GiveUpBallot();
+            batch.ForEach(queued => queued.Fail(StatusOf(failure), node.SelfId));
+            var level = failure is StoreException ? LogLevel.Warning : LogLevel.Error;
+            node.Logger.Log(level, failure, "Failed to execute linearizable operations on key {KeyHash}", queue.Key.HashText);
+            return false;
+        }
     }
 
     /// <summary>Queues an operation for a worker, or fails it as overloaded.</summary>
@@ -137,19 +176,12 @@ internal sealed class Proposer(
             }
 
             followsAnotherBatch = true;
-            try
+            var isPlain = batch.Count <= node.Options.Paxos.MaxOperationsPerProposal
+                && queue.State.Held is null && batch.TrueForAll(static queued => queued.Step is null);
+            var involvesTransaction = !isPlain || await RunBatchAsync(queue, batch);
+            if (involvesTransaction)
             {
-                using var lease = ringEpochs.AcquireViewLease();
-                var session = new PaxosSession(node, local, records, lease.View, queue.Key, queue.State);
-                await new BatchExecution(node, phases, counters, session, _responder, random, batch).RunAsync();
-            }
-            catch (Exception failure)
-            {
-                // Fail only this batch, and keep the worker running. If the worker died, the key's queue would never be served again.
-                queue.State.GiveUpBallot();
-                batch.ForEach(queued => queued.Fail(StatusOf(failure), node.SelfId));
-                var level = failure is StoreException ? LogLevel.Warning : LogLevel.Error;
-                node.Logger.Log(level, failure, "Failed to execute linearizable operations on key {KeyHash}", queue.Key.HashText);
+                await onTransaction(queue, batch);
             }
         }
     }

@@ -1,4 +1,5 @@
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -21,6 +22,18 @@ internal sealed class ProposerState
 
     internal bool MayHaveProposalInProgress { get; private set; }
 
+    /// <summary>The transaction's proposal that locks the key; null for none. It exists only with <see cref="Leadership"/>.</summary>
+    internal HeldProposal? Held { get; private set; }
+
+    /// <summary>The attempts that began with this key as their anchor, under the current ballot; null if none did.</summary>
+    internal OpenAttempts? Attempts { get; set; }
+
+    /// <summary>The timestamp at which a transaction's step last used the key.</summary>
+    internal long LastStepAt { get; set; }
+
+    /// <summary>Whether a transaction would have to repeat work if this state were lost.</summary>
+    internal bool IsUsedByTransaction => Held is not null || Attempts?.Count > 0;
+
     /// <summary>The highest ballot that an acceptor has reported when rejecting one of this proposer's requests.</summary>
     internal Ballot HighestRivalBallot { get; private set; }
 
@@ -40,6 +53,8 @@ internal sealed class ProposerState
 
     internal void OnPrepared(Leadership leadership) => Leadership = leadership;
 
+    internal void OnChosen(Proposal proposal, long readAt) => Held = proposal.Role is null ? null : new(proposal, readAt);
+
     /// <summary>
     /// Records that a majority of the replicas has no stored outcome (receipt) of any idempotent write to the key. There is then no earlier
     /// receipt that this node could have missed, so later lookups need only read the local store.
@@ -55,6 +70,7 @@ internal sealed class ProposerState
     internal void OnCommitted(bool isCommittedLocally)
     {
         MayHaveProposalInProgress = false;
+        ReleaseHeld();
         if (!isCommittedLocally)
         {
             GiveUpBallot();
@@ -66,5 +82,16 @@ internal sealed class ProposerState
     }
 
     /// <summary>Gives up the prepared ballot, so that the next proposal must run phase 1.</summary>
-    internal void GiveUpBallot() => Leadership = null;
+    internal void GiveUpBallot()
+    {
+        Leadership = null;
+        Attempts = null;
+        ReleaseHeld();
+    }
+
+    private void ReleaseHeld()
+    {
+        Held?.Release();
+        Held = null;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Core.Versioning;
@@ -20,6 +21,14 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
 
     /// <summary>The write; null for a read.</summary>
     internal WriteKey? Write => operation.Operation as WriteKey;
+
+    /// <summary>The step of a transaction; null for a read or a write.</summary>
+    internal TransactionStep? Step => operation.Operation as TransactionStep;
+
+    internal ImmutableArray<ulong> ReceiptLookupIds => (Write?.IdempotencyIdentity ?? Step?.Identity)?.ReceiptLookupIds ?? [];
+
+    /// <summary>Whether the operation runs without reserved memory, because those that hold the memory may be waiting for it.</summary>
+    internal bool IgnoresRecordSize => isRecovery || operation.Operation is TransactionStep { IsExemptFromMemoryLimit: true };
 
     internal bool HasCondition => !(Write?.Expected ?? ((ReadKey)operation.Operation).RenewalCondition).IsAlwaysMet;
 

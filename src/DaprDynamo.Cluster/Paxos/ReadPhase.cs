@@ -20,7 +20,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// <returns>The round that holds the majority's responses; null if too few replicas responded, or a proposal is needed first.</returns>
     internal async Task<AcceptorRound?> ReadAndWriteBackAsync(PaxosSession session)
     {
-        var read = acceptors.Prepare(session.Context, new(session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIdsToLookUp });
+        var read = StartRead(session);
         var hasMajority = await WaitForMajorityAsync(session, read);
         if (!hasMajority)
         {
@@ -41,15 +41,39 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
             session.State.GiveUpBallot();
         }
 
-        var stored = read;
-        if (!session.IsMajorityUpToDate(read))
+        return await StoreOnMajorityAsync(session, read);
+    }
+
+    /// <summary>
+    /// Reads from a majority for a proposer that has a ballot, and makes sure that this node and a majority store the result. Success also
+    /// proves that no higher ballot was prepared before the call.
+    /// </summary>
+    internal async Task<bool> ReadUnderBallotAsync(PaxosSession session)
+    {
+        var local = session.MergedRecord;
+        var read = StartRead(session);
+        var hasMajority = await WaitForMajorityAsync(session, read);
+        if (!hasMajority)
         {
-            stored = WriteBack(session, read);
+            return false;
         }
 
-        var isStored = await WaitForMajorityAsync(session, stored);
-        session.RecordStoredOnMajority = isStored ? session.MergedRecord : null;
-        return isStored ? stored : null;
+        var promised = session.MergeMajorityResponses(read).PromisedBallot;
+        if (promised > session.State.Leadership!.Ballot)
+        {
+            session.State.OnRivalBallotSeen(promised);
+            session.State.GiveUpBallot();
+            return false;
+        }
+
+        var isStoredLocally = local.Equals(session.MergedRecord) || await session.MergeLocallyAsync(session.MergedRecord);
+        if (!isStoredLocally)
+        {
+            session.CountReadOrPrepareFailure();
+            return false;
+        }
+
+        return await StoreOnMajorityAsync(session, read) is not null;
     }
 
     /// <summary>
@@ -85,6 +109,17 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
         }
 
         return true;
+    }
+
+    private AcceptorRound StartRead(PaxosSession session) =>
+        acceptors.Prepare(session.Context, new(session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIdsToLookUp });
+
+    private async ValueTask<AcceptorRound?> StoreOnMajorityAsync(PaxosSession session, AcceptorRound read)
+    {
+        var stored = session.IsMajorityUpToDate(read) ? read : WriteBack(session, read);
+        var isStored = await WaitForMajorityAsync(session, stored);
+        session.RecordStoredOnMajority = isStored ? session.MergedRecord : null;
+        return isStored ? stored : null;
     }
 
     /// <summary>

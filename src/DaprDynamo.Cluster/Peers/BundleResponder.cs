@@ -76,7 +76,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
     private static long SizeBytesOf(PeerResponse response) => response switch
     {
         ReplicaRead { Versions: var versions } => versions.ValuesSizeBytes,
-        AcceptorResponse vote => vote.Versions.ValuesSizeBytes + (vote.Register.Accepted?.NewRecord.ValuesSizeBytes ?? 0),
+        AcceptorResponse vote => vote.Versions.ValuesSizeBytes + (vote.Register.Accepted?.SizeBytes ?? 0),
         OperationCoordinated { Result.Versions: var versions } => versions.ValuesSizeBytes,
         _ => 0,
     };

@@ -142,7 +142,7 @@ internal sealed class LocalReplica(
             var register = isForPaxos ? await store.ReadRegisterAsync(key, CancellationToken.None) : null;
             var proposal = register is null ? null : RegisterStore.TryDecode(register)?.Accepted;
             var stored = await store.ReadUpToAsync(key, memory.SmallSizeBytes, CancellationToken.None);
-            return Math.Max(stored.SizeBytes, (int)(proposal?.NewRecord.ValuesSizeBytes ?? 0));
+            return Math.Max(stored.SizeBytes, proposal?.SizeBytes ?? 0);
         }
         catch (StoreException)
         {

@@ -76,7 +76,7 @@ internal sealed class OwnershipTransfer(
 
     /// <summary>Estimates the size of a register on the wire, in bytes.</summary>
     internal static long SizeBytesOf(Key key, Register register) =>
-        SizeBytesOf(key, register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty)
+        SizeBytesOf(key, register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty) + (register.Accepted?.Role?.SizeBytes ?? 0)
         + (16L * (4 + register.Receipts.Length + (register.Accepted?.Receipts.Length ?? 0)));
 
     internal async Task RunAsync(CancellationToken stopping)

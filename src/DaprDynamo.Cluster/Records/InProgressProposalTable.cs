@@ -10,8 +10,14 @@ internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBa
     /// <summary>See <see cref="Vote.LastPeerVote"/>. It is not stored, because a copy of a register must not count as a vote.</summary>
     internal PeerVote LastPeerVote { get; init; }
 
-    internal ProposalProgress Max(ProposalProgress other) =>
-        this with { Id = Id > other.Id ? Id : other.Id, PromisedBallotNumber = Math.Max(PromisedBallotNumber, other.PromisedBallotNumber) };
+    /// <summary>Whether the proposal belongs to a transaction, which may keep it uncommitted although its proposer is healthy.</summary>
+    internal bool IsOfTransaction { get; init; }
+
+    internal ProposalProgress Max(ProposalProgress other) => (Id > other.Id ? this : other) with
+    {
+        PromisedBallotNumber = Math.Max(PromisedBallotNumber, other.PromisedBallotNumber),
+        LastPeerVote = LastPeerVote,
+    };
 }
 
 /// <summary>
@@ -27,9 +33,12 @@ internal sealed class InProgressProposalTable
     /// </summary>
     internal void Update(Key key, Register register)
     {
-        if (register.Accepted is { Id: var id })
+        if (register.Accepted is { } accepted)
         {
-            var progress = new ProposalProgress(id, register.PromisedBallot.Number);
+            var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number)
+            {
+                IsOfTransaction = accepted.Role is not null,
+            };
             _progressByKey.AddOrUpdate(key, static (_, added) => added, static (_, tracked, added) => tracked.Max(added), progress);
         }
         else if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id <= register.LastCommittedProposalId)

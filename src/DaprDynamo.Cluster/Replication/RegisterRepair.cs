@@ -105,7 +105,13 @@ internal sealed class RegisterRepair(
         // A later proposal may repeat the write, but may not be chosen yet. Wait if the others can complete it without this node. If they
         // cannot, there are only two replicas, and the next proposer is bound to complete it.
         var canOthersComplete = responses.Length >= Majority.Of(responses.Length + 1);
-        return newest.Id > committedId && canOthersComplete ? null : newest.NewRecord;
+        if (newest.Id > committedId && canOthersComplete)
+        {
+            return null;
+        }
+
+        // A later intent may be aborted. It was proposed only after the other replica had stored the earlier writes.
+        return newest.Id > committedId && newest.Role is Intent ? DottedVersionVectorSet.Empty : newest.NewRecord;
     }
 
     private async Task<Register?> ReadIfIntactAsync(Key key, CancellationToken stopping)

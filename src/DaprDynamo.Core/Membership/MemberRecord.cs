@@ -81,6 +81,9 @@ public enum Feature
 
     /// <summary>Reads and lists take uncommitted proposals into account, so a write may be acknowledged before its commit.</summary>
     PendingWrites = 8,
+
+    /// <summary>Proposals that belong to a transaction, and the steps that write and resolve them.</summary>
+    Transactions = 9,
 }
 
 /// <summary>A token (ring position) that a leaving member transfers to a remaining member.</summary>
@@ -110,7 +113,7 @@ public sealed record MemberRecord(
     string NodeId, Uri Address, string Zone, MemberState State, ulong Incarnation, ulong Version, ImmutableArray<Token> Tokens)
 {
     /// <summary>The newest <see cref="Feature"/> that this release supports.</summary>
-    public const Feature NewestFeatureOfThisRelease = Feature.PendingWrites;
+    public const Feature NewestFeatureOfThisRelease = Feature.Transactions;
 
     // The bit layout of Version, which uses only 53 bits so that a JSON number holds it exactly. From high to low: 11 bits count the
     // member's restarts with an empty disk (the disk generation), 14 bits count the record's updates within that generation, and 28 bits

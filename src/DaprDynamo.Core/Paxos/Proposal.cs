@@ -14,6 +14,15 @@ namespace DaprDynamo.Core.Paxos;
 /// majority yet.</param>
 public sealed record Proposal(ProposalId Id, DottedVersionVectorSet NewRecord, ImmutableArray<Receipt> Receipts)
 {
+    /// <summary>The proposal's part in a transaction; null for none.</summary>
+    public TransactionRole? Role { get; init; }
+
+    /// <summary>The size of the parts that can be large.</summary>
+    public int SizeBytes => (int)NewRecord.ValuesSizeBytes + (Role?.SizeBytes ?? 0);
+
+    /// <summary>The receipts that the proposal's commit stores.</summary>
+    public ImmutableArray<Receipt> ReceiptsToCommit => Role is Intent { Receipt: { } receipt } ? Receipts.Add(receipt) : Receipts;
+
     /// <summary>
     /// Returns whether a record has a linearizable write that this proposal does not build on. The proposal is then either not chosen, or
     /// already part of that record.

@@ -26,6 +26,12 @@ public readonly record struct Receipt(ulong RequestId, Dot? Write)
     /// </summary>
     public bool IsOutcomeUnknown { get; init; }
 
+    /// <summary>
+    /// The position, from 1, of the operation whose condition made a transaction fail; 0 for none. A transaction that has succeeded without
+    /// changing this key has neither a number nor a <see cref="Write"/>.
+    /// </summary>
+    public int RejectedOperationNumber { get; init; }
+
     /// <summary>Creates a receipt that records that a request was executed, but not its outcome.</summary>
     public static Receipt WithUnknownOutcome(ulong requestId) => new(requestId, Write: null) { IsOutcomeUnknown = true };
 }

@@ -7,14 +7,15 @@ namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
 /// Serializes receipts (stored outcomes of idempotent writes), to store them on disk and to send them to peers. Layout: request ID (8
-/// bytes), request fingerprint (4 bytes), kind of outcome (1 byte), and for a successful write its dot and expiry. The caller adds a
-/// checksum.
+/// bytes), request fingerprint (4 bytes), kind of outcome (1 byte), and for a successful write its dot and expiry, or for a rejected
+/// transaction the operation's number. The caller adds a checksum.
 /// </summary>
 public static class ReceiptCodec
 {
     private const byte ConditionFailedOutcome = 0;
     private const byte WrittenOutcome = 1;
     private const byte UnknownOutcome = 2;
+    private const byte TransactionRejectedOutcome = 3;
     private const int HeaderSizeBytes = 13;
 
     /// <summary>Serializes one receipt.</summary>
@@ -70,9 +71,16 @@ public static class ReceiptCodec
         {
             { Write: not null } => WrittenOutcome,
             { IsOutcomeUnknown: true } => UnknownOutcome,
+            { RejectedOperationNumber: > 0 } => TransactionRejectedOutcome,
             _ => ConditionFailedOutcome,
         };
+        var hasNumber = header[12] == TransactionRejectedOutcome;
         to.Advance(HeaderSizeBytes);
+        if (hasNumber)
+        {
+            Varint.Write(to, (ulong)receipt.RejectedOperationNumber);
+        }
+
         if (receipt.Write is { } dot)
         {
             VersionVectorCodec.Write(to, dot);
@@ -94,6 +102,8 @@ public static class ReceiptCodec
                 return receipt;
             case UnknownOutcome:
                 return receipt with { IsOutcomeUnknown = true };
+            case TransactionRejectedOutcome:
+                return receipt with { RejectedOperationNumber = (int)Math.Min(Varint.Read(from, ref offset), int.MaxValue) };
             case WrittenOutcome:
                 var dot = VersionVectorCodec.ReadDot(from, ref offset);
                 return receipt with { Write = dot, ExpiresAtMs = (long)Varint.Read(from, ref offset) };
@@ -103,7 +113,7 @@ public static class ReceiptCodec
     }
 
     /// <summary>
-    /// Reads the number of receipts in a list, and checks it against the remaining bytes, so that corrupt input cannot cause a huge
+    /// Reads the number of entries in a list, and checks it against the remaining bytes, so that corrupt input cannot cause a huge
     /// allocation.
     /// </summary>
     internal static int ReadCount(ReadOnlySpan<byte> from, ref int offset)
@@ -111,6 +121,6 @@ public static class ReceiptCodec
         var count = Varint.Read(from, ref offset);
         return count <= (ulong)(from.Length - offset) / sizeof(ulong)
             ? (int)count
-            : throw new ArgumentException("The receipts are truncated.");
+            : throw new ArgumentException("A list is truncated.");
     }
 }

@@ -10,11 +10,12 @@ namespace DaprDynamo.Core.Paxos;
 /// </summary>
 public static class RegisterCodec
 {
-    // The formats differ only in their receipts. Every release reads the first, so it is written whenever it can represent the register.
+    // The oldest format that can represent a register is written. The second has richer receipts, and the third a transaction's role.
     private const byte LegacyFormat = 1;
-    private const byte CurrentFormat = 2;
+    private const byte ReceiptsFormat = 2;
+    private const byte TransactionFormat = 3;
 
-    // Holds everything but the record. It stays small, because the number of receipts in a register is limited.
+    // Holds everything but the record. It stays small: the number of receipts is limited, and a decision gets a buffer of its own.
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _headerBuffer;
 
@@ -36,7 +37,7 @@ public static class RegisterCodec
     /// <exception cref="InvalidDataException">The bytes are malformed, or have an unknown format.</exception>
     public static Register Decode(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.Span is not [LegacyFormat or CurrentFormat, ..])
+        if (bytes.Span is not [LegacyFormat or ReceiptsFormat or TransactionFormat, ..])
         {
             throw new InvalidDataException("Unknown format of a register.");
         }
@@ -65,10 +66,8 @@ public static class RegisterCodec
     private static ReadOnlySpan<byte> WriteHeader(Register register)
     {
         ArgumentNullException.ThrowIfNull(register);
-        var format = LegacyReceipts.AreAllLegacy(register.Receipts) && LegacyReceipts.AreAllLegacy(register.Accepted?.Receipts ?? [])
-            ? LegacyFormat
-            : CurrentFormat;
-        var to = _headerBuffer ??= new(256);
+        var format = FormatOf(register);
+        var to = register.Accepted?.Role is Decision ? new(256) : _headerBuffer ??= new(256);
         to.ResetWrittenCount();
         to.Write([format]);
         Write(to, register.PromisedBallot);
@@ -81,7 +80,24 @@ public static class RegisterCodec
             Write(to, accepted.Receipts, format);
         }
 
+        if (register.Accepted?.Role is { } role)
+        {
+            TransactionRoleCodec.Write(to, role);
+        }
+
         return to.WrittenSpan;
+    }
+
+    private static byte FormatOf(Register register)
+    {
+        if (register.Accepted?.Role is not null)
+        {
+            return TransactionFormat;
+        }
+
+        return LegacyReceipts.AreAllLegacy(register.Receipts) && LegacyReceipts.AreAllLegacy(register.Accepted?.Receipts ?? [])
+            ? LegacyFormat
+            : ReceiptsFormat;
     }
 
     private static void Write(IBufferWriter<byte> to, Ballot ballot)
@@ -112,8 +128,9 @@ public static class RegisterCodec
     {
         var id = ReadProposalId(register.Span, ref offset);
         var receipts = ReadReceipts(register.Span, ref offset);
+        var role = register.Span[0] == TransactionFormat ? TransactionRoleCodec.Read(register.Span, ref offset) : null;
         var record = offset == register.Length ? DottedVersionVectorSet.Empty : RecordCodec.Decode(register[offset..], skipChecksum: true);
-        return new(id, record, receipts);
+        return new(id, record, receipts) { Role = role };
     }
 
     private static Ballot ReadBallot(ReadOnlySpan<byte> from, ref int offset) =>

@@ -42,6 +42,12 @@ public static class UncommittedWrite
             return null;
         }
 
+        // A transaction is acknowledged only after its commits, and proposes only once a majority stores the key's earlier writes.
+        if (oldest.Role is not null)
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
         // Within a ballot, a proposal follows only one that a majority has committed, or that was abandoned.
         if (votes.Any(vote => vote.Accepted!.Id.Ballot == oldest.Id.Ballot && vote.Accepted.Id > oldest.Id))
         {

@@ -13,7 +13,8 @@ public sealed class ProposalQueueTableTests : IAsyncLifetime
 {
     private const int Limit = 100;
 
-    private readonly ProposalQueueTable _table = new(new PaxosLimits { MaxIdleQueues = Limit }, onProposalForgotten: static () => { });
+    private readonly ProposalQueueTable _table =
+        new(new PaxosLimits { MaxIdleQueues = Limit }, TimeProvider.System, onProposalForgotten: static () => { });
     private ClusterView _view = null!;
 
     public async Task InitializeAsync() => _view = (await IdleNode.CreateAsync()).Members.Current;

@@ -1,4 +1,5 @@
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using FsCheck;
 using FsCheck.Fluent;
@@ -39,7 +40,15 @@ internal static class RegisterSamples
         var change = id.Step % 2 == 0
             ? DottedVersionVectorSet.Empty
             : DottedVersionVectorSet.FromParts(VersionVector.Of(dot), [new Sibling(dot, "1"u8.ToArray())]);
-        return new Proposal(id, change, [ReceiptOf((int)id.Step)]);
+        var key = Key.FromText("schlüssel");
+        var rejection = new Receipt(9, Write: null) { RequestFingerprint = 1, RejectedOperationNumber = 300 };
+        TransactionRole? role = (id.Ballot.Number, id.Step) switch
+        {
+            (3, 1) => new Intent(AttemptId: 1, Id: 2, key, StartOrder: 3) { Receipt = rejection },
+            (3, 2) => new Decision(AttemptId: 1, [new(key, Id: 2), new(key, ulong.MaxValue)]),
+            _ => null,
+        };
+        return new Proposal(id, change, [ReceiptOf((int)id.Step)]) { Role = role };
     }
 
     /// <summary>Compares two registers by their encoded bytes.</summary>

@@ -132,6 +132,7 @@ public class RegisterTests
                 && (read.PromisedBallot, read.LastCommittedProposalId, read.Accepted?.Id)
                     == (register.PromisedBallot, register.LastCommittedProposalId, register.Accepted?.Id)
                 && read.Receipts.SequenceEqual(register.Receipts)
+                && read.Accepted?.Role as Intent == register.Accepted?.Role as Intent
                 && (read.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty)
                     .Equals(register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty);
         }).CheckSeeded();

@@ -4,6 +4,7 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.UnitTests.Transport;
@@ -160,10 +161,37 @@ internal sealed class MessageGenerator(ulong seed)
         new AcceptRequest(Key(), Proposal(), Basis: null, Echo()) { PeerCount = Small() },
         new ResponseBundle([new ReplicaRead(Record()) { HasPendingProposal = true }, new ReplicaRead(Record())], []),
         new KeysListed([]) { PendingKeys = ListOf(() => new ListedKey(Key(), Small(), Small(), Small())) },
+        .. Steps(Key()).Select(step =>
+            new CoordinateOperation(step with { Quorum = Quorum(), Identity = new(Number(), 7, LegacyId: 0) }, Id(), Echo())),
+        new OperationCoordinated(new(OperationStatus.Found, NodeId()) { Step = new(StepOutcome.Rejected, Number(), Small()) }),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
     internal RecordsPulled LargePage() => new([.. Enumerable.Range(0, 40).Select(_ => Entry())], IsLastPage: true);
+
+    private TransactionStep[] Steps(Key key) =>
+    [
+        new BeginAttempt(key),
+        new RenewAttempt(key, Number()),
+        new WriteIntent(key, Number(), Number(), ListOf(() => Operation(key)), Key()),
+        new Decide(key, Number(), Number(), ListOf(() => Operation(key)))
+        {
+            Intents = ListOf(() => new IntentReference(Key(), Number())),
+            RejectedNumber = Small(),
+        },
+        new AskOutcome(key, Number(), Number(), Flag()),
+        new Resolve(key, Number(), Number(), Flag()),
+        new ConfirmWrite(key),
+    ];
+
+    private TransactionOperation Operation(Key key) =>
+        new(key, PickOne(Enum.GetValues<TransactionVerb>()), Condition.AnyValue with { IfMatchTags = ListOf(Tag) })
+        {
+            Value = Value(),
+            ExpiresAtMs = Small(),
+            KeepsExpiry = Flag(),
+            Number = Small(),
+        };
 
     private int NextInt(int limit)
     {

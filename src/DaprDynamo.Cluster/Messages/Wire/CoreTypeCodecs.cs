@@ -70,6 +70,22 @@ internal static class CoreTypeCodecs
         f.LengthDelimitedField(number, proposal is null ? null : new Register { Accepted = proposal }, Register)?.Accepted
             ?? throw FieldCodec.CreateMissingFieldException("proposal");
 
+    /// <summary>Encodes or decodes a condition in the fields 3 to 5.</summary>
+    internal static Condition Condition(ref FieldCodec f, Condition? m) =>
+        new(ValueRequirementField(ref f, 3, m?.Requirement))
+        {
+            IfMatchTags = f.List(4, m?.IfMatchTags, Tag),
+            IfNoneMatchTags = f.List(5, m?.IfNoneMatchTags, Tag),
+        };
+
+    private static ValueRequirement ValueRequirementField(ref FieldCodec f, int number, ValueRequirement? m) =>
+        f.Number(number, m switch { ValueRequirement.Absent => 1, ValueRequirement.Present => 2, _ => 0 }) switch
+        {
+            0 => ValueRequirement.None,
+            1 => ValueRequirement.Absent,
+            _ => ValueRequirement.Present,
+        };
+
     private static DotRange DotRangeFields(ref FieldCodec f, DotRange m)
     {
         var actor = new Actor(f.Text(1, m.Actor.NodeId), f.Number(2, m.Actor.Generation), f.Number(3, m.Actor.Epoch));

@@ -1,0 +1,122 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
+
+namespace DaprDynamo.Cluster.Messages;
+
+/// <summary>
+/// A step of a transaction on one key, which the key's proposer executes. Any step may be executed twice, also by two proposers. A step
+/// that has succeeded has a <see cref="OperationResult.Step"/>.
+/// </summary>
+internal abstract record TransactionStep : KeyOperation
+{
+    private protected TransactionStep(Key key)
+        : base(key, Quorum: 1) => IsLinearizable = true;
+
+    /// <summary>The identity under which the transaction's receipts are stored; the default for a step that needs none.</summary>
+    public RequestIdentity Identity { get; init; }
+
+    /// <summary>Whether the step runs without reserved memory. Only the steps that unblock other operations do, one at a time.</summary>
+    internal bool IsExemptFromMemoryLimit => this is AskOutcome or Resolve { IsForBlockedOperation: true };
+
+    internal override bool MayReturnValues => false;
+}
+
+/// <summary>Begins an attempt at the anchor. The proposer chooses its ID, so that a duplicate of this step cannot revive it.</summary>
+internal sealed record BeginAttempt(Key Key) : TransactionStep(Key);
+
+/// <summary>Tells the anchor that a large transaction is making progress.</summary>
+internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(Key);
+
+/// <summary>A step that evaluates the transaction's operations on its key.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="AttemptId">The attempt; 0 if the step locks nothing.</param>
+/// <param name="StartOrder">See <see cref="Intent.StartOrder"/>.</param>
+/// <param name="Operations">The operations.</param>
+internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
+    : TransactionStep(Key)
+{
+    public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);
+
+    internal override bool MayReturnValues => !Operations.All(static operation => operation.IsBlindPut);
+}
+
+/// <summary>Locks a key with an <see cref="Intent"/>, unless a condition fails.</summary>
+internal sealed record WriteIntent(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations, Key Anchor)
+    : EvaluatingStep(Key, AttemptId, StartOrder, Operations);
+
+/// <summary>
+/// Stores the transaction's outcome at the anchor, unless an earlier attempt has stored one. With intents, that is a
+/// <see cref="Decision"/>. A rejection and a transaction on one key need no attempt, and are ordinary proposals.
+/// </summary>
+internal sealed record Decide(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
+    : EvaluatingStep(Key, AttemptId, StartOrder, Operations)
+{
+    public ImmutableArray<IntentReference> Intents { get; init; } = [];
+
+    /// <summary>The number of an operation on another key whose condition has failed; 0 for none.</summary>
+    public int RejectedNumber { get; init; }
+
+    public override int ValuesSizeBytes => base.ValuesSizeBytes + new Decision(AttemptId, Intents).SizeBytes;
+}
+
+/// <summary>
+/// Asks the anchor whether an intent takes effect. "Aborted" is also the response once all intents have been committed. That is harmless,
+/// because an abort only removes an intent.
+/// </summary>
+/// <param name="Key">The anchor.</param>
+/// <param name="AttemptId">The intent's attempt.</param>
+/// <param name="IntentId">The intent.</param>
+/// <param name="IsByOlder">Whether the intent blocks a transaction that is at least as old.</param>
+internal sealed record AskOutcome(Key Key, ulong AttemptId, ulong IntentId, bool IsByOlder) : TransactionStep(Key);
+
+/// <summary>Commits an attempt's intent or decision, or removes its intent. After a commit, a majority stores the write.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="AttemptId">The attempt.</param>
+/// <param name="IntentId">The intent; 0 for the decision, or to abort any intent of the attempt.</param>
+/// <param name="IsCommitted">Whether the proposal takes effect.</param>
+internal sealed record Resolve(Key Key, ulong AttemptId, ulong IntentId, bool IsCommitted) : TransactionStep(Key)
+{
+    /// <summary>Whether the key's own proposer has issued the step. Not sent between nodes.</summary>
+    internal bool IsForBlockedOperation { get; init; }
+
+    internal bool Matches(TransactionRole role) => role.AttemptId == AttemptId && role switch
+    {
+        Intent intent => intent.Id == IntentId || (IntentId == 0 && !IsCommitted),
+        _ => IsCommitted,
+    };
+}
+
+/// <summary>
+/// Waits until the key is unlocked, and stores its record on the step's quorum. Returns the version that the transaction has put.
+/// </summary>
+internal sealed record ConfirmWrite(Key Key) : TransactionStep(Key);
+
+/// <summary>The state of an attempt after a step. The numbers are sent between nodes and must not change.</summary>
+internal enum StepOutcome
+{
+    /// <summary>The attempt has not been decided.</summary>
+    Running = 1,
+
+    /// <summary>The attempt takes effect.</summary>
+    Committed = 2,
+
+    /// <summary>The attempt has no effect.</summary>
+    Aborted = 3,
+
+    /// <summary>The attempt can no longer be decided. It either has no effect, or is committed on all of its keys.</summary>
+    Ended = 4,
+
+    /// <summary>A condition has failed, or the idempotency key belongs to another request. The attempt has no effect.</summary>
+    Rejected = 5,
+
+    /// <summary>An earlier attempt has taken effect, so this one has none.</summary>
+    Replayed = 6,
+}
+
+/// <summary>The result of a <see cref="TransactionStep"/>.</summary>
+/// <param name="Outcome">The state of the attempt.</param>
+/// <param name="Id">The ID of the new attempt or intent; 0 for other steps.</param>
+/// <param name="RejectedNumber">The number of the operation whose condition has failed; 0 for none.</param>
+internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int RejectedNumber = 0);

@@ -1,0 +1,30 @@
+using DaprDynamo.Core.Paxos;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// A transaction's proposal that is chosen under this proposer's ballot, and locks the key until it is committed or aborted.
+/// </summary>
+/// <param name="proposal">The proposal.</param>
+/// <param name="readAt">A timestamp from before its content was read. Replicas reject its commit once that is too long ago.</param>
+internal sealed class HeldProposal(Proposal proposal, long readAt)
+{
+    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    internal Proposal Proposal => proposal;
+
+    internal TransactionRole Role => proposal.Role!;
+
+    internal long ReadAt => readAt;
+
+    /// <summary>Completes when the proposal is resolved, or the ballot is lost.</summary>
+    internal Task Released => _released.Task;
+
+    /// <summary>The latest inquiry about the transaction's outcome. Only the key's worker uses it.</summary>
+    internal Task Inquiry { get; set; } = Task.CompletedTask;
+
+    /// <summary>Whether an older transaction has asked for the abort. Only the key's worker uses it.</summary>
+    internal bool WasChallenged { get; set; }
+
+    internal void Release() => _released.TrySetResult();
+}

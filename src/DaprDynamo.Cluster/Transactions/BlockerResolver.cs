@@ -1,0 +1,112 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Cluster.Transactions;
+
+/// <summary>
+/// Ends the transaction that blocks a key's operations, if its coordinator does not. For an intent, it asks the anchor. For a decision, it
+/// commits the intents. Each inquiry runs outside the key's queue, and then wakes the queue, which starts the next one if necessary.
+/// </summary>
+internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepClient steps, BackgroundWork background)
+{
+    /// <summary>How long a coordinator has to release a key by itself, and the pause between inquiries.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>The additional time for each intent of a decision.</summary>
+    private static readonly TimeSpan PatiencePerIntent = TimeSpan.FromMilliseconds(0.25);
+
+    private static readonly TimeSpan InquiryTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Each inquiry starts over, so its time must suffice for all intents, even on a busy cluster.</summary>
+    private static readonly TimeSpan TimeoutPerIntent = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Makes sure that an inquiry is under way. Only the key's worker may call it, before it parks the operations.</summary>
+    /// <returns>False if the node is too busy for that.</returns>
+    internal bool TryWatch(ProposalQueue queue, List<QueuedOperation> blocked)
+    {
+        var held = queue.State.Held!;
+
+        // An equal start order means an earlier attempt of the same transaction.
+        var isByOlder = held.Role is Intent intent
+            && blocked.Exists(queued => queued.Step is EvaluatingStep { AttemptId: not 0 } step && step.StartOrder <= intent.StartOrder);
+        var isUrgent = isByOlder && !held.WasChallenged;
+        if (!isUrgent && !held.Inquiry.IsCompleted)
+        {
+            return true;
+        }
+
+        var ended = new TaskCompletionSource();
+        var delay = isUrgent ? TimeSpan.Zero : PatienceFor(held);
+        var isStarted = background.TryStart(() => InquireAsync(queue, held, isByOlder, delay, ended));
+        if (isStarted)
+        {
+            held.Inquiry = ended.Task;
+            held.WasChallenged |= isByOlder;
+        }
+
+        return isStarted;
+    }
+
+    private static TimeSpan PatienceFor(HeldProposal held) =>
+        held.Role is Decision decision ? Patience + (PatiencePerIntent * decision.Intents.Length) : Patience;
+
+    private async Task InquireAsync(ProposalQueue queue, HeldProposal held, bool isByOlder, TimeSpan delay, TaskCompletionSource ended)
+    {
+        try
+        {
+            await WaitForReleaseAsync(held, Deadline.After(delay, node.Time));
+            if (!held.Released.IsCompleted)
+            {
+                await ResolveAsync(queue.Key, held.Role, isByOlder);
+            }
+        }
+        finally
+        {
+            ended.SetResult();
+            proposer.Wake(queue);
+        }
+    }
+
+    private async Task WaitForReleaseAsync(HeldProposal held, Deadline deadline)
+    {
+        var released = new ResponseSignal(node.TimeoutTimer);
+        released.RaiseOnCompletion(held.Released);
+        while (!held.Released.IsCompleted && !deadline.HasPassed(node.Time))
+        {
+            await released.WaitAsync(deadline);
+        }
+    }
+
+    private async Task ResolveAsync(Key key, TransactionRole role, bool isByOlder)
+    {
+        var resolve = role is Intent intent ? await AskAnchorAsync(key, intent, isByOlder) : await CommitIntentsAsync(key, (Decision)role);
+        if (resolve is not null)
+        {
+            // Bypass the router, which may prefer another proposer than the one that holds the proposal.
+            var deadline = Deadline.After(InquiryTimeout, node.Time);
+            await proposer.ExecuteAsync(
+                new RunningOperation(node.Members.Current, resolve with { IsForBlockedOperation = true }, deadline, Trace: null));
+        }
+    }
+
+    private async Task<Resolve?> AskAnchorAsync(Key key, Intent intent, bool isByOlder)
+    {
+        var question = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, isByOlder);
+        var result = await steps.SendAsync(question, Deadline.After(InquiryTimeout, node.Time));
+        return result.Step is { Outcome: not StepOutcome.Running and var outcome }
+            ? new(key, intent.AttemptId, intent.Id, IsCommitted: outcome == StepOutcome.Committed)
+            : null;
+    }
+
+    private async Task<Resolve?> CommitIntentsAsync(Key anchor, Decision decision)
+    {
+        var timeout = InquiryTimeout + (TimeoutPerIntent * decision.Intents.Length);
+        var areCommitted = await steps.CommitIntentsAsync(decision, Deadline.After(timeout, node.Time));
+        return areCommitted ? new(anchor, decision.AttemptId, IntentId: 0, IsCommitted: true) : null;
+    }
+}

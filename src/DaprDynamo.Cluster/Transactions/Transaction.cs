@@ -1,0 +1,39 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Transactions;
+
+/// <summary>Operations that take effect together or not at all.</summary>
+/// <param name="Operations">At least one operation. Gets cannot be mixed with writes.</param>
+public sealed record Transaction(ImmutableArray<TransactionOperation> Operations)
+{
+    /// <summary>Makes a retry get the outcome of the first request.</summary>
+    public RequestIdentity IdempotencyIdentity { get; init; }
+
+    /// <summary>How many replicas must store each write; null for the cluster's default. A majority always does.</summary>
+    public int? Quorum { get; init; }
+
+    /// <summary>The limit of the values that the gets return. Beyond it, the status is <see cref="OperationStatus.LeftOut"/>.</summary>
+    public long MaxReadSizeBytes { get; init; } = long.MaxValue;
+}
+
+/// <summary>The result of a <see cref="Transaction"/>.</summary>
+/// <param name="Outcome">
+/// Like the result of a conditional write. Success is <see cref="OperationStatus.Written"/>, or <see cref="OperationStatus.Found"/> if the
+/// transaction has no writes.
+/// </param>
+public sealed record TransactionResult(OperationResult Outcome)
+{
+    /// <summary>The position, from 1, of an operation whose condition has failed; 0 for none.</summary>
+    public int RejectedNumber { get; init; }
+
+    /// <summary>
+    /// The record of each key that was read, and the version of each key that was put, without its value. After a retry, a version is empty
+    /// if its receipt has expired.
+    /// </summary>
+    public ImmutableDictionary<Key, DottedVersionVectorSet> Records { get; init; } = [];
+}

@@ -1,0 +1,256 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Transactions;
+
+/// <summary>What all attempts of a transaction share.</summary>
+/// <param name="Transaction">The client's request.</param>
+/// <param name="Plan">Its operations by key.</param>
+/// <param name="Identity">The identity of its receipts; the default if it has no writes.</param>
+/// <param name="StartOrder">See <see cref="Intent.StartOrder"/>. Retries keep it, so that every transaction becomes the oldest.</param>
+/// <param name="Response">The memory for the values in the result.</param>
+/// <param name="Deadline">When the client stops waiting.</param>
+internal sealed record TransactionRun(
+    Transaction Transaction, TransactionPlan Plan, RequestIdentity Identity, ulong StartOrder, MemoryLease? Response, Deadline Deadline);
+
+/// <summary>Takes one attempt through the steps that <see cref="TransactionCoordinator"/> lists.</summary>
+internal sealed class TransactionAttempt(NodeContext node, StepClient steps, BackgroundWork background, TransactionRun run)
+{
+    private const int MaxDecideRequests = 3;
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly List<IntentReference> _intents = [];
+    private readonly List<Key> _possiblyLockedKeys = [];
+    private readonly ImmutableDictionary<Key, DottedVersionVectorSet>.Builder _records =
+        ImmutableDictionary.CreateBuilder<Key, DottedVersionVectorSet>();
+
+    private ulong _id;
+    private long _readSizeBytes;
+
+    /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
+    internal bool MayHaveApplied { get; private set; }
+
+    private KeyOperations Anchor => run.Plan.Anchor;
+
+    /// <returns>The result or failure; null if the attempt was aborted, and another one may succeed.</returns>
+    internal async Task<TransactionResult?> RunAsync()
+    {
+        if (run.Plan.Others.IsEmpty)
+        {
+            return await DecideAsync(rejection: null);
+        }
+
+        var begun = await steps.SendAsync(new BeginAttempt(Anchor.Key), run.Deadline);
+        if (begun.Step is null)
+        {
+            return new(begun);
+        }
+
+        _id = begun.Step.Id;
+        var obstacle = await WriteIntentsAsync();
+        if (obstacle is null)
+        {
+            return await DecideAsync(rejection: null);
+        }
+
+        await AbortAsync();
+        return obstacle.Step?.Outcome switch
+        {
+            null => new(obstacle),
+            StepOutcome.Rejected => await DecideAsync(obstacle),
+            _ => null,
+        };
+    }
+
+    /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
+    private async Task<OperationResult?> WriteIntentsAsync()
+    {
+        foreach (var (index, keys) in run.Plan.Others.Chunk(node.Options.Capacity.ConcurrentBatchOperations).Index())
+        {
+            var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
+            if (renewed is { Step: not { Outcome: StepOutcome.Running } })
+            {
+                return renewed;
+            }
+
+            var writes = keys.Select(key =>
+                new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key) { Identity = run.Identity });
+            var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
+            OperationResult? obstacle = null;
+            foreach (var (key, result) in keys.Zip(results))
+            {
+                var obstacleOfKey = AddIntent(key, result);
+                obstacle ??= obstacleOfKey;
+            }
+
+            if (obstacle is not null)
+            {
+                return obstacle;
+            }
+        }
+
+        return null;
+    }
+
+    /// <returns>Why the key prevents the commit; null if it does not.</returns>
+    private OperationResult? AddIntent(KeyOperations key, OperationResult result)
+    {
+        if (result.Step?.Outcome != StepOutcome.Rejected)
+        {
+            _possiblyLockedKeys.Add(key.Key);
+        }
+
+        if (result.Step?.Outcome != StepOutcome.Running)
+        {
+            return result;
+        }
+
+        _intents.Add(new(key.Key, result.Step.Id));
+        return AddRecord(key, result);
+    }
+
+    /// <returns>A failure if the values do not fit in the response; otherwise null.</returns>
+    private OperationResult? AddRecord(KeyOperations key, OperationResult result)
+    {
+        if (key.HasResult)
+        {
+            _records[key.Key] = result.Versions;
+            _readSizeBytes += result.Versions.ValuesSizeBytes;
+        }
+
+        var fits = !result.AreValuesOmitted && _readSizeBytes <= run.Transaction.MaxReadSizeBytes;
+        return fits ? null : OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId);
+    }
+
+    /// <param name="rejection">The result of an intent whose condition has failed; null if there is none.</param>
+    private async Task<TransactionResult?> DecideAsync(OperationResult? rejection)
+    {
+        if (rejection is not null && !run.Plan.HasWrites)
+        {
+            return Reject(rejection);
+        }
+
+        var step = rejection is null
+            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations) { Intents = [.. _intents] }
+            : new Decide(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: []) { RejectedNumber = rejection.Step!.RejectedNumber };
+        var decided = await SendUntilKnownAsync(step with { Identity = run.Identity });
+        if (decided.Step?.Outcome == StepOutcome.Committed)
+        {
+            return run.Plan.HasWrites ? await FinishWriteAsync(decided) : FinishRead(decided);
+        }
+
+        if (decided.Step is null && MayHaveApplied)
+        {
+            // The intents must stay, because the decision may be chosen.
+            return new(decided);
+        }
+
+        MayHaveApplied |= decided.Step?.Outcome is StepOutcome.Ended or StepOutcome.Replayed;
+        await AbortAsync();
+        return decided.Step?.Outcome switch
+        {
+            null => new(decided),
+            StepOutcome.Replayed => await ConfirmAsync(decided),
+            StepOutcome.Rejected when decided.Step.RejectedNumber == rejection?.Step!.RejectedNumber =>
+                Reject(rejection with { RetryKind = decided.RetryKind }),
+            StepOutcome.Rejected => Reject(decided),
+            _ => null,
+        };
+    }
+
+    private async Task<OperationResult> SendUntilKnownAsync(Decide step)
+    {
+        for (var count = 1; ; count++)
+        {
+            var result = await steps.SendAsync(step, run.Deadline, run.Response);
+            var isUnknown =
+                result is { Step: null, HadNoEffect: false, Status: OperationStatus.QuorumNotReached or OperationStatus.Failed };
+            MayHaveApplied |= isUnknown;
+            if (!isUnknown || count == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
+            {
+                return result;
+            }
+        }
+    }
+
+    private TransactionResult? FinishRead(OperationResult decided)
+    {
+        if (_id != 0)
+        {
+            // The client need not wait for this. If the task cannot start, recovery unlocks the keys.
+            var decision = new Decision(_id, [.. _intents]);
+            _ = background.TryStart(() => steps.FinishAsync(Anchor.Key, decision, Deadline.After(CleanupTimeout, node.Time)));
+        }
+
+        var tooLarge = AddRecord(Anchor, decided);
+        if (tooLarge is not null)
+        {
+            return new(tooLarge);
+        }
+
+        // Locks do not stop time. Another key may have been read after a value expired, so read again.
+        var now = node.ClusterTime.Read();
+        var isOutdated = _id != 0 && _records.Values.Any(record => now.HasPassed(record.EarliestExpiresAtMs));
+        return isOutdated ? null : Succeed(OperationStatus.Found, decided);
+    }
+
+    private async Task<TransactionResult> FinishWriteAsync(OperationResult decided)
+    {
+        MayHaveApplied = true;
+        AddRecord(Anchor, decided);
+        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, [.. _intents]), run.Deadline);
+        if (!isVisible)
+        {
+            return new(decided with { Status = OperationStatus.QuorumNotReached, Versions = DottedVersionVectorSet.Empty, Step = null });
+        }
+
+        var quorum = node.Members.Current.Settings.Quorum;
+        var exceedsMajority = quorum.EffectiveQuorum(run.Transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
+        return exceedsMajority ? await ConfirmAsync(decided) : Succeed(OperationStatus.Written, decided);
+    }
+
+    /// <summary>Stores a committed transaction's writes on its quorum, and gets their versions from the receipts.</summary>
+    private async Task<TransactionResult> ConfirmAsync(OperationResult decided)
+    {
+        var written = run.Plan.Keys.Where(static key => key.HasWrites).ToList();
+        var confirmations = written.Select(key => new ConfirmWrite(key.Key) { Quorum = run.Transaction.Quorum, Identity = run.Identity });
+        var results = await steps.SendAllAsync(confirmations, run.Deadline);
+        if (results.FirstOrDefault(static result => result.Step is null) is { } failure)
+        {
+            return new(failure);
+        }
+
+        foreach (var (key, result) in written.Zip(results).Where(static pair => pair.First.HasResult))
+        {
+            _records[key.Key] = result.Versions;
+        }
+
+        return Succeed(OperationStatus.Written, decided);
+    }
+
+    /// <summary>Removes the intents of an attempt that can no longer be decided. Those that remain are removed when they are met.</summary>
+    private async Task AbortAsync()
+    {
+        List<Resolve> aborts = [.. _possiblyLockedKeys.Select(key => new Resolve(key, _id, IntentId: 0, IsCommitted: false))];
+        _possiblyLockedKeys.Clear();
+        if (run.Deadline.HasPassed(node.Time))
+        {
+            _ = background.TryStart(() => steps.SendAllAsync(aborts, Deadline.After(CleanupTimeout, node.Time)));
+            return;
+        }
+
+        await steps.SendAllAsync(aborts, run.Deadline);
+    }
+
+    private TransactionResult Succeed(OperationStatus status, OperationResult decided) =>
+        new(decided with { Status = status, Versions = DottedVersionVectorSet.Empty, Step = null }) { Records = _records.ToImmutable() };
+
+    private static TransactionResult Reject(OperationResult rejection) =>
+        new(rejection with { Status = OperationStatus.ConditionFailed, Step = null }) { RejectedNumber = rejection.Step!.RejectedNumber };
+}

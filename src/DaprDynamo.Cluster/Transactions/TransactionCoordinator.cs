@@ -1,0 +1,95 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Transactions;
+
+namespace DaprDynamo.Cluster.Transactions;
+
+/// <summary>
+/// Runs a client's transaction on the node that has received it. Each key gets exactly one Paxos proposal, whose commit is deferred:
+/// <list type="number">
+/// <item><see cref="BeginAttempt"/>: the proposer of one key, the anchor, registers an attempt in memory, under its ballot.</item>
+/// <item><see cref="WriteIntent"/>: all other keys check their conditions, and get an <see cref="Intent"/> chosen.</item>
+/// <item><see cref="Decide"/>: if the attempt is still registered, the anchor checks its own conditions, and gets a
+/// <see cref="Decision"/> chosen. This is the commit point.</item>
+/// <item><see cref="Resolve"/>: the intents are committed, and then the decision. Only then does the client get its response, so that
+/// quorum reads, lists, watches and backups need to know nothing about transactions.</item>
+/// </list>
+/// An uncommitted proposal locks its key against linearizable operations (<see cref="StepScheduler"/>). The coordinator stores nothing. If
+/// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>).
+/// </summary>
+internal sealed class TransactionCoordinator(NodeContext node, StepClient steps, BackgroundWork background, Random random)
+{
+    private const int StartOrderRandomBits = 20;
+    private const double AttemptsUntilMaxBackoff = 10;
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(50);
+
+    internal async Task<TransactionResult> ExecuteAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
+    {
+        var plan = TransactionPlan.Of(transaction.Operations);
+        var identity = plan.HasWrites ? IdentityOf(transaction) : default;
+        var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline);
+        var mayHaveApplied = false;
+        for (var number = 1; ; number++)
+        {
+            var attempt = new TransactionAttempt(node, steps, background, run);
+            var result = await attempt.RunAsync();
+            if (result is not null && IsFinal(result.Outcome))
+            {
+                return mayHaveApplied ? AsFirstResponse(result) : result;
+            }
+
+            mayHaveApplied |= plan.HasWrites && attempt.MayHaveApplied;
+            var backoff = MaxBackoff * Math.Min(1, (number - 1) / AttemptsUntilMaxBackoff) * NextDouble();
+            if (result is not null || deadline.Remaining(node.Time) <= backoff)
+            {
+                return Fail(result?.Outcome ?? new(OperationStatus.Overloaded, node.SelfId), mayHaveApplied);
+            }
+
+            await Task.Delay(backoff, node.Time, CancellationToken.None);
+        }
+    }
+
+    private static bool IsFinal(OperationResult outcome) =>
+        outcome.Status is OperationStatus.Written or OperationStatus.Found or OperationStatus.ConditionFailed;
+
+    /// <summary>The receipt may be from this request's own earlier attempt, so the client need not have sent a retry.</summary>
+    private static TransactionResult AsFirstResponse(TransactionResult result) => result.Outcome.RetryKind == RetryKind.Replay
+        ? result with { Outcome = result.Outcome with { RetryKind = RetryKind.FirstAttempt } }
+        : result;
+
+    private static TransactionResult Fail(OperationResult cause, bool mayHaveApplied) => new(mayHaveApplied
+        ? cause with { Status = OperationStatus.QuorumNotReached, HadNoEffect = false, IsClusterTimeUnknown = false }
+        : cause with { HadNoEffect = true });
+
+    /// <summary>
+    /// An attempt with an unknown outcome is repeated, so a transaction needs receipts even if its client does not. A receipt without a
+    /// fingerprint would be stored in the format of <see cref="LegacyReceipts"/>.
+    /// </summary>
+    private RequestIdentity IdentityOf(Transaction transaction)
+    {
+        var given = transaction.IdempotencyIdentity;
+        return new(given.IsIdempotent ? given.Id : (ulong)NextInt64(long.MaxValue) + 1, Math.Max(1, given.Fingerprint), LegacyId: 0);
+    }
+
+    /// <summary>Wrong clocks only change which of two transactions waits.</summary>
+    private ulong CreateStartOrder() =>
+        ((ulong)node.ClusterTime.Read().UnixTimeMs << StartOrderRandomBits) | (ulong)NextInt64(1 << StartOrderRandomBits);
+
+    private long NextInt64(long limit)
+    {
+        lock (random)
+        {
+            return random.NextInt64(limit);
+        }
+    }
+
+    private double NextDouble()
+    {
+        lock (random)
+        {
+            return random.NextDouble();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Core.Transactions;
+
+/// <summary>What a transaction's operations do to one key. Only the final state is ever visible, so all of them share one dot.</summary>
+/// <param name="Record">The key's record after the operations; unchanged after a rejection.</param>
+/// <param name="Write">The dot of the change; null if there is none.</param>
+/// <param name="RejectedNumber">The number of the first operation whose condition is not met; 0 for none.</param>
+public sealed record KeyEffect(DottedVersionVectorSet Record, Dot? Write, int RejectedNumber)
+{
+    /// <summary>Applies the operations in order.</summary>
+    /// <param name="operations">The operations.</param>
+    /// <param name="current">The key's record, without expired values.</param>
+    /// <param name="dot">An unused dot.</param>
+    /// <param name="fillsCounterGaps">Whether the new context may cover all lower counters of the dot's actor.</param>
+    public static KeyEffect Of(
+        ImmutableArray<TransactionOperation> operations, DottedVersionVectorSet current, Dot dot, bool fillsCounterGaps)
+    {
+        ArgumentNullException.ThrowIfNull(current);
+        var context = current.Context.Merge(VersionVector.FromRanges([new(dot.Actor, fillsCounterGaps ? 1 : dot.Counter, dot.Counter)]));
+        var record = current;
+        foreach (var operation in operations)
+        {
+            if (!operation.Expected.IsMetBy(record))
+            {
+                return new(current, Write: null, operation.Number);
+            }
+
+            var expiresAtMs = operation.KeepsExpiry ? record.ExpiresAtMs : operation.ExpiresAtMs;
+            record = operation.Verb switch
+            {
+                TransactionVerb.Put => DottedVersionVectorSet.FromParts(context, [new(dot, operation.Value) { ExpiresAtMs = expiresAtMs }]),
+                TransactionVerb.Delete when record.IsLive => DottedVersionVectorSet.FromParts(context, []),
+                _ => record,
+            };
+        }
+
+        return new(record, ReferenceEquals(record, current) ? null : dot, RejectedNumber: 0);
+    }
+
+    /// <summary>Returns the version that an earlier attempt has put, without its value; empty if the receipt does not tell.</summary>
+    /// <param name="receipt">The key's receipt of the transaction.</param>
+    /// <param name="current">The key's record, which may have changed since.</param>
+    public static DottedVersionVectorSet VersionOf(Receipt receipt, DottedVersionVectorSet current)
+    {
+        ArgumentNullException.ThrowIfNull(current);
+        if (receipt.Write is not { } dot)
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
+        // The client has not read the later values, so its context must not cover them.
+        var unread = ImmutableArray.CreateRange(current.Siblings, static sibling => sibling.Dot).Remove(dot);
+        Sibling written = new(dot, Value: default) { ExpiresAtMs = receipt.ExpiresAtMs };
+        return DottedVersionVectorSet.FromParts(current.Context.With(dot).Without(unread), [written]);
+    }
+
+    /// <summary>Creates the receipt that stores this effect; null if the transaction has no identity.</summary>
+    public Receipt? ReceiptFor(RequestIdentity identity) => !identity.IsIdempotent ? null : new Receipt(identity.Id, Write)
+    {
+        RequestFingerprint = identity.Fingerprint,
+        ExpiresAtMs = Write is null ? 0 : Record.ExpiresAtMs,
+        RejectedOperationNumber = RejectedNumber,
+    };
+}

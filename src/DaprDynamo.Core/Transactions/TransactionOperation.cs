@@ -1,0 +1,45 @@
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Core.Transactions;
+
+/// <summary>What an operation of a transaction does if its condition is met. The numbers are sent between nodes.</summary>
+public enum TransactionVerb
+{
+    /// <summary>Nothing.</summary>
+    Check = 0,
+
+    /// <summary>Returns the key's values.</summary>
+    Get = 1,
+
+    /// <summary>Replaces the key's values.</summary>
+    Put = 2,
+
+    /// <summary>Deletes the key's values, if it has any.</summary>
+    Delete = 3,
+}
+
+/// <summary>One operation of a transaction.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Verb">What the operation does.</param>
+/// <param name="Expected">The condition. It is evaluated after the transaction's earlier operations on the key.</param>
+public sealed record TransactionOperation(Key Key, TransactionVerb Verb, Condition Expected)
+{
+    /// <summary>The value of a put: JSON text in UTF-8.</summary>
+    public ReadOnlyMemory<byte> Value { get; init; }
+
+    /// <summary>When the value expires, in milliseconds since 1970; 0 for never.</summary>
+    public long ExpiresAtMs { get; init; }
+
+    /// <summary>Whether the value inherits the expiry of the values that it replaces.</summary>
+    public bool KeepsExpiry { get; init; }
+
+    /// <summary>The operation's position in its transaction, from 1. <see cref="TransactionPlan"/> assigns it.</summary>
+    public int Number { get; init; }
+
+    /// <summary>Whether the operation is a put or a delete.</summary>
+    public bool IsWrite => Verb is TransactionVerb.Put or TransactionVerb.Delete;
+
+    /// <summary>Whether the operation's outcome is the same whatever the key holds.</summary>
+    public bool IsBlindPut => Verb == TransactionVerb.Put && Expected.IsAlwaysMet && !KeepsExpiry;
+}

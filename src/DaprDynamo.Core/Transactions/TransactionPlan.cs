@@ -1,0 +1,56 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Core.Transactions;
+
+/// <summary>A transaction's operations on one key, in their order.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Operations">At least one operation.</param>
+public sealed record KeyOperations(Key Key, ImmutableArray<TransactionOperation> Operations)
+{
+    /// <summary>Whether any operation is a put or a delete.</summary>
+    public bool HasWrites => Operations.Any(static operation => operation.IsWrite);
+
+    /// <summary>Whether the client receives the key's record: the values that it has asked for, or the version that it has put.</summary>
+    public bool HasResult => HasWrites
+        ? Operations.Last(static operation => operation.IsWrite).Verb == TransactionVerb.Put
+        : Operations.Any(static operation => operation.Verb == TransactionVerb.Get);
+}
+
+/// <summary>Divides a transaction by key. Every attempt and retry of a transaction gets the same plan.</summary>
+/// <param name="Anchor">The key that stores the transaction's outcome.</param>
+/// <param name="Others">The keys that get an intent.</param>
+public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOperations> Others)
+{
+    /// <summary>All keys, the anchor first.</summary>
+    public IEnumerable<KeyOperations> Keys => Others.Prepend(Anchor);
+
+    /// <summary>Whether any operation is a put or a delete.</summary>
+    public bool HasWrites => Keys.Any(static key => key.HasWrites);
+
+    /// <summary>
+    /// Plans a transaction. The anchor is the first key with a condition, or else the first key. That is usually the one for which
+    /// transactions compete, and the anchor is locked for the shortest time.
+    /// </summary>
+    /// <exception cref="ArgumentException">There is no operation, or gets are mixed with writes.</exception>
+    public static TransactionPlan Of(ImmutableArray<TransactionOperation> operations)
+    {
+        if (operations.IsEmpty)
+        {
+            throw new ArgumentException("A transaction needs at least one operation.", nameof(operations));
+        }
+
+        // A retry gets its result from receipts, which hold no values.
+        if (operations.Any(static each => each.IsWrite) && operations.Any(static each => each.Verb == TransactionVerb.Get))
+        {
+            throw new ArgumentException("A transaction that writes cannot contain gets.", nameof(operations));
+        }
+
+        var anchorKey = (operations.FirstOrDefault(static operation => !operation.Expected.IsAlwaysMet) ?? operations[0]).Key;
+        var keys = operations
+            .Select(static (operation, index) => operation with { Number = index + 1 })
+            .GroupBy(static operation => operation.Key, static (key, ofKey) => new KeyOperations(key, [.. ofKey]))
+            .ToLookup(each => each.Key == anchorKey);
+        return new(keys[true].Single(), [.. keys[false]]);
+    }
+}
