@@ -76,6 +76,11 @@ internal sealed class BatchTally
                 Add(_operations, NameOf(status), count);
             }
 
+            foreach (var entry in result.Transactions)
+            {
+                Add(_operations, $"transaction {NameOf((entry.Result ?? entry.Responses.LastOrDefault())?.Outcome.Status)}", 1);
+            }
+
             if (repeated is not null)
             {
                 RepeatedSeedCount++;

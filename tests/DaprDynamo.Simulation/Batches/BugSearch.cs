@@ -1,5 +1,6 @@
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Runs;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Batches;
 
@@ -72,6 +73,11 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.ReusesStepsAfterEviction, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.SkipsReadBeforeCondition, nameof(IfMatchIsHonored)),
         new(InjectedBug.TrustsMajorityAfterTakeover, nameof(RivalProposalMonitor)),
+        new(InjectedBug.AbortsAfterRead, nameof(TransactionsAreAtomic)),
+        new(InjectedBug.ForgetsRejectedTransactions, nameof(TransactionsAreAtomic)),
+        new(InjectedBug.RepeatsTransactions, nameof(TransactionsAreAtomic)),
+        new(InjectedBug.RemovesDecisionEarly, nameof(TransactionsAreAtomic)),
+        new(InjectedBug.UnlocksChecksEarly, nameof(TransactionsAreSerializable)),
     ];
 
     /// <summary>Runs one seed with the bug injected.</summary>

@@ -20,6 +20,11 @@ internal sealed record NodeSnapshot(
     IReadOnlyList<StoredHint> Hints,
     IReadOnlyList<ulong?> HashTreeRoots)
 {
+    /// <summary>The records of the transactions' keys, which are not in <see cref="Records"/>.</summary>
+    internal Dictionary<Key, DottedVersionVectorSet> TransactionRecords { get; init; } = [];
+
+    internal NodeSnapshot WithAllRecords() => this with { Records = Records.Concat(TransactionRecords).ToDictionary() };
+
     internal DottedVersionVectorSet RecordOf(Key key) => Records.GetValueOrDefault(key) ?? DottedVersionVectorSet.Empty;
 }
 

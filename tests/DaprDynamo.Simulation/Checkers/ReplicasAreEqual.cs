@@ -14,6 +14,7 @@ internal sealed class ReplicasAreEqual : IChecker
 
     internal static IEnumerable<string> Check(CheckedRun run, ClusterSnapshot snapshot)
     {
+        snapshot = snapshot with { Nodes = [.. snapshot.Nodes.Select(node => node.WithAllRecords())] };
         foreach (var key in snapshot.Nodes.SelectMany(node => node.Records.Keys).Distinct())
         {
             var primaries = run.PrimariesOf(key);

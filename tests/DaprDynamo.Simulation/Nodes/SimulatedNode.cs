@@ -10,6 +10,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Time;
+using DaprDynamo.Simulation.Transactions;
 using DaprDynamo.Storage;
 
 namespace DaprDynamo.Simulation.Nodes;
@@ -233,6 +234,7 @@ internal sealed class SimulatedNode(
     {
         InjectedBug.None => engine,
         var bug when FaultyChangeSource.Injects(bug) => new FaultyChangeSource(engine, disk, bug),
+        var bug when options.Transactions is not null => new FaultyStepHandler(engine, disk, bug),
         var bug => new FaultyRequestHandler(engine, disk, Clock!, bug),
     };
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
@@ -12,6 +13,9 @@ namespace DaprDynamo.Simulation.Runs;
 internal sealed class Auditor(Simulator simulator, SimulatedCluster cluster, ClientTransport transport, IReadOnlyList<Key> keys)
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The keys whose history only the transactions' checkers know.</summary>
+    internal IReadOnlyList<Key> TransactionKeys { get; init; } = [];
 
     /// <summary>The number of reads started by <see cref="ReadAllKeys"/> that are still in flight.</summary>
     internal int ReadsInFlight { get; private set; }
@@ -34,15 +38,18 @@ internal sealed class Auditor(Simulator simulator, SimulatedCluster cluster, Cli
         string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{moment} ({simulator.Now.TotalSeconds:F3} s)"),
         [.. cluster.Nodes.Select(Snapshot)]);
 
-    private NodeSnapshot Snapshot(SimulatedNode node)
-    {
-        // Leave corrupt records out of the snapshot, so that the checkers treat them as missing.
-        var records = keys.Where(key => !node.Disk.IsCorrupt(null, key))
+    // Corrupt records are left out, so that the checkers treat them as missing.
+    private static Dictionary<Key, DottedVersionVectorSet> RecordsOf(SimulatedNode node, IEnumerable<Key> keys) =>
+        keys.Where(key => !node.Disk.IsCorrupt(null, key))
             .Select(key => KeyValuePair.Create(key, StoredPages.RecordOf(node.Disk.DurableStore, key)?.Versions))
             .Where(pair => pair.Value is not null)
             .ToDictionary(pair => pair.Key, pair => pair.Value!);
+
+    private NodeSnapshot Snapshot(SimulatedNode node)
+    {
         var hints = StoredPages.OwnersOf(node.Disk.DurableStore).SelectMany(ownerId => StoredPages.HintsFor(node.Disk.DurableStore, ownerId)
             .Select(hint => new StoredHint(ownerId, hint.Key, hint.Record.Versions)));
-        return new(node.NodeId, records, [.. hints], node.Engine is { } engine ? EngineUnderTest.HashTreeRootsOf(engine) : []);
+        var roots = node.Engine is { } engine ? EngineUnderTest.HashTreeRootsOf(engine) : [];
+        return new(node.NodeId, RecordsOf(node, keys), [.. hints], roots) { TransactionRecords = RecordsOf(node, TransactionKeys) };
     }
 }

@@ -17,6 +17,9 @@ internal static class BugWorkloads
 
     internal static RunOptions Of(InjectedBug bug, long seed) => bug switch
     {
+        InjectedBug.AbortsAfterRead or InjectedBug.ForgetsRejectedTransactions or InjectedBug.RepeatsTransactions
+            or InjectedBug.RemovesDecisionEarly or InjectedBug.UnlocksChecksEarly =>
+            Baseline(seed) with { Transactions = new(Clients: 6, Accounts: 4, ThinkTimeMean: Ms(10), Timeout: Ms(2_000)) },
         InjectedBug.AcknowledgesBeforeSync =>
             Baseline(seed).WithWriteWorkload(everyMs: 10).With(FaultKind.CrashAll, everyMs: 300, maxForMs: 100),
         InjectedBug.DropsHintsOnRestart =>

@@ -1,5 +1,6 @@
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Faults;
+using DaprDynamo.Simulation.Transactions;
 using static DaprDynamo.Simulation.Runs.WorkloadBuilder;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -21,6 +22,9 @@ internal enum PairFocus
 
     /// <summary>Restores of one, several or all data directories.</summary>
     Restores,
+
+    /// <summary>Transactions, under the faults of any other focus.</summary>
+    Transactions,
 }
 
 /// <summary>
@@ -31,6 +35,8 @@ internal static class FaultPairGenerator
 {
     private const double PairRunShare = 0.35;
     private const int MaxFaults = 2_000;
+
+    private static readonly PairFocus[] FaultFocuses = [.. Enum.GetValues<PairFocus>().Except([PairFocus.Transactions])];
 
     private static readonly FaultKind[] NetworkFaults =
         [FaultKind.RequestsFail, FaultKind.SomeRequestsFail, FaultKind.GossipFails, FaultKind.CutSomeLines];
@@ -53,7 +59,7 @@ internal static class FaultPairGenerator
     internal static PairFocus? FocusOf(long seed)
     {
         var random = new SeedStreams(seed).Open("focus");
-        return random.Chance(PairRunShare) ? random.Pick(Enum.GetValues<PairFocus>()) : null;
+        return random.Chance(PairRunShare) ? random.Pick(FaultFocuses) : null;
     }
 
     internal static RunOptions Of(long seed, PairFocus focus)
@@ -67,6 +73,7 @@ internal static class FaultPairGenerator
             PairFocus.Shrinking => ForShrinking(run, random),
             PairFocus.Clocks => ForClocks(run, random),
             PairFocus.Restores => ForRestores(run, random),
+            PairFocus.Transactions => ForTransactions(seed, random),
             _ => throw new ArgumentOutOfRangeException(nameof(focus), focus, "There is no workload for this focus."),
         };
     }
@@ -234,6 +241,20 @@ internal static class FaultPairGenerator
             // A run erases only a few values, if any.
             .. PickTriggers(random, [ProtocolStep.Purge], kinds, [1], maxDurationMs: 2_000),
         ]);
+    }
+
+    private static RunOptions ForTransactions(long seed, Random random)
+    {
+        var run = Of(seed, random.Pick([PairFocus.Consensus, PairFocus.Consensus, .. FaultFocuses]));
+        if (run.Clients.Linearizable is null)
+        {
+            return ForTransactions(seed, random);
+        }
+
+        // Fewer and slower other operations leave the faults to the transactions, in a run of the same length.
+        var clients = run.Clients with { Operations = run.Clients.Operations / 10, ThinkTimeMean = run.Clients.ThinkTimeMean * 10 };
+        var nodes = run.Focus == PairFocus.Consensus ? random.Pick([3, 5]) : run.Nodes;
+        return TransactionOptions.AddTo(run with { Nodes = nodes, Clients = clients }, isForced: true);
     }
 
     /// <summary>Picks a fault of the network, a fault of a machine, or one of each.</summary>

@@ -221,4 +221,19 @@ internal enum InjectedBug
 
     /// <summary>After a takeover, a strong read overlooks a proposal that only one other replica holds.</summary>
     TrustsMajorityAfterTakeover,
+
+    /// <summary>An anchor reports an attempt as ended because it finds no decision, without preventing one.</summary>
+    AbortsAfterRead,
+
+    /// <summary>A rejected transaction leaves no receipt, so a copy of it can succeed.</summary>
+    ForgetsRejectedTransactions,
+
+    /// <summary>An anchor does not recognize the retry of a transaction that has succeeded.</summary>
+    RepeatsTransactions,
+
+    /// <summary>A decision is committed, and so forgotten, before its intents are.</summary>
+    RemovesDecisionEarly,
+
+    /// <summary>A key that a transaction only reads or checks is unlocked before the commit point.</summary>
+    UnlocksChecksEarly,
 }

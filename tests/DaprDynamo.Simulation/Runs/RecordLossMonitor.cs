@@ -5,6 +5,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -57,7 +58,8 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
 
     private void CheckRemoval(SimulatedNode node, Key key, DottedVersionVectorSet removed)
     {
-        if (node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
+        // Transactions delete the keys of their group in every run.
+        if (!Account.GroupKeys.Contains(key) && node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
             && !RecordsOnOtherOwners(node, view.PreferenceListOf(key).ReplicaIds, key).Exists(held => held.Merge(removed).Equals(held)))
         {
             Add(node, key, $"has dropped {removed}, which no owner of the key holds.");

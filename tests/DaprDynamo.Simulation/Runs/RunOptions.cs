@@ -6,6 +6,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -58,6 +59,9 @@ internal sealed record RunOptions
     /// <summary>The options of the clients that watch a key prefix and keep a local copy of it; null if the run has none.</summary>
     public MirrorOptions? Mirrors { get; init; }
 
+    /// <summary>The transactions; null for none.</summary>
+    public TransactionOptions? Transactions { get; init; }
+
     /// <summary>The long pauses in the clients' work; null for none.</summary>
     public QuietPhases? QuietPhases { get; init; }
 
@@ -90,6 +94,7 @@ internal sealed record RunOptions
         $"{LongPartition?.ToString() ?? "no long network partition"}",
         Lists?.ToString() ?? "no lists",
         Mirrors?.ToString() ?? "no mirrors",
+        Transactions?.ToString() ?? "no transactions",
         QuietPhases?.ToString() ?? "no quiet phases",
         SeedLists is null ? "preformed cluster" : "the nodes bootstrap the cluster",
         $"injected bug: {Bug}",

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -20,6 +21,8 @@ internal sealed record RunResult(RunOptions Options)
 
     /// <summary>The number of client operations by status. A null status counts those without a response.</summary>
     internal required IReadOnlyList<(OperationStatus? Status, int Count)> Operations { get; init; }
+
+    internal IReadOnlyList<TransactionEntry> Transactions { get; init; } = [];
 
     internal required FaultCounts Faults { get; init; }
 

@@ -11,8 +11,11 @@ internal sealed partial class SimulationRun
     /// <summary>Runs the phases in order, up to the first one that fails.</summary>
     private void RunPhases()
     {
-        Func<bool>[] phases = [Start, RunWorkload, () =>
-            Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"), WaitUntilIdle, Stop];
+        Func<bool>[] phases =
+        [
+            Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
+            AuditTransactions, WaitUntilIdle, Stop,
+        ];
         foreach (var phase in phases)
         {
             var hasSucceeded = phase();
@@ -90,6 +93,7 @@ internal sealed partial class SimulationRun
         _monitors.Start();
         _lister.Start();
         _mirrors.Start();
+        _transactions?.Start();
         foreach (var client in _clients)
         {
             client.Start();
@@ -102,6 +106,7 @@ internal sealed partial class SimulationRun
             IsWorkDone,
             MaxWorkTime + (_options.QuietPhases?.Total ?? TimeSpan.Zero),
             _options.MaxEvents);
+        _transactions?.Clients.Stop();
         _faults.HealAll();
         _operator.StopStartingChanges();
         _stepFaults.End();
@@ -117,7 +122,7 @@ internal sealed partial class SimulationRun
                 working = _clients.Find(client => !client.IsDone) ?? working;
             }
 
-            return working.IsDone && _longPartition.IsOver && _restores.IsOver;
+            return working.IsDone && _longPartition.IsOver && _restores.IsOver && _transactions?.Clients.IsDone != false;
         }
     }
 
@@ -160,7 +165,7 @@ internal sealed partial class SimulationRun
             // A restored node can hold the right records before it has finished copying them.
             var isRefilling = _cluster.Nodes.Any(node => node.Engine?.Admin.GetHealth(node.NodeId) is { IsRefilling: true });
             converged = isRingStable && !isRefilling && _auditor.ReadsInFlight == 0 && Differences(moment).Count == 0
-                && !HasProposalOnAllReplicas();
+                && !HasProposalOnAllReplicas() && _transactions?.Clients.RequestsInFlight is null or 0;
             if (!converged)
             {
                 _simulator.Schedule(PollInterval, null, Look);
@@ -193,6 +198,13 @@ internal sealed partial class SimulationRun
         _mirrors.AwaitCatchUpAndDisconnect();
         _quietSince = _simulator.Now;
         return !_simulator.HasFailed;
+    }
+
+    private bool AuditTransactions()
+    {
+        _transactions?.Clients.StartAudit();
+        var hasEnded = _simulator.RunUntil(() => _transactions?.Clients.RequestsInFlight is null or 0, MaxStartTime, _options.MaxEvents);
+        return Require(hasEnded, "The read of the transactions' keys did not complete.");
     }
 
     /// <summary>Runs the simulation until the nodes should be idle, and records any work that they still have pending.</summary>

@@ -5,6 +5,7 @@ using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -36,6 +37,7 @@ internal sealed partial class SimulationRun
     private readonly ClientTransport _transport;
     private readonly SimulatedLister _lister;
     private readonly MirrorMonitor _mirrors;
+    private readonly TransactionMonitor? _transactions;
     private readonly Auditor _auditor;
     private readonly List<SimulatedClient> _clients;
     private readonly List<ClusterSnapshot> _snapshots = [];
@@ -62,8 +64,12 @@ internal sealed partial class SimulationRun
         _monitors = new InvariantMonitors(_simulator, _cluster, options, _history);
         _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
         _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
+        _transactions = options.Transactions is null ? null : new(_simulator, _cluster, options, streams.Open("transaction clients"));
         var hasLock = options.Clients.Expiry is { LockContenders: > 0 };
-        _auditor = new Auditor(_simulator, _cluster, _transport, hasLock ? [.. keys, LockContender.LockKey] : keys);
+        _auditor = new Auditor(_simulator, _cluster, _transport, hasLock ? [.. keys, LockContender.LockKey] : keys)
+        {
+            TransactionKeys = _transactions?.Keys ?? [],
+        };
         _clients =
         [
             .. Enumerable.Range(1, options.Clients.Clients).Select(number => new SimulatedClient(
@@ -115,6 +121,7 @@ internal sealed partial class SimulationRun
         if (!_simulator.HasFailed)
         {
             _violations.AddRange(AllCheckers.Check(toCheck));
+            _violations.AddRange(_transactions?.Check() ?? []);
         }
 
         return new RunResult(_options)
@@ -128,6 +135,7 @@ internal sealed partial class SimulationRun
                 .. _history.Entries.Where(entry => entry.Client != DeletedDataStaysDeleted.Auditor)
                     .GroupBy(entry => entry.Result?.Status).Select(group => (group.Key, group.Count())),
             ],
+            Transactions = _transactions?.Clients.History ?? [],
             Faults = _faults.Counts,
             Network = _cluster.Network.Counts,
             Disks = _cluster.DiskCounts,

@@ -12,6 +12,7 @@ public class PromelaModelTests
     [Theory]
     [InlineData("register.pml")]
     [InlineData("pending.pml")]
+    [InlineData("transaction.pml")]
     public async Task Assertions_hold_in_every_interleaving(string model)
     {
         var report = await VerifyAsync(model);
@@ -33,6 +34,9 @@ public class PromelaModelTests
     [InlineData("pending.pml", "NO_COMMIT_WAIT")]
     [InlineData("pending.pml", "OWN_VOTE_COUNTS")]
     [InlineData("pending.pml", "OWN_REJECTION")]
+    [InlineData("transaction.pml", "ABORT_AFTER_READ")]
+    [InlineData("transaction.pml", "DECISION_FIRST")]
+    [InlineData("transaction.pml", "DECIDE_AFTER_ABORT")]
     public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
         Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
 

@@ -1,0 +1,164 @@
+using DaprDynamo.Cluster;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
+using DaprDynamo.Simulation.Time;
+
+namespace DaprDynamo.Simulation.Transactions;
+
+/// <summary>
+/// The clients that send transactions. They retry an idempotent request until they know its outcome, and sometimes once more, as a delayed
+/// duplicate would.
+/// </summary>
+internal sealed class TransactionClients(Simulator simulator, SimulatedCluster cluster, RunOptions run, Random random)
+{
+    private const int MaxCopies = 6;
+    private static readonly TimeSpan RoundTripAllowance = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxWorkTime = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AuditTimeout = TimeSpan.FromSeconds(20);
+
+    private readonly TransactionOptions _options = run.Transactions!;
+    private readonly TransactionGenerator _generator = new(run.Transactions!, mayExpire: run.Clients.Expiry is not null, random);
+    private readonly List<TransactionEntry> _history = [];
+    private bool _isStopped;
+    private TimeSpan _startedAt;
+
+    internal IReadOnlyList<TransactionEntry> History => _history;
+
+    internal int RequestsInFlight { get; private set; }
+
+    internal bool IsDone => _history.Count >= _options.Requests || simulator.Now - _startedAt > MaxWorkTime;
+
+    /// <summary>The last read of all keys.</summary>
+    internal TransactionEntry? Audit { get; private set; }
+
+    internal void Start()
+    {
+        _startedAt = simulator.Now;
+        for (var i = 0; i < _options.Clients; i++)
+        {
+            ScheduleNextRequest();
+        }
+    }
+
+    internal void Stop() => _isStopped = true;
+
+    /// <summary>Starts a read of all keys, which must succeed, because no fault is left.</summary>
+    internal void StartAudit()
+    {
+        Audit = _generator.ReadAll(_history.Count + 1, simulator.Now);
+        _history.Add(Audit);
+        Send(Audit, AuditTimeout, onEnded: () => { });
+    }
+
+    private static async Task<TransactionResult> ExecuteOrdinaryAsync(KeyService keys, Transaction transaction, Deadline deadline)
+    {
+        var (key, verb, expected) = transaction.Operations[0];
+        var write = WriteKey.Linearizable(key, quorum: null, transaction.Operations[0].Value, expected);
+        KeyOperation operation = verb == TransactionVerb.Get
+            ? new ReadKey(key, Quorum: null) { IsLinearizable = true }
+            : write with { IdempotencyIdentity = transaction.IdempotencyIdentity };
+        var result = await keys.ExecuteAsync(operation, deadline, CancellationToken.None);
+        var status = result.Status switch
+        {
+            OperationStatus.NotFound => OperationStatus.Found,
+            OperationStatus.Created => OperationStatus.Written,
+            _ => result.Status,
+        };
+        var response = new TransactionResult(result with { Status = status });
+        return status == OperationStatus.ConditionFailed
+            ? response with { RejectedNumber = 1 }
+            : response with { Records = response.Records.Add(key, result.Versions) };
+    }
+
+    private void ScheduleNextRequest() => simulator.Schedule(random.Exponential(_options.ThinkTimeMean), null, () =>
+    {
+        if (_isStopped || _history.Count >= _options.Requests)
+        {
+            return;
+        }
+
+        var entry = _generator.Next(_history.Count + 1, simulator.Now);
+        _history.Add(entry);
+        Send(entry, _options.Timeout, () => RetryOrContinue(entry));
+    });
+
+    private void RetryOrContinue(TransactionEntry entry)
+    {
+        _generator.Learn(entry);
+        var delay = random.BetweenMs(0, 300);
+        var ageMs = (simulator.Now + delay + _options.Timeout - entry.InvokedAt).TotalMilliseconds;
+        var mayRepeat = entry.Transaction.IdempotencyIdentity.IsIdempotent && entry.Responses.Count < MaxCopies
+            && ageMs < run.Engine.Paxos.ReceiptRetentionMs / 2;
+        if (mayRepeat && !_isStopped && (entry.Result is null || random.Chance(0.15)))
+        {
+            RequestsInFlight++;
+            simulator.Schedule(delay, null, () =>
+            {
+                RequestsInFlight--;
+                Send(entry, _options.Timeout, () => RetryOrContinue(entry));
+            });
+            return;
+        }
+
+        ScheduleNextRequest();
+    }
+
+    private void Send(TransactionEntry entry, TimeSpan timeout, Action onEnded)
+    {
+        var running = cluster.Nodes.Where(node => node.IsUp).ToList();
+        var node = random.Pick(running.Count > 0 ? running : cluster.Nodes);
+        var isEnded = false;
+        RequestsInFlight++;
+        simulator.Trace.Write(simulator.NowTicks, "transactions", $"{entry} is sent to {node.NodeId}");
+        simulator.Schedule(timeout + RoundTripAllowance, null, () => End(null));
+        if (node.Process is { } process)
+        {
+            simulator.Schedule(random.BetweenMs(0.05, 0.5), process, () => _ = ServeAsync(node, process, entry, timeout, Respond));
+        }
+
+        void Respond(TransactionResult result) => simulator.Schedule(random.BetweenMs(0.05, 0.5), null, () => End(result));
+
+        void End(TransactionResult? result)
+        {
+            if (isEnded)
+            {
+                return;
+            }
+
+            isEnded = true;
+            RequestsInFlight--;
+            entry.Responses.Add(result);
+            entry.CompletedAt ??= TransactionEntry.IsFinal(result) ? simulator.Now : null;
+            simulator.Digest.Add(simulator.NowTicks);
+            simulator.Digest.Add((long)(result?.Outcome.Status ?? 0));
+            simulator.Trace.Write(simulator.NowTicks, "transactions", $"{entry} ends at {node.NodeId}");
+            onEnded();
+        }
+    }
+
+    private async Task ServeAsync(
+        SimulatedNode node, SimulatedProcess process, TransactionEntry entry, TimeSpan timeout, Action<TransactionResult> respond)
+    {
+        if (node.Engine is not { } engine || node.Process != process)
+        {
+            return;
+        }
+
+        using var request = process.BeginRequest();
+        try
+        {
+            var deadline = Deadline.After(timeout, node.Clock!);
+            respond(entry.IsOrdinary
+                ? await ExecuteOrdinaryAsync(engine.Keys, entry.Transaction, deadline)
+                : await engine.Keys.TransactAsync(entry.Transaction, response: null, deadline));
+        }
+        catch (Exception failure)
+        {
+            simulator.Fail($"{node.NodeId} threw while executing {entry}: {failure}");
+        }
+    }
+}

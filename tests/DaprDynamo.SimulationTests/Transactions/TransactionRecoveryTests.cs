@@ -1,0 +1,200 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Paxos;
+using Xunit;
+using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
+
+namespace DaprDynamo.SimulationTests.Transactions;
+
+/// <summary>Tests transactions whose coordinator or proposers fail. A test that sends single steps plays a coordinator.</summary>
+public sealed class TransactionRecoveryTests
+{
+    private static readonly StorageNodeOptions Engine = new() { ExchangeIntervalMs = 3_600_000 };
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Node_that_fails_at_any_message_blocks_nobody_beyond_the_timeout(bool isFrozen)
+    {
+        var outcomes = new HashSet<string>();
+        for (var failAt = 1; failAt <= 14; failAt++)
+        {
+            using var scenario = Scenario.Start(Engine, nodes: 3);
+            var keys = scenario.SpreadKeys(3);
+            var (survivor, victim) = (scenario.ReplicasOf(keys[1])[0], scenario.ReplicasOf(keys[0])[0]);
+            var (sent, limit) = (0, failAt);
+            var heal = scenario.Cluster.Network.Conditions.Block((from, _, _) => from == victim.NodeId && sent >= limit);
+            scenario.Cluster.Network.OnRequestSending += (from, _, request) => sent += from == victim.NodeId && request is not Ping ? 1 : 0;
+            var running =
+                scenario.Invoke(victim, node => Task.FromResult(TransactAsync(node, new([.. keys.Select(key => Put(key, "1"))]))));
+            scenario.RunUntil(() => sent >= limit || running.IsCompleted, "the coordinator reaches the message");
+            (isFrozen ? (Action)victim.Process!.Pause : victim.Crash)();
+
+            var read = scenario.Transact(survivor, new([.. keys.Select(Get)]));
+
+            Assert.Equal(OperationStatus.Found, read.Outcome.Status);
+            outcomes.Add(Assert.Single(keys.Select(key => string.Concat(Scenario.ValuesOf(read.Records[key]))).Distinct()));
+            heal();
+            (isFrozen ? (Action)victim.Process!.Resume : victim.Start)();
+            scenario.Run(TimeSpan.FromSeconds(10));
+            Assert.False(scenario.IsAnyLocked(keys));
+            Assert.Single(scenario.ReadAll(keys).Distinct());
+        }
+
+        Assert.Equal(["", "1"], outcomes.Order());
+    }
+
+    [Fact]
+    public void Abandoned_attempts_that_lock_each_others_anchors_are_aborted()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        var attemptIds = keys.Select(key => scenario.Step(new BeginAttempt(key)).Id).ToList();
+        scenario.Lock(keys[1], "1", anchor: keys[0], attemptIds[0]);
+        scenario.Lock(keys[0], "2", anchor: keys[1], attemptIds[1]);
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.Crash();
+            node.Start();
+        }
+
+        scenario.RunUntil(() => scenario.Cluster.AllUp && !scenario.IsAnyLocked(keys), "recovery removes the intents");
+
+        Assert.Equal(["", ""], scenario.ReadAll(keys));
+    }
+
+    [Fact]
+    public void Attempt_cannot_be_decided_after_another_proposer_has_ended_it()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        var (first, second) = (scenario.ReplicasOf(keys[0])[0], scenario.ReplicasOf(keys[0])[1]);
+        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var intentId = scenario.Lock(keys[1], "1", keys[0], attemptId);
+        var heal = scenario.Cluster.Network.Conditions.Block((_, to, _) => to == first.NodeId, isUnreachable: true);
+        Assert.Equal(StepOutcome.Ended, scenario.Step(new AskOutcome(keys[0], attemptId, intentId, IsByOlder: false), second).Outcome);
+        heal();
+
+        var decided = scenario.Step(new Decide(keys[0], attemptId, 1, [Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] }, first);
+
+        Assert.Equal(StepOutcome.Ended, decided.Outcome);
+        Assert.Equal(["", ""], scenario.ReadAll(keys));
+    }
+
+    [Fact]
+    public void Delayed_duplicate_of_an_intent_is_not_applied()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        var (attemptId, intentId) = DecideWithoutCommit(scenario, keys);
+        scenario.Step(new Resolve(keys[1], attemptId, intentId, IsCommitted: true));
+        scenario.Transact(Put(keys[1], "later"));
+
+        scenario.Lock(keys[1], "1", keys[0], attemptId);
+
+        Assert.Equal(["later"], StoredRegisters.ReadLinearizable(scenario, scenario.AnyNode(), keys[1]));
+        Assert.Equal(["1", "later"], scenario.ReadAll(keys));
+    }
+
+    [Fact]
+    public void Aborted_intent_does_not_erase_a_write_that_only_a_minority_has_committed()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        var replicas = scenario.ReplicasOf(keys[1]);
+        var heal = scenario.Cluster.Network.Conditions.Block((_, _, request) => request.IsCommit());
+        Assert.True(StoredRegisters.WriteLinearizable(scenario, replicas[0], keys[1], "acknowledged", Condition.None).HasWritten);
+        scenario.RunUntil(() => StoredPages.RecordOf(replicas[0].Disk.DurableStore, keys[1]) is not null, "the proposer commits");
+        heal();
+
+        // No proposer may recover the write in the meantime, because that would store it on a majority.
+        heal = scenario.Cluster.Network.Conditions.Block((_, _, request) =>
+            request.Unbundle().Any(part => part is AcceptRequest { Proposal.Role: null }));
+        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        scenario.Lock(keys[1], "aborted", keys[0], attemptId);
+        scenario.Step(new Resolve(keys[1], attemptId, IntentId: 0, IsCommitted: false));
+        replicas[0].Crash();
+        heal();
+
+        Assert.Equal(["", "acknowledged"], scenario.ReadAll(keys));
+    }
+
+    [Fact]
+    public void Quorum_read_returns_the_committed_value_of_a_locked_key_without_the_anchor()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        scenario.Transact(Put(keys[1], "old"));
+        scenario.Lock(keys[1], "new", keys[0], scenario.Step(new BeginAttempt(keys[0])).Id);
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is CoordinateOperation);
+        scenario.Run(TimeSpan.FromMilliseconds(50));
+
+        var reads = scenario.Cluster.Nodes.Select(node => scenario.Execute(node, new ReadKey(keys[1], Quorum: null)));
+
+        Assert.All(reads, read => Assert.Equal(["old"], Scenario.ValuesOf(read.Versions)));
+    }
+
+    [Fact]
+    public void Proposer_that_was_frozen_does_not_resurrect_a_reaped_transaction()
+    {
+        var engine = new StorageNodeOptions { TombstoneGraceMs = 0, MessageLifetimeMs = 2_000, ExchangeIntervalMs = 1_000 };
+        using var scenario = Scenario.Start(engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        var stale = scenario.ReplicasOf(keys[1])[0];
+        var (attemptId, intentId) = DecideWithoutCommit(scenario, keys);
+
+        // The others resolve and delete the key without the first proposer, which still holds the intent in memory afterwards.
+        var heal = scenario.Cluster.Network.Conditions.Block(
+            (_, to, request) => to == stale.NodeId && request.Unbundle().Any(part => part is CoordinateOperation), isUnreachable: true);
+        var other = scenario.ReplicasOf(keys[1])[1];
+        scenario.Step(new Resolve(keys[1], attemptId, intentId, IsCommitted: true), other);
+        Assert.Equal(OperationStatus.Written, scenario.Transact(other, new([Delete(keys[1])])).Outcome.Status);
+        scenario.RunUntil(
+            () => scenario.Cluster.Nodes.All(node => StoredPages.RecordOf(node.Disk.DurableStore, keys[1]) is null), "reaping");
+        scenario.Run(TimeSpan.FromSeconds(10));
+        heal();
+
+        scenario.Step(new Resolve(keys[1], attemptId, intentId, IsCommitted: true), stale);
+
+        Assert.Equal(["1", ""], scenario.ReadAll(keys));
+    }
+
+    [Fact]
+    public void Decided_transaction_survives_the_replacement_of_all_of_its_replicas()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        var founders = scenario.Cluster.Nodes.ToList();
+        DecideWithoutCommit(scenario, keys);
+        var heal = scenario.Cluster.Network.Conditions.Block((_, _, request) => request.Unbundle().Any(part => part is IAcceptorRequest));
+
+        foreach (var founder in founders)
+        {
+            var joiner = scenario.Join();
+            scenario.RunUntil(() => joiner.IsUp && scenario.Cluster.IsRingStable, "a node joins");
+            scenario.Leave(founder);
+            scenario.RunUntil(() => founder.Engine?.NotServingReason is not null, "a founder leaves");
+            scenario.Destroy(founder);
+        }
+
+        Assert.True(scenario.IsAnyLocked(keys));
+        heal();
+
+        Assert.Equal(["1", "1"], scenario.ReadAll(keys));
+    }
+
+    /// <summary>Gets a transaction that puts "1" to an anchor and another key past its commit point.</summary>
+    private static (ulong AttemptId, ulong IntentId) DecideWithoutCommit(Scenario scenario, Key[] keys)
+    {
+        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var intentId = scenario.Lock(keys[1], "1", keys[0], attemptId);
+        var decided = scenario.Step(new Decide(keys[0], attemptId, 1, [Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] });
+        Assert.Equal(StepOutcome.Committed, decided.Outcome);
+        return (attemptId, intentId);
+    }
+}
