@@ -86,7 +86,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var router = new OperationRouter(
             node, ringEpochs, _gossip, selector, localCoordinator, writeRouter, proposerRouter, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
-        var steps = new StepClient(router, batches);
+        var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, proposer, steps, _background);
         _stepScheduler = new StepScheduler(node, proposer, resolver, new(phases, epochs, new(node, _background), forProposals));
         var transactions = new TransactionCoordinator(node, steps, _background, forProposals);
@@ -103,7 +103,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
-        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, proposer, peers.Detector, steps.AwaitUnlockedAsync);
+        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),

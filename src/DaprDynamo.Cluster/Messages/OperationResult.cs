@@ -119,6 +119,11 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// </summary>
     internal PendingWrite PendingWrite { get; init; }
 
+    /// <summary>
+    /// When to try again, if a transaction blocks an operation that has reserved memory. Such a result never leaves the coordinator.
+    /// </summary>
+    internal Task? BlockedUntil { get; init; }
+
     /// <summary>The result of a <see cref="TransactionStep"/> that has succeeded; otherwise null.</summary>
     internal StepReply? Step { get; init; }
 

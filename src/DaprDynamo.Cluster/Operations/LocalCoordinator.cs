@@ -22,7 +22,7 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
     {
         var sizeBytes = Math.Max(operation.RecordSizeBytes, operation.Operation.ValuesSizeBytes);
         return sizeBytes > memory.SmallSizeBytes
-            ? ReserveAndExecuteAsync(operation, sizeBytes, cancellationToken)
+            ? ExecuteLargeAsync(operation, sizeBytes, cancellationToken)
             : ExecuteAsync(operation, cancellationToken);
     }
 
@@ -35,6 +35,26 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
 
     private static bool BeginsWithQuorumRead(KeyOperation operation) =>
         !operation.IsLinearizable && (operation is not WriteKey write || write.Expected != Condition.None);
+
+    /// <summary>Holds no memory while a transaction locks the key, because that transaction may need the memory to finish.</summary>
+    private async Task<OperationResult> ExecuteLargeAsync(
+        RunningOperation operation, long sizeBytesPerReplica, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var result = await ReserveAndExecuteAsync(operation, sizeBytesPerReplica, cancellationToken);
+            if (result.BlockedUntil is not { } unblocked)
+            {
+                return result;
+            }
+
+            await ResponseSignal.WaitForAsync(unblocked, operation.Deadline, node.TimeoutTimer);
+            if (operation.Deadline.HasPassed(node.Time))
+            {
+                return result with { BlockedUntil = null };
+            }
+        }
+    }
 
     private async Task<OperationResult> ReserveAndExecuteAsync(
         RunningOperation operation, long sizeBytesPerReplica, CancellationToken cancellationToken)
@@ -80,14 +100,8 @@ internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator
         }
 
         var size = measuring.AsTask();
-        var measured = new ResponseSignal(node.TimeoutTimer);
-        measured.RaiseOnCompletion(size);
-        if (!size.IsCompleted)
-        {
-            var timeout = TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs);
-            await measured.WaitAsync(operation.Deadline.Min(Deadline.After(timeout, node.Time)));
-        }
-
+        var timeout = TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs);
+        await ResponseSignal.WaitForAsync(size, operation.Deadline.Min(Deadline.After(timeout, node.Time)), node.TimeoutTimer);
         return size.IsCompleted ? await size : AssumedRecordSizeBytes;
     }
 }

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -19,6 +20,9 @@ internal sealed class HeldProposal(Proposal proposal, long readAt)
 
     /// <summary>Completes when the proposal is resolved, or the ballot is lost.</summary>
     internal Task Released => _released.Task;
+
+    /// <summary>Until when blocked operations leave the proposal to its coordinator. After a takeover, that time has passed.</summary>
+    internal Deadline PatienceEndsAt { get; set; }
 
     /// <summary>The latest inquiry about the transaction's outcome. Only the key's worker uses it.</summary>
     internal Task Inquiry { get; set; } = Task.CompletedTask;

@@ -66,12 +66,11 @@ internal sealed class ProposalQueue(Key key, PaxosLimits limits)
         }
     }
 
-    /// <summary>Sets aside dequeued operations that a transaction blocks. They come first in the next batch.</summary>
+    /// <summary>Sets aside blocked operations, which must hold no memory lease. They come first in the next batch.</summary>
     internal void Park(List<QueuedOperation> blocked)
     {
         lock (_lock)
         {
-            blocked.ForEach(static operation => operation.Operation.Memory?.Retain());
             _parked = blocked;
         }
     }

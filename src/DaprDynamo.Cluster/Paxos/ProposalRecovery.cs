@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class ProposalRecovery(
     NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector,
-    Func<Key, Deadline, Task<bool>> awaitTransaction)
+    ITransactionRecovery transactions)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
@@ -35,7 +35,9 @@ internal sealed class ProposalRecovery(
         {
             await LoadEarlierProposalsAsync(stopping);
             await Task.Delay(PollInterval, node.Time, stopping);
-            foreach (var keys in FindKeysDueForRecovery().Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
+            var due = FindKeysDueForRecovery();
+            await RemoveKeysOfActiveAttemptsAsync(due, stopping);
+            foreach (var keys in due.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
             {
                 stopping.ThrowIfCancellationRequested();
                 var results = await Task.WhenAll(keys.Select(RecoverAsync));
@@ -62,6 +64,22 @@ internal sealed class ProposalRecovery(
             .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
         var due = _pending.Where(pair => IsDue(pair.Value, CountPrecedingLiveReplicas(view, pair.Key)));
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
+    }
+
+    /// <summary>Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs.</summary>
+    private async Task RemoveKeysOfActiveAttemptsAsync(List<Key> due, CancellationToken stopping)
+    {
+        var samples = due.Select(key => _pending[key].Progress.Role).OfType<Intent>().DistinctBy(static intent => intent.AttemptId);
+        var activeIds = new HashSet<ulong>();
+        foreach (var intents in samples.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
+        {
+            stopping.ThrowIfCancellationRequested();
+            var deadline = Deadline.After(RecoveryTimeout, node.Time);
+            var haveEnded = await Task.WhenAll(intents.Select(intent => transactions.HasEndedAsync(intent, deadline)));
+            activeIds.UnionWith(intents.Where((_, index) => !haveEnded[index]).Select(static intent => intent.AttemptId));
+        }
+
+        due.RemoveAll(key => _pending[key].Progress.Role is Intent intent && activeIds.Contains(intent.AttemptId));
     }
 
     private bool IsDue(PendingProposal pending, int rank)
@@ -98,13 +116,13 @@ internal sealed class ProposalRecovery(
             return true;
         }
 
-        if (pending.Progress.IsOfTransaction)
+        if (pending.Progress.Role is not null)
         {
             // Leave the key to its current proposer, because a takeover would make a slow transaction repeat its work.
-            var hasEnded = await awaitTransaction(key, Deadline.After(RecoveryTimeout, node.Time));
-            if (!hasEnded || !registers.InProgress.Contains(key, pending.Progress.Id))
+            var isUnlocked = await transactions.UnlockAsync(key, Deadline.After(RecoveryTimeout, node.Time));
+            if (!isUnlocked || !registers.InProgress.Contains(key, pending.Progress.Id))
             {
-                return hasEnded;
+                return isUnlocked;
             }
         }
 

@@ -64,13 +64,7 @@ internal sealed class Proposer(
     {
         var queued = new QueuedOperation(operation);
         Enqueue(queued);
-        var responded = new ResponseSignal(node.TimeoutTimer);
-        responded.RaiseOnCompletion(queued.Result);
-        if (!queued.IsCompleted)
-        {
-            await responded.WaitAsync(operation.Deadline);
-        }
-
+        await ResponseSignal.WaitForAsync(queued.Result, operation.Deadline, node.TimeoutTimer);
         if (!queued.IsCompleted)
         {
             queued.Fail(OperationStatus.QuorumNotReached, node.SelfId);

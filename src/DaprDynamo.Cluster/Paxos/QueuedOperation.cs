@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -45,6 +46,9 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
 
     /// <summary>The stored record against which the latest proposal rejected this write; null if there is none.</summary>
     internal DottedVersionVectorSet? RejectedAgainst { get; set; }
+
+    /// <summary>When the operation will have been parked for so long that its coordinator may have failed; null if it was not.</summary>
+    internal Deadline? PatienceEndsAt { get; set; }
 
     internal Task<OperationResult> Result => _result.Task;
 
@@ -103,7 +107,7 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     /// <summary>Creates a result with the given status, and fills in the operation's required quorum and its number of replicas.</summary>
     internal OperationResult CreateResult(OperationStatus status, string coordinatorId) => new(status, coordinatorId)
     {
-        RequiredResponses = Write is null ? operation.ReadQuorum : operation.WriteQuorum,
+        RequiredResponses = operation.Operation is ReadKey ? operation.ReadQuorum : operation.WriteQuorum,
         ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
     };
 }

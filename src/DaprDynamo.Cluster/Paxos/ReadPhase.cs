@@ -48,14 +48,15 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// Reads from a majority for a proposer that has a ballot, and makes sure that this node and a majority store the result. Success also
     /// proves that no higher ballot was prepared before the call.
     /// </summary>
-    internal async Task<bool> ReadUnderBallotAsync(PaxosSession session)
+    /// <returns>The round whose replicas store the result; null if the attempt has failed.</returns>
+    internal async Task<AcceptorRound?> ReadUnderBallotAsync(PaxosSession session)
     {
         var local = session.MergedRecord;
         var read = StartRead(session);
         var hasMajority = await WaitForMajorityAsync(session, read);
         if (!hasMajority)
         {
-            return false;
+            return null;
         }
 
         var promised = session.MergeMajorityResponses(read).PromisedBallot;
@@ -63,17 +64,17 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
         {
             session.State.OnRivalBallotSeen(promised);
             session.State.GiveUpBallot();
-            return false;
+            return null;
         }
 
         var isStoredLocally = local.Equals(session.MergedRecord) || await session.MergeLocallyAsync(session.MergedRecord);
         if (!isStoredLocally)
         {
             session.CountReadOrPrepareFailure();
-            return false;
+            return null;
         }
 
-        return await StoreOnMajorityAsync(session, read) is not null;
+        return await StoreOnMajorityAsync(session, read);
     }
 
     /// <summary>

@@ -10,8 +10,8 @@ internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBa
     /// <summary>See <see cref="Vote.LastPeerVote"/>. It is not stored, because a copy of a register must not count as a vote.</summary>
     internal PeerVote LastPeerVote { get; init; }
 
-    /// <summary>Whether the proposal belongs to a transaction, which may keep it uncommitted although its proposer is healthy.</summary>
-    internal bool IsOfTransaction { get; init; }
+    /// <inheritdoc cref="Proposal.Role"/>
+    internal TransactionRole? Role { get; init; }
 
     internal ProposalProgress Max(ProposalProgress other) => (Id > other.Id ? this : other) with
     {
@@ -35,10 +35,7 @@ internal sealed class InProgressProposalTable
     {
         if (register.Accepted is { } accepted)
         {
-            var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number)
-            {
-                IsOfTransaction = accepted.Role is not null,
-            };
+            var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number) { Role = accepted.Role };
             _progressByKey.AddOrUpdate(key, static (_, added) => added, static (_, tracked, added) => tracked.Max(added), progress);
         }
         else if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id <= register.LastCommittedProposalId)

@@ -15,6 +15,17 @@ internal sealed class ResponseSignal
         _raiseSignalCallback = Raise;
     }
 
+    /// <summary>Waits until a task has completed or the deadline has passed.</summary>
+    internal static async Task WaitForAsync(Task task, Deadline deadline, SharedTimer timer)
+    {
+        var signal = new ResponseSignal(timer);
+        signal.RaiseOnCompletion(task);
+        if (!task.IsCompleted)
+        {
+            await signal.WaitAsync(deadline);
+        }
+    }
+
     /// <summary>
     /// Arranges for the signal to be raised when a request completes. It does nothing for a request that has already completed, so check
     /// for responses before waiting.

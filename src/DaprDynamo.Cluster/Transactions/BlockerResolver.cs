@@ -15,10 +15,7 @@ namespace DaprDynamo.Cluster.Transactions;
 internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepClient steps, BackgroundWork background)
 {
     /// <summary>How long a coordinator has to release a key by itself, and the pause between inquiries.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>The additional time for each intent of a decision.</summary>
-    private static readonly TimeSpan PatiencePerIntent = TimeSpan.FromMilliseconds(0.25);
+    internal static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan InquiryTimeout = TimeSpan.FromSeconds(3);
 
@@ -40,9 +37,8 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
             return true;
         }
 
-        var ended = new TaskCompletionSource();
-        var delay = isUrgent ? TimeSpan.Zero : PatienceFor(held);
-        var isStarted = background.TryStart(() => InquireAsync(queue, held, isByOlder, delay, ended));
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isStarted = background.TryStart(() => InquireAsync(queue, held, isByOlder, isUrgent, ended));
         if (isStarted)
         {
             held.Inquiry = ended.Task;
@@ -52,33 +48,26 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
         return isStarted;
     }
 
-    private static TimeSpan PatienceFor(HeldProposal held) =>
-        held.Role is Decision decision ? Patience + (PatiencePerIntent * decision.Intents.Length) : Patience;
-
-    private async Task InquireAsync(ProposalQueue queue, HeldProposal held, bool isByOlder, TimeSpan delay, TaskCompletionSource ended)
+    private async Task InquireAsync(ProposalQueue queue, HeldProposal held, bool isByOlder, bool isUrgent, TaskCompletionSource ended)
     {
         try
         {
-            await WaitForReleaseAsync(held, Deadline.After(delay, node.Time));
-            if (!held.Released.IsCompleted)
+            if (!isUrgent && !held.PatienceEndsAt.HasPassed(node.Time))
+            {
+                await ResponseSignal.WaitForAsync(held.Released, held.PatienceEndsAt, node.TimeoutTimer);
+            }
+
+            // The coordinator may have renewed its attempt during the wait.
+            if (!held.Released.IsCompleted && (isUrgent || held.PatienceEndsAt.HasPassed(node.Time)))
             {
                 await ResolveAsync(queue.Key, held.Role, isByOlder);
+                held.PatienceEndsAt = Deadline.After(Patience, node.Time);
             }
         }
         finally
         {
             ended.SetResult();
             proposer.Wake(queue);
-        }
-    }
-
-    private async Task WaitForReleaseAsync(HeldProposal held, Deadline deadline)
-    {
-        var released = new ResponseSignal(node.TimeoutTimer);
-        released.RaiseOnCompletion(held.Released);
-        while (!held.Released.IsCompleted && !deadline.HasPassed(node.Time))
-        {
-            await released.WaitAsync(deadline);
         }
     }
 
@@ -106,7 +95,7 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
     private async Task<Resolve?> CommitIntentsAsync(Key anchor, Decision decision)
     {
         var timeout = InquiryTimeout + (TimeoutPerIntent * decision.Intents.Length);
-        var areCommitted = await steps.CommitIntentsAsync(decision, Deadline.After(timeout, node.Time));
+        var areCommitted = await steps.CommitIntentsAsync(anchor, decision, Deadline.After(timeout, node.Time));
         return areCommitted ? new(anchor, decision.AttemptId, IntentId: 0, IsCommitted: true) : null;
     }
 }

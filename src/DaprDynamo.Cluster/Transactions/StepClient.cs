@@ -1,5 +1,7 @@
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -7,21 +9,52 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Transactions;
 
 /// <summary>Sends the steps of transactions to their keys' proposers, which may include this node.</summary>
-internal sealed class StepClient(OperationRouter router, BatchExecutor batches)
+internal sealed class StepClient(NodeContext node, OperationRouter router, BatchExecutor batches) : ITransactionRecovery
 {
+    private const int MaxStalledRounds = 3;
+    private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>The number of keys that a coordinator handles between two renewals of its attempt.</summary>
+    internal int KeysPerRenewal => node.Options.Capacity.ConcurrentBatchOperations;
+
     internal Task<OperationResult> SendAsync(TransactionStep step, Deadline deadline, MemoryLease? response = null) =>
         router.ExecuteAsync(step, response, deadline, CancellationToken.None);
 
-    /// <summary>Sends steps on different keys concurrently; see <see cref="BatchExecutor"/>.</summary>
-    internal Task<IReadOnlyList<OperationResult>> SendAllAsync(
-        IEnumerable<TransactionStep> steps, Deadline deadline, long maxSizeBytes = long.MaxValue, MemoryLease? response = null) =>
-        batches.ExecuteAsync([.. steps], maxSizeBytes, response, deadline, CancellationToken.None);
+    /// <summary>
+    /// Sends steps on different keys concurrently; see <see cref="BatchExecutor"/>. It repeats those that a busy node rejects, because a
+    /// transaction that exceeds a node's limits by itself would otherwise never succeed.
+    /// </summary>
+    internal async Task<IReadOnlyList<OperationResult>> SendAllAsync(
+        IEnumerable<TransactionStep> steps, Deadline deadline, long maxSizeBytes = long.MaxValue, MemoryLease? response = null)
+    {
+        List<TransactionStep> all = [.. steps];
+        var results = new OperationResult[all.Count];
+        var unsent = Enumerable.Range(0, all.Count).ToList();
+        for (var stalledRounds = 0; ;)
+        {
+            var round = await batches.ExecuteAsync(
+                unsent.ConvertAll(index => all[index]), maxSizeBytes, response, deadline, CancellationToken.None);
+            foreach (var (index, result) in unsent.Zip(round))
+            {
+                results[index] = result;
+            }
+
+            var endedCount = unsent.RemoveAll(index => results[index].Status != OperationStatus.Overloaded);
+            stalledRounds = endedCount == 0 ? stalledRounds + 1 : 0;
+            if (unsent.Count == 0 || stalledRounds == MaxStalledRounds || deadline.Remaining(node.Time) <= BusyRetryDelay)
+            {
+                return results;
+            }
+
+            await Task.Delay(BusyRetryDelay, node.Time, CancellationToken.None);
+        }
+    }
 
     /// <summary>Commits the intents of a chosen decision, and then the decision itself. Any number of nodes may do so at once.</summary>
     /// <returns>Whether a majority of each key's replicas stores its write.</returns>
     internal async Task<bool> FinishAsync(Key anchor, Decision decision, Deadline deadline)
     {
-        var areCommitted = await CommitIntentsAsync(decision, deadline);
+        var areCommitted = await CommitIntentsAsync(anchor, decision, deadline);
         if (!areCommitted)
         {
             return false;
@@ -32,14 +65,36 @@ internal sealed class StepClient(OperationRouter router, BatchExecutor batches)
     }
 
     /// <returns>Whether all intents are committed, so that the decision is no longer needed.</returns>
-    internal async Task<bool> CommitIntentsAsync(Decision decision, Deadline deadline)
+    internal async Task<bool> CommitIntentsAsync(Key anchor, Decision decision, Deadline deadline)
     {
-        var commits = decision.Intents.Select(intent => new Resolve(intent.Key, decision.AttemptId, intent.Id, IsCommitted: true));
-        var results = await SendAllAsync(commits, deadline);
-        return results.All(static result => result.Step is not null);
+        var areCommitted = true;
+        foreach (var intents in decision.Intents.Chunk(KeysPerRenewal))
+        {
+            if (decision.Intents.Length > KeysPerRenewal)
+            {
+                // A failed renewal only makes the anchor repeat this work.
+                await SendAsync(new RenewAttempt(anchor, decision.AttemptId), deadline);
+            }
+
+            var commits = intents.Select(intent => new Resolve(intent.Key, decision.AttemptId, intent.Id, IsCommitted: true));
+            var results = await SendAllAsync(commits, deadline);
+            areCommitted &= results.All(static result => result.Step is not null);
+        }
+
+        return areCommitted;
     }
 
-    /// <summary>Waits until no transaction locks a key, which also resolves one whose coordinator has failed.</summary>
-    internal async Task<bool> AwaitUnlockedAsync(Key key, Deadline deadline) =>
-        await SendAsync(new ConfirmWrite(key), deadline) is { Step: not null };
+    /// <inheritdoc/>
+    public async Task<bool> HasEndedAsync(Intent intent, Deadline deadline)
+    {
+        var result = await SendAsync(new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, IsByOlder: false), deadline);
+        return result.Step?.Outcome is StepOutcome.Aborted or StepOutcome.Ended;
+    }
+
+    /// <inheritdoc/>
+    public async Task<bool> UnlockAsync(Key key, Deadline deadline)
+    {
+        var result = await SendAsync(new ConfirmWrite(key), deadline);
+        return result.Step is not null;
+    }
 }

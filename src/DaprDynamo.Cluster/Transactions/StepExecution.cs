@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -31,7 +32,8 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
 
     protected override async Task<AttemptResult> AttemptAsync()
     {
-        if (UpdateAttempts() is { } known)
+        var known = UpdateAttempts();
+        if (known is not null)
         {
             return Respond(known);
         }
@@ -50,6 +52,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
             (AskOutcome ask, { Role: Decision decision }) when decision.AttemptId == ask.AttemptId =>
                 Respond(new(decision.Lists(ask.IntentId) ? StepOutcome.Committed : StepOutcome.Aborted)),
             (_, not null) when !StepScheduler.MayRunWhileLocked(Step, State) => AttemptResult.Blocked,
+            (ConfirmWrite, _) => await ConfirmAsync(),
             _ => await ReadAndContinueAsync(),
         };
     }
@@ -60,6 +63,9 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
     {
         switch (Step)
         {
+            case RenewAttempt renewal when State.Held is { Role: Decision } held && held.Role.AttemptId == renewal.AttemptId:
+                held.PatienceEndsAt = Deadline.After(OpenAttempts.MaxSilence, Node.Time);
+                return new(StepOutcome.Committed);
             case RenewAttempt renewal:
                 State.Attempts?.Renew(renewal.AttemptId, Now);
                 return ResultOf(renewal.AttemptId) ?? new(StepOutcome.Aborted);
@@ -104,7 +110,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
     private async Task<AttemptResult> ReadAndContinueAsync()
     {
         var hasJustPrepared = Session.HasReadFromMajority && Session.MergedRecord.Equals(Session.RecordStoredOnMajority);
-        var isCurrent = hasJustPrepared || await Phases.Read.ReadUnderBallotAsync(Session);
+        var isCurrent = hasJustPrepared || await Phases.Read.ReadUnderBallotAsync(Session) is not null;
         if (!isCurrent)
         {
             return AttemptResult.Retry;
@@ -112,7 +118,6 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
 
         return Step switch
         {
-            ConfirmWrite => await ConfirmAsync(),
             Decide decide when State.Held is { Role: Decision } held && held.Role.AttemptId == decide.AttemptId =>
                 Respond(new(StepOutcome.Committed), ResultingRecord(decide, Session.MergedRecord.Merge(held.Proposal.NewRecord))),
             Resolve => await SupersedeEarlierProposalsAsync(StepOutcome.Committed),
@@ -124,14 +129,20 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
     /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
     private async Task<AttemptResult> SupersedeEarlierProposalsAsync(StepOutcome outcome)
     {
-        var isSuperseded = State.Held is not null || await ProposeAndCommitAsync(DottedVersionVectorSet.Empty) is not null;
-        return isSuperseded ? Respond(new(outcome)) : AttemptResult.Retry;
+        if (State.Held is not null)
+        {
+            return Respond(new(outcome));
+        }
+
+        var chosen = await Phases.Accept.ProposeAsync(Session, DottedVersionVectorSet.Empty, receipts: []);
+        var committed = chosen is null ? null : await Phases.Commit.RunAsync(Session, chosen.Proposal);
+        return committed is null ? AttemptResult.Retry : Respond(new(outcome));
     }
 
     private async Task<AttemptResult> ConfirmAsync()
     {
-        var committed = await ProposeAndCommitAsync(Session.MergedRecord);
-        if (committed is null)
+        var read = await Phases.Read.ReadUnderBallotAsync(Session);
+        if (read is null)
         {
             return AttemptResult.Retry;
         }
@@ -139,14 +150,17 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         var (retry, receipt) = Step.Identity.ClassifyRetry(Session.Receipts.Find);
         var version = KeyEffect.VersionOf(retry == RetryKind.Replay ? receipt : default, Session.MergedRecord);
         services.Responder.Respond(
-            [new(queued, OperationStatus.Written, version, RetryKind.FirstAttempt) { Step = new(StepOutcome.Committed) }], committed);
+            [new(queued, OperationStatus.Written, version, RetryKind.FirstAttempt) { Step = new(StepOutcome.Committed) }],
+            Phases.Read.WriteBack(Session, read));
         return AttemptResult.Done;
     }
 
     private async Task<AttemptResult> EvaluateAsync(EvaluatingStep step)
     {
-        var (retry, receipt) = step is Decide ? step.Identity.ClassifyRetry(Session.Receipts.Find) : default;
-        if (retry != RetryKind.FirstAttempt)
+        // Only the anchor can reject a request for its idempotency key, but any key can prove that the transaction has taken effect.
+        var (retry, receipt) = step.Identity.ClassifyRetry(Session.Receipts.Find);
+        var isKnown = step is Decide ? retry != RetryKind.FirstAttempt : retry == RetryKind.Replay && receipt.Write is not null;
+        if (isKnown)
         {
             State.Attempts?.Close(step.AttemptId);
             return Replay(retry, receipt);
@@ -203,6 +217,9 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
             return AttemptResult.Retry;
         }
 
+        // An intent that has waited for long gets no new patience. Otherwise those of a dead coordinator would block the key in turns.
+        var mayBeAbandonedAt = role is Intent ? queued.PatienceEndsAt : null;
+        State.Held?.PatienceEndsAt = mayBeAbandonedAt ?? Deadline.After(BlockerResolver.Patience, Node.Time);
         if (effect.RejectedNumber > 0)
         {
             var shown = step.Operations.IsEmpty ? null : effect.Record;
@@ -235,11 +252,6 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
 
     private static DottedVersionVectorSet ResultingRecord(EvaluatingStep step, DottedVersionVectorSet record) =>
         step.Operations.Any(static operation => operation.Verb == TransactionVerb.Get) ? record : record.WithoutValues();
-
-    private async Task<AcceptorRound?> ProposeAndCommitAsync(DottedVersionVectorSet change) =>
-        await Phases.Accept.ProposeAsync(Session, change, receipts: []) is { } chosen
-            ? await Phases.Commit.RunAsync(Session, chosen.Proposal)
-            : null;
 
     private AttemptResult Respond(StepReply result, DottedVersionVectorSet? record = null, RetryKind retry = RetryKind.FirstAttempt)
     {

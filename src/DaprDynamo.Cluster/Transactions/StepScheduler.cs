@@ -1,14 +1,16 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Transactions;
 
 /// <summary>
 /// Orders a key's operations around the transactions that lock it. While the key is locked, the steps that end a transaction run, and the
-/// other operations are parked. Once it is free, those that lock nothing go first, and then the oldest transaction. An operation therefore
-/// waits for one transaction at most, and the key's worker never waits for another key.
+/// other operations are parked. Once it is free, those that lock nothing go first, and then the oldest transaction. A parked operation
+/// therefore waits for one transaction at most, and the key's worker never waits for another key. Operations on large records are not
+/// parked, but start again, so that they release their memory.
 /// </summary>
 internal sealed class StepScheduler(NodeContext node, Proposer proposer, BlockerResolver resolver, StepServices services)
 {
@@ -83,14 +85,28 @@ internal sealed class StepScheduler(NodeContext node, Proposer proposer, Blocker
     {
         var isWatched = resolver.TryWatch(queue, blocked);
         var capacity = isWatched ? node.Options.Paxos.MaxQueuedOperationsPerKey : 0;
-        foreach (var excess in blocked.Skip(capacity))
+        var parked = new List<QueuedOperation>();
+        foreach (var queued in blocked)
         {
-            excess.Fail(OperationStatus.Overloaded, node.SelfId);
+            if (parked.Count == capacity)
+            {
+                queued.Fail(OperationStatus.Overloaded, node.SelfId);
+            }
+            else if (queued.Operation.Memory is null)
+            {
+                queued.PatienceEndsAt ??= Deadline.After(BlockerResolver.Patience, node.Time);
+                parked.Add(queued);
+            }
+            else
+            {
+                var failure = queued.CreateResult(OperationStatus.QuorumNotReached, node.SelfId);
+                queued.Complete(failure with { HadNoEffect = true, BlockedUntil = queue.State.Held!.Inquiry });
+            }
         }
 
-        if (isWatched)
+        if (parked.Count > 0)
         {
-            queue.Park(blocked.GetRange(0, Math.Min(capacity, blocked.Count)));
+            queue.Park(parked);
         }
     }
 }

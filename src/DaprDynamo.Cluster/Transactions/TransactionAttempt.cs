@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -64,6 +65,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         {
             null => new(obstacle),
             StepOutcome.Rejected => await DecideAsync(obstacle),
+            StepOutcome.Replayed => await ConfirmAsync(obstacle),
             _ => null,
         };
     }
@@ -71,7 +73,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
     private async Task<OperationResult?> WriteIntentsAsync()
     {
-        foreach (var (index, keys) in run.Plan.Others.Chunk(node.Options.Capacity.ConcurrentBatchOperations).Index())
+        foreach (var (index, keys) in run.Plan.Others.Chunk(steps.KeysPerRenewal).Index())
         {
             var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
             if (renewed is { Step: not { Outcome: StepOutcome.Running } })
@@ -89,6 +91,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 obstacle ??= obstacleOfKey;
             }
 
+            obstacle ??= await ReserveResponseAsync();
             if (obstacle is not null)
             {
                 return obstacle;
@@ -101,7 +104,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <returns>Why the key prevents the commit; null if it does not.</returns>
     private OperationResult? AddIntent(KeyOperations key, OperationResult result)
     {
-        if (result.Step?.Outcome != StepOutcome.Rejected)
+        if (result.Step?.Outcome is not (StepOutcome.Rejected or StepOutcome.Replayed))
         {
             _possiblyLockedKeys.Add(key.Key);
         }
@@ -128,6 +131,20 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         return fits ? null : OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId);
     }
 
+    /// <summary>Reserves for the largest possible response at once, so that two reads never wait for each other's memory.</summary>
+    /// <returns>A failure if there is no memory; otherwise null.</returns>
+    private async ValueTask<OperationResult?> ReserveResponseAsync()
+    {
+        if (run.Response is null || run.Response.Budget.IsExempt(_readSizeBytes))
+        {
+            return null;
+        }
+
+        var largestSizeBytes = (run.Plan.Others.Length + 1L) * LocalCoordinator.AssumedRecordSizeBytes;
+        var isReserved = await run.Response.GrowToAsync(Math.Min(run.Transaction.MaxReadSizeBytes, largestSizeBytes), run.Deadline);
+        return isReserved ? null : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
+    }
+
     /// <param name="rejection">The result of an intent whose condition has failed; null if there is none.</param>
     private async Task<TransactionResult?> DecideAsync(OperationResult? rejection)
     {
@@ -151,7 +168,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             return new(decided);
         }
 
-        MayHaveApplied |= decided.Step?.Outcome is StepOutcome.Ended or StepOutcome.Replayed;
+        MayHaveApplied |= decided.Step?.Outcome == StepOutcome.Ended;
         await AbortAsync();
         return decided.Step?.Outcome switch
         {
@@ -218,6 +235,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <summary>Stores a committed transaction's writes on its quorum, and gets their versions from the receipts.</summary>
     private async Task<TransactionResult> ConfirmAsync(OperationResult decided)
     {
+        MayHaveApplied = true;
         var written = run.Plan.Keys.Where(static key => key.HasWrites).ToList();
         var confirmations = written.Select(key => new ConfirmWrite(key.Key) { Quorum = run.Transaction.Quorum, Identity = run.Identity });
         var results = await steps.SendAllAsync(confirmations, run.Deadline);

@@ -31,6 +31,9 @@ public sealed record Proposal(ProposalId Id, DottedVersionVectorSet NewRecord, I
     {
         ArgumentNullException.ThrowIfNull(record);
         var linearizable = record.Context.Ranges.Where(static range => range.Actor.Epoch == Actor.PaxosEpoch);
-        return !NewRecord.Context.Descends(VersionVector.FromRanges(linearizable));
+
+        // A transaction that only checks this key proposes no record, but its other keys depend on the proposal.
+        var isCheck = Role is not null && NewRecord.IsEmpty;
+        return !isCheck && !NewRecord.Context.Descends(VersionVector.FromRanges(linearizable));
     }
 }

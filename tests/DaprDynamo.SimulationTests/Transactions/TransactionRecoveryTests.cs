@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
@@ -188,13 +189,34 @@ public sealed class TransactionRecoveryTests
         Assert.Equal(["1", "1"], scenario.ReadAll(keys));
     }
 
+    [Fact]
+    public void Last_intact_register_preserves_the_decision_of_an_anchor_that_is_only_checked()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        scenario.ExpectError("corrupt on most");
+        var keys = scenario.SpreadKeys(2);
+        var replicas = scenario.ReplicasOf(keys[0]);
+        scenario.Transact(Put(keys[0], "lock"));
+        DecideWithoutCommit(scenario, keys, Check(keys[0], Condition.AnyValue));
+        scenario.Run(TimeSpan.FromMilliseconds(50));
+
+        replicas[0].Disk.CorruptRegister(keys[0]);
+        replicas[1].Disk.CorruptRegister(keys[0]);
+        replicas[0].Crash();
+        replicas[0].Start();
+        scenario.Run(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(["lock", "1"], scenario.ReadAll(keys));
+    }
+
     /// <summary>Gets a transaction that puts "1" to an anchor and another key past its commit point.</summary>
-    private static (ulong AttemptId, ulong IntentId) DecideWithoutCommit(Scenario scenario, Key[] keys)
+    private static (ulong AttemptId, ulong IntentId) DecideWithoutCommit(
+        Scenario scenario, Key[] keys, TransactionOperation? onAnchor = null)
     {
         var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
         var intentId = scenario.Lock(keys[1], "1", keys[0], attemptId);
-        var decided = scenario.Step(new Decide(keys[0], attemptId, 1, [Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] });
-        Assert.Equal(StepOutcome.Committed, decided.Outcome);
+        var decide = new Decide(keys[0], attemptId, 1, [onAnchor ?? Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] };
+        Assert.Equal(StepOutcome.Committed, scenario.Step(decide).Outcome);
         return (attemptId, intentId);
     }
 }

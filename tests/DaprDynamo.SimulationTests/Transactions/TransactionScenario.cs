@@ -15,7 +15,7 @@ namespace DaprDynamo.SimulationTests.Transactions;
 /// <summary>Runs transactions, or single steps as a coordinator would, in a <see cref="Scenario"/>.</summary>
 internal static class TransactionScenario
 {
-    internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(5);
 
     internal static TransactionOperation Put(Key key, string value, Condition? expected = null) =>
         new(key, TransactionVerb.Put, expected ?? Condition.None) { Value = Encoding.UTF8.GetBytes(value) };
@@ -27,7 +27,7 @@ internal static class TransactionScenario
     internal static TransactionOperation Check(Key key, Condition expected) => new(key, TransactionVerb.Check, expected);
 
     internal static Task<TransactionResult> TransactAsync(SimulatedNode at, Transaction transaction) =>
-        at.Engine!.Keys.TransactAsync(transaction, response: null, Deadline.After(Timeout, at.Clock!));
+        at.Engine!.Keys.TransactAsync(transaction, response: null, Deadline.After(ClientTimeout, at.Clock!));
 
     internal static TransactionResult Transact(this Scenario scenario, SimulatedNode at, Transaction transaction) =>
         scenario.Invoke(at, node => TransactAsync(node, transaction));
@@ -36,7 +36,7 @@ internal static class TransactionScenario
         scenario.Transact(scenario.AnyNode(), new Transaction([.. operations]));
 
     internal static StepReply Step(this Scenario scenario, TransactionStep step, SimulatedNode? at = null) => scenario.Invoke(
-        at ?? scenario.AnyNode(), node => node.Engine!.Keys.ExecuteAsync(step, Deadline.After(Timeout, node.Clock!), default)).Step
+        at ?? scenario.AnyNode(), node => node.Engine!.Keys.ExecuteAsync(step, Deadline.After(ClientTimeout, node.Clock!), default)).Step
         ?? throw new InvalidOperationException($"{step} failed.");
 
     /// <summary>Locks a key with the intent to put a value.</summary>

@@ -170,7 +170,7 @@ public sealed class TransactionTests : IDisposable
                 var value = $"{random.Next()}";
                 var written = await TransactAsync(node, new([.. keys.OrderBy(_ => random.Next()).Select(key => Put(key, value))]));
                 var read = new ReadKey(keys[random.Next(keys.Count)], Quorum: null) { IsLinearizable = true };
-                var found = await node.Engine!.Keys.ExecuteAsync(read, Deadline.After(TransactionScenario.Timeout, node.Clock!), default);
+                var found = await node.Engine!.Keys.ExecuteAsync(read, Deadline.After(ClientTimeout, node.Clock!), default);
                 statuses.AddRange(written.Outcome.Status, found.Status);
             }
         }

@@ -1,0 +1,141 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
+
+namespace DaprDynamo.SimulationTests.Transactions;
+
+/// <summary>Tests transactions on nodes that are short of memory, tasks, disk space or time.</summary>
+public sealed class TransactionLimitTests
+{
+    private static readonly StorageNodeOptions Engine = new() { ExchangeIntervalMs = 3_600_000 };
+
+    [Fact]
+    public void Blocked_readers_of_a_large_value_leave_their_memory_to_the_transaction()
+    {
+        using var scenario = Scenario.Start(Engine with { Capacity = new() { OperationMemorySizeBytes = 12 << 20 } }, nodes: 3);
+        var proposer = scenario.AnyNode();
+        var keys = ManyKeys.Of(100).Where(key => scenario.ReplicasOf(key)[0] == proposer).Take(2).ToList();
+        var write = new Transaction([.. keys.Select(key => Put(key, new string('x', 1_000_000)))]);
+        scenario.Transact(proposer, write);
+        var statuses = new HashSet<OperationStatus>();
+        for (var i = 0; i < 6; i++)
+        {
+            _ = scenario.Invoke(proposer, node => Task.FromResult(ReadForeverAsync(node)));
+        }
+
+        Assert.Equal(OperationStatus.Written, scenario.Transact(proposer, write).Outcome.Status);
+        Assert.Equal([OperationStatus.Found], statuses);
+
+        async Task ReadForeverAsync(SimulatedNode node)
+        {
+            while (true)
+            {
+                var read = new ReadKey(keys[0], Quorum: null) { IsLinearizable = true };
+                var result = await node.Engine!.Keys.ExecuteAsync(read, Deadline.After(ClientTimeout, node.Clock!), CancellationToken.None);
+                statuses.Add(result.Status);
+            }
+        }
+    }
+
+    [Fact]
+    public void Atomic_read_of_many_small_values_reserves_memory_for_its_response()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = ManyKeys.Of(300);
+        scenario.Transact([.. keys.Select(key => Put(key, new string('x', 1_000)))]);
+        using var lease = new MemoryBudget(8 << 20, 128 * 1024, scenario.AnyNode().Clock!).CreateLease();
+        var read = new Transaction([.. keys.Select(Get)]) { MaxReadSizeBytes = 4 << 20 };
+
+        var result = scenario.Invoke(
+            scenario.AnyNode(), node => node.Engine!.Keys.TransactAsync(read, lease, Deadline.After(ClientTimeout, node.Clock!)));
+
+        Assert.InRange(result.Records.Values.Sum(record => record.ValuesSizeBytes), 300_000, lease.SizeBytes);
+    }
+
+    [Fact]
+    public void Transaction_may_have_more_keys_than_a_node_has_tasks()
+    {
+        using var scenario = Scenario.Start(Engine with { MaxBackgroundTasks = 4 }, nodes: 3);
+
+        Assert.Equal(OperationStatus.Written, scenario.Transact([.. ManyKeys.Of(50).Select(key => Put(key, "1"))]).Outcome.Status);
+    }
+
+    [Fact]
+    public void Recovery_leaves_the_keys_of_a_slow_transaction_alone()
+    {
+        using var scenario = Scenario.Start(Engine with { Capacity = new() { ConcurrentBatchOperations = 4 } }, nodes: 3);
+        var keys = ManyKeys.Of(100);
+        var proposals = new HashSet<(Key, ProposalId)>();
+        scenario.Cluster.Network.OnRequestSending += (_, _, request) =>
+            proposals.UnionWith(request.Unbundle().OfType<AcceptRequest>().Select(accept => (accept.Key, accept.Proposal.Id)));
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.Disk.ExtraLatency = TimeSpan.FromMilliseconds(60);
+        }
+
+        var result = scenario.Invoke(scenario.AnyNode(), node => node.Engine!.Keys.TransactAsync(
+            new([.. keys.Select(key => Put(key, "1"))]), response: null, Deadline.After(TimeSpan.FromMinutes(1), node.Clock!)));
+
+        Assert.Equal((OperationStatus.Written, keys.Count), (result.Outcome.Status, proposals.Count));
+    }
+
+    [Fact]
+    public void Many_transactions_of_a_dead_coordinator_do_not_block_a_key_one_after_another()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var victim = scenario.PreferenceList[^1];
+        var anchors = ManyKeys.Of(200).Where(key => scenario.ReplicasOf(key)[0] != victim).Take(60).ToList();
+        foreach (var anchor in anchors)
+        {
+            var transaction = new Transaction([Put(anchor, "1"), Put(Scenario.SomeKey, "1")]);
+            _ = scenario.Invoke(victim, node =>
+                Task.FromResult(node.Engine!.Keys.TransactAsync(transaction, null, Deadline.After(TimeSpan.FromMinutes(1), node.Clock!))));
+        }
+
+        scenario.Run(TimeSpan.FromMilliseconds(60));
+        victim.Crash();
+
+        Assert.Equal(OperationStatus.Written, scenario.Transact(Put(anchors[^1], "2"), Put(Scenario.SomeKey, "2")).Outcome.Status);
+    }
+
+    [Fact]
+    public void Retry_is_answered_on_full_disks()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var write = new Transaction([.. scenario.SpreadKeys(2).Select(key => Put(key, "1"))]) { IdempotencyIdentity = new(7, 1, 0) };
+        scenario.Transact(scenario.AnyNode(), write);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            (node.Disk.IsFull, node.Disk.HasReserve) = (true, true);
+            scenario.Put(node, "reveals the full disk", VersionVector.Empty);
+        }
+
+        scenario.Run(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(OperationStatus.Written, scenario.Transact(scenario.AnyNode(), write).Outcome.Status);
+    }
+
+    [Fact]
+    public void Default_write_quorum_above_a_majority_is_required()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3, quorum: new QuorumSettings(3, 1, 3));
+        scenario.Cluster.Nodes[^1].Crash();
+        scenario.Run(TimeSpan.FromSeconds(3));
+
+        var outcome = scenario.Transact([.. scenario.SpreadKeys(2).Select(key => Put(key, "1"))]).Outcome;
+
+        Assert.Equal((OperationStatus.QuorumNotReached, false), (outcome.Status, outcome.HadNoEffect));
+    }
+}
