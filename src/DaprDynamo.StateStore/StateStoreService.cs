@@ -20,16 +20,17 @@ internal sealed class StateStoreService(ComponentRegistry components) : Protocol
     public override async Task<Empty> Init(InitRequest request, ServerCallContext context)
     {
         ClusterSettings settings;
+        TimeSpan initWait;
         try
         {
-            settings = ClusterSettings.Parse(request.Metadata?.Entries ?? []);
+            (settings, initWait) = ClusterSettings.Parse(request.Metadata?.Entries ?? []);
         }
         catch (FormatException invalid)
         {
             throw new RpcException(new(StatusCode.InvalidArgument, invalid.Message));
         }
 
-        await components.InitAsync(ComponentNameOf(context), settings, ConnectionOf(context), context.CancellationToken);
+        await components.InitAsync(ComponentNameOf(context), settings, initWait, ConnectionOf(context), context.CancellationToken);
         return new();
     }
 

@@ -133,6 +133,12 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             var round =
                 await TryEachNodeOnceAsync(remaining, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
             mayHaveArrived = round.MayHaveBeenDelivered;
+            if (round.Response is null)
+            {
+                // Wait, because the retries could otherwise be used up before a fallback member has proved its cluster ID.
+                await cluster.FallBackAsync().WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
             if (ShouldStopRetrying(round, request, safety, rounds, isAfterUnknown: unknown is not null))
             {
                 return round.Response ?? throw round.Failure!;

@@ -20,6 +20,9 @@ internal sealed class ClusterRouter : INodeObserver
     private readonly NodeDiscovery _discovery;
     private readonly ClusterGuard _guard;
 
+    // Restores the members of an earlier run, once. Null if there are none, or if a node has responded.
+    private volatile Lazy<Task>? _fallback;
+
     /// <summary>Creates the shared state, which initially contains only the configured nodes.</summary>
     /// <exception cref="ArgumentException">The options contain no node and no base address.</exception>
     internal ClusterRouter(Func<HttpClient> http, DaprDynamoClientOptions options, TimeProvider time, ILogger? logger)
@@ -51,7 +54,12 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal StreamRouting StreamRouting { get; }
 
-    public void OnResponse(NodeAddress node, TimeSpan retryAfter) => _nodeHealth.MarkResponsive(node, retryAfter);
+    public void OnResponse(NodeAddress node, TimeSpan retryAfter)
+    {
+        // This node may belong to another cluster than the earlier members, and using both would mix their data.
+        _fallback = null;
+        _nodeHealth.MarkResponsive(node, retryAfter);
+    }
 
     public void OnFailure(NodeAddress node) => _nodeHealth.MarkFailed(node);
 
@@ -62,14 +70,18 @@ internal sealed class ClusterRouter : INodeObserver
     }
 
     /// <summary>
-    /// Adds members that were discovered earlier, so that requests can fail over even if no configured node responds. Call it before the
-    /// first request.
+    /// Sets the members of an earlier run as the fallback for the case that no configured node responds. They are not used otherwise,
+    /// because a configured address may now lead to another cluster. Call it before the first request.
     /// </summary>
-    internal void RestoreMembers(string clusterId, IReadOnlyList<NodeResponse> members)
+    internal void SetFallbackMembers(string clusterId, IReadOnlyList<NodeResponse> members)
     {
         var response = new NodesResponse { Formation = clusterId, Nodes = members, Replicas = [] };
-        _nodeHealth.RestoreMap(ClusterMap.From(tag: null, response, _options.ResolveMemberAddress));
+        var map = ClusterMap.From(tag: null, response, _options.ResolveMemberAddress);
+        _fallback = new(() => _discovery.RestoreAsync(map));
     }
+
+    /// <summary>Probes the fallback members, if there are any, after no node has responded to a request.</summary>
+    internal Task FallBackAsync() => _fallback?.Value ?? Task.CompletedTask;
 
     /// <summary>Returns the nodes for a request, best first, and starts discovery and probes in the background if they are due.</summary>
     /// <param name="key">The key; empty if any node will do.</param>

@@ -47,6 +47,13 @@ internal sealed class NodeDiscovery(
         }
     }
 
+    /// <summary>Applies a map from an earlier run, and probes its members, which get no request before that succeeds.</summary>
+    internal Task RestoreAsync(ClusterMap map)
+    {
+        nodes.ApplyMapIfUnknown(map);
+        return ProbeDueNodesAsync(http());
+    }
+
     private async Task RunAsync()
     {
         try
@@ -62,10 +69,7 @@ internal sealed class NodeDiscovery(
                 }
             }
 
-            foreach (var chunk in nodes.FindNodesToProbe().Chunk(MaxConcurrentProbes))
-            {
-                await Task.WhenAll(chunk.Select(node => ProbeAndRecordAsync(client, node))).ConfigureAwait(false);
-            }
+            await ProbeDueNodesAsync(client).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -74,6 +78,14 @@ internal sealed class NodeDiscovery(
         finally
         {
             Volatile.Write(ref _isRunning, 0);
+        }
+    }
+
+    private async Task ProbeDueNodesAsync(HttpClient client)
+    {
+        foreach (var chunk in nodes.FindNodesToProbe().Chunk(MaxConcurrentProbes))
+        {
+            await Task.WhenAll(chunk.Select(node => ProbeAndRecordAsync(client, node))).ConfigureAwait(false);
         }
     }
 

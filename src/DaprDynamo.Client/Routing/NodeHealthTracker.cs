@@ -2,8 +2,7 @@ namespace DaprDynamo.Client.Routing;
 
 /// <summary>
 /// Tracks the health of the configured and the discovered nodes, and maintains the routing table. A discovered node gets requests only
-/// after a probe has shown that this client can reach its advertised address and that it belongs to the cluster. For the exception, see
-/// <see cref="RestoreMap"/>. Thread-safe.
+/// after a probe has shown that this client can reach its advertised address and that it belongs to the cluster. Thread-safe.
 /// </summary>
 /// <param name="configured">The configured addresses of nodes or the portal; at least one.</param>
 /// <param name="time">The clock.</param>
@@ -128,22 +127,15 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
             node, health =>
                 isHealthy ? new NodeHealth(IsConfirmedMember: true) { NextProbeAt = Now + MinProbeInterval } : WithFailure(health));
 
-    /// <summary>
-    /// Starts with a map that was discovered earlier. Its members are usable without a probe, because the first request may need them.
-    /// Their addresses may be unreachable from here, so they rank as failed, after the configured addresses, until they respond.
-    /// </summary>
-    internal void RestoreMap(ClusterMap map)
+    /// <summary>Applies a map from an earlier run, unless a node has already returned a current one.</summary>
+    internal void ApplyMapIfUnknown(ClusterMap map)
     {
         lock (_lock)
         {
-            foreach (var node in map.Nodes)
+            if (_map.ClusterId is null)
             {
-                var isConfigured = configured.Any(address => address.Uri == node.Uri);
-                _health[node] = new NodeHealth(IsConfirmedMember: true) { ConsecutiveFailures = isConfigured ? 0 : 1 };
+                ApplyMap(map);
             }
-
-            _map = map;
-            RebuildRoutingTable();
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
@@ -17,10 +16,13 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     private readonly HttpClient _http = new(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
 
     /// <summary>
-    /// How long a probe waits for a node. It must be well below a sidecar's default <c>initTimeout</c> of five seconds, so that one
-    /// unresponsive node does not fail Init.
+    /// How long <see cref="ProbeAsync"/> tries. By default, a sidecar allows five seconds for Init, and then exits with a message that
+    /// names no cause. The rest of that time is for the check of the component's name.
     /// </summary>
-    internal int ProbeTimeoutMs { get; init; } = 2000;
+    internal int ProbeTimeoutMs { get; init; } = 3500;
+
+    /// <summary>How long a probe waits for a node's list of members. It is shorter, because one hung node delays Init this long.</summary>
+    internal int MembersTimeoutMs { get; init; } = 2000;
 
     internal static HttpMessageHandler CreateHandler() => new SocketsHttpHandler
     {
@@ -35,64 +37,66 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         ActivityHeadersPropagator = null,
     };
 
-    /// <summary>Asks every listed node for its cluster's members, once. That also checks the addresses and the token.</summary>
+    /// <summary>Checks a component's addresses and token, and asks every listed node for its cluster's members.</summary>
     internal async Task<ProbeResult> ProbeAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
-        var results = await Task.WhenAll(settings.Nodes.Split(',').Select(node => ProbeAsync(node, settings.ApiToken, cancellationToken)));
-        var clusters = results.SelectMany(static result => result.Clusters).DistinctBy(static cluster => cluster.ClusterId);
-
-        // One node that accepts the token is enough. Otherwise, report a rejected token first, and then a failure that waiting may end.
-        var failure = results.Select(static result => result.Failure).OrderBy(static failure => failure switch
-        {
-            null => 0,
-            DaprDynamoUnauthorizedException => 1,
-            { IsTransient: true } => 2,
-            _ => 3,
-        }).First();
-        return new([.. clusters], failure);
+        var read = ReadKeyAsync(settings, cancellationToken);
+        var lists = await Task.WhenAll(settings.Urls.Select(url => FindMembersAsync(url, settings.ApiToken, cancellationToken)));
+        return new([.. lists.OfType<ClusterMembers>().DistinctBy(static cluster => cluster.ClusterId)], await read);
     }
 
     /// <summary>Creates the client that serves a component's requests. This method sends no request.</summary>
     /// <param name="settings">The listed nodes and the token.</param>
-    /// <param name="members">The members that are already known; null if there are none.</param>
+    /// <param name="members">The members to fall back to if no listed node responds; null if there are none.</param>
     /// <param name="onMembersChanged">Is called in the background when the client's members may have changed.</param>
     internal ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members, Action onMembersChanged)
     {
-        var options = new DaprDynamoClientOptions { Nodes = settings.Nodes.Split(','), BearerToken = settings.ApiToken };
+        var options = OptionsFor(settings);
         var router = new ClusterRouter(() => _http, options, TimeProvider.System, logger) { OnMapChanged = onMembersChanged };
         if (members is not null)
         {
-            router.RestoreMembers(members.ClusterId, members.Nodes);
+            router.SetFallbackMembers(members.ClusterId, members.Nodes);
         }
 
         var client = new DaprDynamoClient(_http, options, router, TimeProvider.System);
         client.EnableCoalescing();
-        return new(client, router);
+        return new(client, router, members);
     }
 
     public void Dispose() => _http.Dispose();
 
-    private async Task<ProbeResult> ProbeAsync(string node, string? apiToken, CancellationToken cancellationToken)
+    private static DaprDynamoClientOptions OptionsFor(ClusterSettings settings) =>
+        new() { Nodes = settings.Urls, BearerToken = settings.ApiToken };
+
+    /// <returns>The value of <see cref="ProbeResult.Failure"/>.</returns>
+    private async Task<DaprDynamoException?> ReadKeyAsync(ClusterSettings settings, CancellationToken cancellationToken)
     {
-        var client = new DaprDynamoClient(_http, new() { BaseAddress = new(node), BearerToken = apiToken, TimeoutMs = ProbeTimeoutMs });
+        var client = new DaprDynamoClient(_http, OptionsFor(settings) with { TimeoutMs = ProbeTimeoutMs }, time: null, logger);
+        try
+        {
+            await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
+            return null;
+        }
+        catch (DaprDynamoException failure)
+        {
+            return failure is (DaprDynamoOverloadedException or QuorumNotReachedException) and { ProblemType: not null } ? null : failure;
+        }
+    }
+
+    /// <returns>Null if the URL lists no members. The portal and some proxies serve only keys.</returns>
+    private async Task<ClusterMembers?> FindMembersAsync(string url, string? apiToken, CancellationToken cancellationToken)
+    {
+        var client = new DaprDynamoClient(_http, new() { BaseAddress = new(url), BearerToken = apiToken, TimeoutMs = MembersTimeoutMs });
         var request = new KeyRequest(HttpMethod.Get, Key: "", Quorum: null) { MultiKeyPathAndQuery = KeyApi.NodesPath };
         try
         {
             using var response = await client.KeyConnection.SendAtMostOnceAsync(request, cancellationToken);
-            if (response.Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError)
-            {
-                // The portal and some proxies serve keys, but not the list of members.
-                await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
-                return new([], Failure: null);
-            }
-
             var cluster = response.ReadBody(ApiJson.Context.NodesResponse);
-            return new([new(cluster.Formation, cluster.Nodes)], Failure: null);
+            return new(cluster.Formation, cluster.Nodes);
         }
-        catch (DaprDynamoException failure)
+        catch (DaprDynamoException)
         {
-            var isAccepted = failure is (DaprDynamoOverloadedException or QuorumNotReachedException) and { ProblemType: not null };
-            return new([], isAccepted ? null : failure);
+            return null;
         }
     }
 }

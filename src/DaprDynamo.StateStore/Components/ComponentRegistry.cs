@@ -38,13 +38,6 @@ internal sealed partial class ComponentRegistry(
     private IReadOnlyList<Component> _loaded = [];
     private bool _isStopped;
 
-    /// <summary>
-    /// How long Init waits for a cluster that it has never reached with the given settings. A sidecar neither sends its <c>initTimeout</c>
-    /// nor cancels Init: it waits for the result, and then fails if that came too late. This limit therefore caps <c>initTimeout</c>, and
-    /// is also how long a sidecar with a wrong address hangs.
-    /// </summary>
-    internal TimeSpan MaxInitWait { get; set; } = TimeSpan.FromMinutes(1);
-
     /// <summary>Loads the components of an earlier run. The host calls this before it serves requests.</summary>
     /// <exception cref="StartupFailureException">The saved settings are not accessible.</exception>
     public Task StartAsync(CancellationToken cancellationToken)
@@ -95,26 +88,29 @@ internal sealed partial class ComponentRegistry(
 
     /// <summary>Checks a component's settings against its cluster, persists them, and starts to use them.</summary>
     /// <exception cref="RpcException">The settings are wrong, or conflict with those in use. Nothing was changed.</exception>
-    internal async Task InitAsync(string name, ClusterSettings settings, SidecarConnection connection, CancellationToken cancellationToken)
+    internal async Task InitAsync(
+        string name, ClusterSettings settings, TimeSpan maxWait, SidecarConnection connection, CancellationToken cancellationToken)
     {
         // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters.
-        var workedEarlier = _components.GetValueOrDefault(name)?.Saved.Settings == settings;
-        var probe = workedEarlier
-            ? await connector.ProbeAsync(settings, cancellationToken)
-            : await WaitForClusterAsync(name, settings, cancellationToken);
-        ThrowIfSettingsWrong(settings, probe, workedEarlier);
+        var probes = await WaitForClusterAsync(name, settings, maxWait, cancellationToken);
         var sidecar = connection.FindProcess();
         await _initLock.WaitAsync(cancellationToken);
         try
         {
             var current = _components.GetValueOrDefault(name);
+            ThrowIfSettingsWrong(settings, probes.New, workedEarlier: current?.Saved.Settings == settings);
+            if (probes.New.Clusters.Count > 1)
+            {
+                LogSeveralClusters(name, settings.Nodes);
+            }
+
             var otherSidecars = current?.Saved.Sidecars.Where(other => other != sidecar && other.IsRunning()).ToList() ?? [];
-            var client = current is null
-                ? CreateClient(settings, probe.Members)
-                : await ChooseClientAsync(current, settings, probe.Members, otherSidecars, connection, cancellationToken);
-            Save(new Component(new(name, settings, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar]), client));
+            var (chosen, client) = current is null
+                ? (settings, CreateClient(settings, probes.New.Members))
+                : await ChooseSettingsAsync(current, settings, probes, otherSidecars, connection, cancellationToken);
+            Save(new Component(new(name, chosen, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar]), client));
             connection.RecordUse(name);
-            LogInitialized(name, settings.Nodes);
+            LogInitialized(name, chosen.Nodes);
         }
         finally
         {
@@ -134,91 +130,96 @@ internal sealed partial class ComponentRegistry(
             throw new RpcException(new(StatusCode.InvalidArgument, $"The cluster at {settings.Nodes} {cause}."));
         }
 
-        if (workedEarlier)
-        {
-            return;
-        }
-
-        if (probe.Failure is { } failure)
+        if (probe.Failure is { } failure && !workedEarlier)
         {
             throw new RpcException(new(
                 StatusCode.Unavailable, $"No DaprDynamo node responds at {settings.Nodes}. Check 'nodes'. {failure.Message}"));
         }
-
-        if (probe.Clusters.Count > 1)
-        {
-            throw new RpcException(new(
-                StatusCode.InvalidArgument, $"The nodes at {settings.Nodes} belong to different clusters. Check 'nodes'."));
-        }
     }
 
-    /// <summary>Probes until a node responds, or <see cref="MaxInitWait"/> has passed.</summary>
-    private async Task<ProbeResult> WaitForClusterAsync(string name, ClusterSettings settings, CancellationToken cancellationToken)
+    /// <summary>Probes until a node responds, or <paramref name="maxWait"/> has passed. Settings that worked earlier do not wait.</summary>
+    private async Task<Probes> WaitForClusterAsync(
+        string name, ClusterSettings settings, TimeSpan maxWait, CancellationToken cancellationToken)
     {
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
-        wait.CancelAfter(MaxInitWait);
-        var probe = await connector.ProbeAsync(settings, cancellationToken);
-        if (probe.Failure is { IsTransient: true } failure)
+        wait.CancelAfter(maxWait);
+        for (var attempt = 1; ; attempt++)
         {
-            LogWaiting(name, settings.Nodes, failure.Message);
-        }
+            // The two probes run concurrently, because the sidecar would not wait for one after the other.
+            var current = _components.GetValueOrDefault(name)?.Saved.Settings;
+            var currentProbe = current is null || current == settings ? null : connector.ProbeAsync(current, cancellationToken);
+            var probe = await connector.ProbeAsync(settings, cancellationToken);
+            var probes = new Probes(probe, current, currentProbe is null ? null : await currentProbe);
+            var mayWait = current != settings && maxWait > TimeSpan.Zero && !wait.IsCancellationRequested;
+            if (!mayWait || probe.Failure is not { IsTransient: true } failure)
+            {
+                return probes;
+            }
 
-        while (probe.Failure is { IsTransient: true } && !wait.IsCancellationRequested)
-        {
+            if (attempt == 1)
+            {
+                LogWaiting(name, settings.Nodes, failure.Message);
+            }
+
             await Task.Delay(ProbeInterval, cancellationToken);
-            probe = await connector.ProbeAsync(settings, cancellationToken);
         }
-
-        return probe;
     }
 
-    /// <summary>Returns the client with which an existing component continues after Init.</summary>
-    /// <exception cref="RpcException">The settings would redirect other sidecars to another cluster.</exception>
-    private async Task<ClusterClient> ChooseClientAsync(
+    /// <summary>Returns the settings and the client with which an existing component continues after Init.</summary>
+    /// <exception cref="RpcException">The settings could redirect other sidecars to another cluster, or reduce their rights.</exception>
+    private async Task<(ClusterSettings Settings, ClusterClient Client)> ChooseSettingsAsync(
         Component current,
         ClusterSettings settings,
-        ClusterMembers? members,
+        Probes probes,
         List<SidecarProcess> otherSidecars,
         SidecarConnection connection,
         CancellationToken cancellationToken)
     {
         var (name, currentSettings, _, _) = current.Saved;
-        var isUnchanged = currentSettings == settings;
-        var hasSameUrls = currentSettings.Nodes == settings.Nodes;
-        var currentMembers = current.Client.Members;
-        if (currentMembers is null && !hasSameUrls)
+        var members = probes.New.Members;
+        if (currentSettings == settings)
         {
-            currentMembers = (await connector.ProbeAsync(currentSettings, cancellationToken)).Members;
+            // A client that has not chosen its cluster yet is replaced, so that it falls back to the newest members.
+            return (settings, current.Client.HasChosenCluster || members is null ? current.Client : CreateClient(settings, members));
         }
 
-        var areBothIdentified = members is not null && currentMembers is not null;
-        var isSameCluster = areBothIdentified ? members!.ClusterId == currentMembers!.ClusterId : hasSameUrls;
-        if (isSameCluster)
+        // Another Init may have replaced the settings that were probed.
+        var currentProbe = probes.CurrentSettings == currentSettings ? probes.Current : null;
+
+        // The client's ID is outdated if the cluster was recreated, and the probe has none if the current URLs are down.
+        string?[] currentIds = [current.Client.Members?.ClusterId, currentProbe?.Members?.ClusterId];
+        var isSameCluster = currentSettings.Nodes == settings.Nodes || (members is not null && currentIds.Contains(members.ClusterId));
+
+        // A token that works is never replaced, because the new one may have fewer rights.
+        var isTokenAllowed = currentSettings.ApiToken == settings.ApiToken || currentProbe?.Failure is DaprDynamoUnauthorizedException;
+        if (isSameCluster && isTokenAllowed)
         {
-            // Keep a client that knows the members, because it also knows their health.
-            return isUnchanged && currentMembers is not null ? current.Client : CreateClient(settings, members ?? currentMembers);
+            return (settings, CreateClient(settings, members));
         }
 
         Task othersClosed = Task.WhenAll(connections.FindUsersOf(name).Where(user => user != connection).Select(user => user.Closed));
         await othersClosed.WaitAsync(CloseTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (otherSidecars.Count == 0 && othersClosed.IsCompleted)
         {
-            return CreateClient(settings, members);
+            return (settings, CreateClient(settings, members));
         }
 
-        if (hasSameUrls)
+        // A rejection would stop every sidecar that reloads the file. With a URL in common, the current settings can serve this one too.
+        if (currentSettings.ApiToken == settings.ApiToken && currentSettings.Urls.Intersect(settings.Urls).Any())
         {
-            // The addresses that all these sidecars list now lead to another cluster. A new token can only be meant for that one.
-            // Otherwise, the current client decides: it switches only if its own cluster has gone.
-            return isUnchanged ? current.Client : CreateClient(settings, members);
+            LogNodesKept(name, currentSettings.Nodes, settings.Nodes);
+            return (currentSettings, current.Client);
         }
 
         var user = otherSidecars is [var first, ..] ? $"Another sidecar (process {first.Id})" : "Another sidecar";
-        var relation = areBothIdentified ? "belong to another cluster" : "could not be confirmed to belong to that cluster";
+        var isIdentified = members is not null && currentIds is not [null, null];
+        var relation = isIdentified ? "belong to another cluster" : "could not be confirmed to belong to that cluster";
+        var difference = isSameCluster
+            ? "another 'apiToken'"
+            : $"the cluster at {currentSettings.Nodes}. The nodes at {settings.Nodes} {relation}";
         throw new RpcException(new(
             StatusCode.AlreadyExists,
-            $"{user} uses the component '{name}' with the cluster at {currentSettings.Nodes}. The nodes at {settings.Nodes} {relation}. "
-            + "Rename this component, or stop all sidecars that use the name."));
+            $"{user} uses the component '{name}' with {difference}. Rename this component, or stop all sidecars that use the name."));
     }
 
     private ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members) =>
@@ -293,5 +294,23 @@ internal sealed partial class ComponentRegistry(
         Message = "Cannot save the clusters' members in {Path}, so failover after a restart may use outdated ones: {Reason}")]
     private partial void LogMembersNotSaved(string path, string reason);
 
+    [LoggerMessage(
+        EventName = "ComponentListsSeveralClusters",
+        Level = LogLevel.Warning,
+        Message = "The nodes of component {Component} at {Nodes} belong to different clusters. Remove the wrong URLs from 'nodes'")]
+    private partial void LogSeveralClusters(string component, string nodes);
+
+    [LoggerMessage(
+        EventName = "ComponentNodesKept",
+        Level = LogLevel.Warning,
+        Message = "Component {Component} keeps using {Nodes}, because {NewNodes} could not be confirmed to lead to the same cluster. "
+            + "To apply the change, stop all sidecars that use the name, and start them again")]
+    private partial void LogNodesKept(string component, string nodes, string newNodes);
+
     private sealed record Component(SavedComponent Saved, ClusterClient Client);
+
+    /// <param name="New">The probe of the settings that Init received.</param>
+    /// <param name="CurrentSettings">The component's settings at that time; null if it had none.</param>
+    /// <param name="Current">The probe of those settings; null unless they differ from the new ones.</param>
+    private sealed record Probes(ProbeResult New, ClusterSettings? CurrentSettings, ProbeResult? Current);
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace DaprDynamo.StateStore.Configuration;
 
 /// <summary>The cluster that a component file names. Two files with equal settings can share one client.</summary>
@@ -7,6 +9,8 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
 {
     private const string NodesName = "nodes";
     private const string ApiTokenName = "apiToken";
+    private const string InitWaitName = "initWaitSeconds";
+    private const int MaxInitWaitSeconds = 3600;
     private const string ActorStateStoreName = "actorStateStore";
     private const string OutboxPrefix = "outbox";
 
@@ -19,9 +23,14 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
     // Dapr's own components ignore the case of metadata names.
     private static readonly StringComparer NameComparer = StringComparer.OrdinalIgnoreCase;
 
+    internal string[] Urls => Nodes.Split(',');
+
     /// <summary>Parses the <c>spec.metadata</c> entries of a component file.</summary>
+    /// <returns>
+    /// The settings, and how long Init may wait for a node. The wait is separate, because it may differ between the sidecars of one name.
+    /// </returns>
     /// <exception cref="FormatException">An entry is unknown, invalid or missing. The message never contains the token.</exception>
-    internal static ClusterSettings Parse(IEnumerable<KeyValuePair<string, string>> metadata)
+    internal static (ClusterSettings Settings, TimeSpan InitWait) Parse(IEnumerable<KeyValuePair<string, string>> metadata)
     {
         var entries = new Dictionary<string, string>(NameComparer);
         foreach (var (name, value) in metadata)
@@ -34,7 +43,9 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
             }
         }
 
-        return new(ParseNodes(entries.GetValueOrDefault(NodesName, "")), ParseToken(entries.GetValueOrDefault(ApiTokenName, "")));
+        var nodes = ParseNodes(entries.GetValueOrDefault(NodesName, ""));
+        var token = ParseToken(entries.GetValueOrDefault(ApiTokenName, ""));
+        return (new(nodes, token), ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0")));
     }
 
     /// <summary>Returns the nodes only, so that the token cannot end up in a log.</summary>
@@ -50,9 +61,10 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
                 + "Use another state store for actors, workflows and the outbox.");
         }
 
-        if (!SidecarNames.Append(NodesName).Append(ApiTokenName).Contains(name, NameComparer))
+        if (!SidecarNames.Append(NodesName).Append(ApiTokenName).Append(InitWaitName).Contains(name, NameComparer))
         {
-            throw new FormatException($"The metadata entry '{name}' is unknown. This component takes '{NodesName}' and '{ApiTokenName}'.");
+            throw new FormatException(
+                $"The metadata entry '{name}' is unknown. This component takes '{NodesName}', '{ApiTokenName}' and '{InitWaitName}'.");
         }
     }
 
@@ -76,6 +88,11 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
         !text.Any(char.IsWhiteSpace) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? url.AbsoluteUri.TrimEnd('/')
             : throw new FormatException($"'{text}' in '{NodesName}' is not an http or https URL. Separate several URLs with commas.");
+
+    private static TimeSpan ParseInitWait(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && seconds <= MaxInitWaitSeconds
+            ? TimeSpan.FromSeconds(seconds)
+            : throw new FormatException($"'{InitWaitName}' must be a whole number from 0 to {MaxInitWaitSeconds}.");
 
     private static string? ParseToken(string text)
     {

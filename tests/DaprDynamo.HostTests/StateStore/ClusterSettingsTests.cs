@@ -20,6 +20,8 @@ public sealed class ClusterSettingsTests
     [InlineData("nodes=http://a|token=secret", "'token' is unknown")]
     [InlineData("nodes=http://a|Nodes=http://b", "'Nodes' is set twice")]
     [InlineData("nodes=http://a|apiToken=secreté", "not ASCII")]
+    [InlineData("nodes=http://a|initWaitSeconds=60s", "a whole number from 0 to 3600")]
+    [InlineData("nodes=http://a|initWaitSeconds=3601", "a whole number from 0 to 3600")]
     [InlineData("nodes=http://a|actorStateStore=True", "needs transactions")]
     [InlineData("nodes=http://a|outboxPublishTopic=orders", "needs transactions")]
     public void Wrong_metadata_is_rejected_with_its_cause_and_without_secrets(string metadata, string expected)
@@ -34,6 +36,16 @@ public sealed class ClusterSettingsTests
     public void Spelling_order_and_the_sidecars_own_entries_do_not_change_the_settings() => Assert.Equal(
         new ClusterSettings("http://a:5081,https://b/store", "secret"),
         Parse("NODES=https://B:443/store/, http://a:5081|apitoken=secret\r\n|keyPrefix=none|actorStateStore=false|primaryEncryptionKey=k"));
+
+    [Fact]
+    public void Init_wait_is_opt_in_and_does_not_change_the_shared_settings()
+    {
+        var plain = ClusterSettings.Parse([new("nodes", "http://a")]);
+        var waiting = ClusterSettings.Parse([new("nodes", "http://a"), new("initWaitSeconds", "60")]);
+
+        Assert.Equal(TimeSpan.Zero, plain.InitWait);
+        Assert.Equal((plain.Settings, TimeSpan.FromMinutes(1)), waiting);
+    }
 
     [Theory]
     [InlineData("/sidecar", "/injector", "/sidecar")]
@@ -57,7 +69,7 @@ public sealed class ClusterSettingsTests
         var apps = run.Items("apps");
         var component = YamlFile.Read($"{apps[1]["resourcesPaths[0]"]}/statestore.yaml");
 
-        var settings = ClusterSettings.Parse(
+        var (settings, _) = ClusterSettings.Parse(
             component.Items("spec.metadata").Select(item => KeyValuePair.Create(item["name"], item["value"])));
 
         Assert.Equal(("state.daprdynamo", "http://127.0.0.1:5081,http://127.0.0.1:5082"), (component["spec.type"], settings.Nodes));
@@ -73,5 +85,5 @@ public sealed class ClusterSettingsTests
     private static ClusterSettings Parse(string metadata) => ClusterSettings.Parse(
         metadata.Split('|', StringSplitOptions.RemoveEmptyEntries)
             .Select(entry => entry.Split('=', 2))
-            .Select(parts => KeyValuePair.Create(parts[0], parts[1])));
+            .Select(parts => KeyValuePair.Create(parts[0], parts[1]))).Settings;
 }

@@ -7,7 +7,6 @@ using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Grpc.Core;
-using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 using static DaprDynamo.HostTests.StateStore.FakeSidecar;
 
@@ -187,7 +186,6 @@ public sealed class ComponentInitTests(StateStoreFixture cluster) : IDisposable
 
         // During an outage, only the settings that worked earlier are accepted.
         await nodes.StopAsync("node-1");
-        store.Services.GetRequiredService<ComponentRegistry>().MaxInitWait = TimeSpan.Zero;
         await AssertInitFailsAsync(second.InitAsync(address, "new-secret"), StatusCode.Unavailable, "No DaprDynamo node responds");
         await second.InitAsync(address, "old-secret");
 

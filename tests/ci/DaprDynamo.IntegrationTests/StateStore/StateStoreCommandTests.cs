@@ -105,7 +105,12 @@ public sealed class StateStoreCommandTests : IDisposable
             },
         };
         using var channel = GrpcChannel.ForAddress("http://localhost", new() { HttpHandler = handler });
-        var request = new InitRequest { Metadata = new() { Entries = { ["nodes"] = node, ["apiToken"] = "secret" } } };
+
+        // Without the wait, Init fails if the node is slow to respond on a busy machine.
+        var request = new InitRequest
+        {
+            Metadata = new() { Entries = { ["nodes"] = node, ["apiToken"] = "secret", ["initWaitSeconds"] = "60" } },
+        };
         await new StateStoreClient(channel).InitAsync(request, new Metadata { { "x-component-instance", "statestore" } });
     }
 
