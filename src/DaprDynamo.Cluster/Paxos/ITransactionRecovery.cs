@@ -7,7 +7,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <summary>What <see cref="ProposalRecovery"/> needs for a transaction's proposal, which a healthy proposer may hold for long.</summary>
 internal interface ITransactionRecovery
 {
-    /// <summary>Asks the anchor whether an intent is left over. That of a running or decided attempt is resolved by others.</summary>
+    /// <summary>Asks the anchor whether an intent is left over, because its attempt is aborted or finished.</summary>
     /// <returns>Also false if the anchor does not respond.</returns>
     Task<bool> HasEndedAsync(Intent intent, Deadline deadline);
 

@@ -84,7 +84,8 @@ internal sealed class ProposalRecovery(
 
     private bool IsDue(PendingProposal pending, int rank)
     {
-        var isRetryByLaterReplica = rank > 0 && pending.AttemptedAt != 0;
+        // The wait for a transaction preempts no proposer, so it may be repeated at once.
+        var isRetryByLaterReplica = rank > 0 && pending.AttemptedAt != 0 && pending.Progress.Role is null;
         return isRetryByLaterReplica
             ? node.Time.GetElapsedTime(pending.ChangedAt) >= MaxProposerSilence + (RecoveryDelayPerReplicaRank * rank)
             : node.Time.GetElapsedTime(pending.SeenAt) >= RecoveryDelayPerReplicaRank * (1 + rank);

@@ -88,7 +88,14 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     public async Task<bool> HasEndedAsync(Intent intent, Deadline deadline)
     {
         var result = await SendAsync(new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, IsByOlder: false), deadline);
-        return result.Step?.Outcome is StepOutcome.Aborted or StepOutcome.Ended;
+        return result.Step?.Outcome switch
+        {
+            StepOutcome.Aborted or StepOutcome.Ended => true,
+
+            // The anchor's proposer may hold a decision that another one has committed, and learns that only when an operation waits.
+            StepOutcome.Committed => await UnlockAsync(intent.Anchor, deadline),
+            _ => false,
+        };
     }
 
     /// <inheritdoc/>
