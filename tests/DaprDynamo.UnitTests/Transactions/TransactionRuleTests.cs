@@ -43,7 +43,7 @@ public class TransactionRuleTests
         var effect = KeyEffect.Of(
             [Put(First) with { ExpiresAtMs = 9 }, Put(First) with { KeepsExpiry = true }], DottedVersionVectorSet.Empty, NewDot, false);
 
-        Assert.Equal((9, VersionVector.Of(NewDot)), (effect.Record.ExpiresAtMs, effect.Record.Context));
+        Assert.Equal((9, VersionVector.Empty.With(NewDot)), (effect.Record.ExpiresAtMs, effect.Record.Context));
     }
 
     [Theory]

@@ -66,7 +66,10 @@ public abstract class KeyPaneTestContext : PortalTestContext
     {
         var expiry = ExpiresAt is null ? "" : $",\"expiresAt\":\"{ExpiresAt:O}\"";
         var body = $$"""{"value":[{{Values}}],"clock":"c"{{expiry}}}""";
-        var response = new HttpResponseMessage(status) { Content = new StringContent(body) };
+
+        // Without a node's media type, a 412 looks like a proxy's, and does not settle a hedged write.
+        var mediaType = status >= HttpStatusCode.BadRequest ? "application/problem+json" : "application/json";
+        var response = new HttpResponseMessage(status) { Content = new StringContent(body, encoding: null, mediaType) };
         response.Headers.Add("ETag", Tag);
         return response;
     }
