@@ -14,7 +14,7 @@ internal readonly record struct ForwardedOperation(PeerResponse Response, Task<P
 /// <summary>Forwards operations to the replicas that coordinate them.</summary>
 internal sealed class CoordinatorClient(NodeContext node, ReplicaClient replicas, RecordMemory memory)
 {
-    /// <summary>With less time left, another attempt would probably time out, and turn a definite failure into an unknown outcome.</summary>
+    /// <summary>With less time, another attempt would probably time out, and turn a definite failure into an unknown outcome.</summary>
     private static readonly TimeSpan MinTimeForAttempt = TimeSpan.FromMilliseconds(200);
 
     internal bool HasTimeForAttempt(RunningOperation operation) => operation.Deadline.Remaining(node.Time) >= MinTimeForAttempt;

@@ -22,7 +22,7 @@ internal sealed class HeldProposal(Proposal proposal, long readAt)
     internal Task Released => _released.Task;
 
     /// <summary>Until when blocked operations leave the proposal to its coordinator. After a takeover, that time has passed.</summary>
-    internal Deadline PatienceEndsAt { get; set; }
+    internal Deadline InquiryDueAt { get; set; }
 
     /// <summary>The latest inquiry about the transaction's outcome. Only the key's worker uses it.</summary>
     internal Task Inquiry { get; set; } = Task.CompletedTask;

@@ -32,9 +32,6 @@ internal abstract class PaxosExecution(NodeContext node, PaxosSession session, R
     /// </summary>
     private const int MaxFailedAttempts = 3;
 
-    private const double AttemptsUntilMaxBackoff = 10;
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(50);
-
     protected NodeContext Node => node;
 
     protected PaxosSession Session => session;
@@ -85,7 +82,7 @@ internal abstract class PaxosExecution(NodeContext node, PaxosSession session, R
             if (State.Leadership is null)
             {
                 // Back off for a random time before running phase 1 again. Otherwise two proposers could preempt each other forever.
-                await Task.Delay(BackoffAfter(attempt), node.Time, CancellationToken.None);
+                await Task.Delay(ContentionBackoff.After(attempt, random), node.Time, CancellationToken.None);
             }
         }
 
@@ -101,14 +98,6 @@ internal abstract class PaxosExecution(NodeContext node, PaxosSession session, R
         lock (random)
         {
             random.Shuffle(CollectionsMarshal.AsSpan(batch));
-        }
-    }
-
-    private TimeSpan BackoffAfter(int attempt)
-    {
-        lock (random)
-        {
-            return MaxBackoff * Math.Min(1, attempt / AttemptsUntilMaxBackoff) * random.NextDouble();
         }
     }
 

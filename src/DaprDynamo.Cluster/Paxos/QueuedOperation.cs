@@ -48,7 +48,7 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
     internal DottedVersionVectorSet? RejectedAgainst { get; set; }
 
     /// <summary>When the operation will have been parked for so long that its coordinator may have failed; null if it was not.</summary>
-    internal Deadline? PatienceEndsAt { get; set; }
+    internal Deadline? InquiryDueAt { get; set; }
 
     internal Task<OperationResult> Result => _result.Task;
 

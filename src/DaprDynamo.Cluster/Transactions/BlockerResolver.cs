@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Transactions;
 internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepClient steps, BackgroundWork background)
 {
     /// <summary>How long a coordinator has to release a key by itself, and the pause between inquiries.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(200);
+    internal static readonly TimeSpan InquiryDelay = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan InquiryTimeout = TimeSpan.FromSeconds(3);
 
@@ -52,16 +52,16 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
     {
         try
         {
-            if (!isUrgent && !held.PatienceEndsAt.HasPassed(node.Time))
+            if (!isUrgent && !held.InquiryDueAt.HasPassed(node.Time))
             {
-                await ResponseSignal.WaitForAsync(held.Released, held.PatienceEndsAt, node.TimeoutTimer);
+                await ResponseSignal.WaitForAsync(held.Released, held.InquiryDueAt, node.TimeoutTimer);
             }
 
             // The coordinator may have renewed its attempt during the wait.
-            if (!held.Released.IsCompleted && (isUrgent || held.PatienceEndsAt.HasPassed(node.Time)))
+            if (!held.Released.IsCompleted && (isUrgent || held.InquiryDueAt.HasPassed(node.Time)))
             {
                 await ResolveAsync(queue.Key, held.Role, isByOlder);
-                held.PatienceEndsAt = Deadline.After(Patience, node.Time);
+                held.InquiryDueAt = Deadline.After(InquiryDelay, node.Time);
             }
         }
         finally

@@ -64,7 +64,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         switch (Step)
         {
             case RenewAttempt renewal when State.Held is { Role: Decision } held && held.Role.AttemptId == renewal.AttemptId:
-                held.PatienceEndsAt = Deadline.After(OpenAttempts.MaxSilence, Node.Time);
+                held.InquiryDueAt = Deadline.After(OpenAttempts.MaxSilence, Node.Time);
                 return new(StepOutcome.Committed);
             case RenewAttempt renewal:
                 State.Attempts?.Renew(renewal.AttemptId, Now);
@@ -217,9 +217,9 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
             return AttemptResult.Retry;
         }
 
-        // An intent that has waited for long gets no new patience. Otherwise those of a dead coordinator would block the key in turns.
-        var mayBeAbandonedAt = role is Intent ? queued.PatienceEndsAt : null;
-        State.Held?.PatienceEndsAt = mayBeAbandonedAt ?? Deadline.After(BlockerResolver.Patience, Node.Time);
+        // A parked intent keeps its earlier timeout. Otherwise a dead coordinator's intents would block the key one after another.
+        var mayBeAbandonedAt = role is Intent ? queued.InquiryDueAt : null;
+        State.Held?.InquiryDueAt = mayBeAbandonedAt ?? Deadline.After(BlockerResolver.InquiryDelay, Node.Time);
         if (effect.RejectedNumber > 0)
         {
             var shown = step.Operations.IsEmpty ? null : effect.Record;

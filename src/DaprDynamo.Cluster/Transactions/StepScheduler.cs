@@ -94,7 +94,7 @@ internal sealed class StepScheduler(NodeContext node, Proposer proposer, Blocker
             }
             else if (queued.Operation.Memory is null)
             {
-                queued.PatienceEndsAt ??= Deadline.After(BlockerResolver.Patience, node.Time);
+                queued.InquiryDueAt ??= Deadline.After(BlockerResolver.InquiryDelay, node.Time);
                 parked.Add(queued);
             }
             else

@@ -1,5 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Operations;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
@@ -22,8 +24,6 @@ namespace DaprDynamo.Cluster.Transactions;
 internal sealed class TransactionCoordinator(NodeContext node, StepClient steps, BackgroundWork background, Random random)
 {
     private const int StartOrderRandomBits = 20;
-    private const double AttemptsUntilMaxBackoff = 10;
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(50);
 
     internal async Task<TransactionResult> ExecuteAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
     {
@@ -35,13 +35,13 @@ internal sealed class TransactionCoordinator(NodeContext node, StepClient steps,
         {
             var attempt = new TransactionAttempt(node, steps, background, run);
             var result = await attempt.RunAsync();
-            if (result is not null && IsFinal(result.Outcome))
+            if (result is not null && CoordinatorRules.IsFinal(result.Outcome))
             {
                 return mayHaveApplied ? AsFirstResponse(result) : result;
             }
 
             mayHaveApplied |= plan.HasWrites && attempt.MayHaveApplied;
-            var backoff = MaxBackoff * Math.Min(1, (number - 1) / AttemptsUntilMaxBackoff) * NextDouble();
+            var backoff = ContentionBackoff.After(number - 1, random);
             if (result is not null || deadline.Remaining(node.Time) <= backoff)
             {
                 return Fail(result?.Outcome ?? new(OperationStatus.Overloaded, node.SelfId), mayHaveApplied);
@@ -50,9 +50,6 @@ internal sealed class TransactionCoordinator(NodeContext node, StepClient steps,
             await Task.Delay(backoff, node.Time, CancellationToken.None);
         }
     }
-
-    private static bool IsFinal(OperationResult outcome) =>
-        outcome.Status is OperationStatus.Written or OperationStatus.Found or OperationStatus.ConditionFailed;
 
     /// <summary>The receipt may be from this request's own earlier attempt, so the client need not have sent a retry.</summary>
     private static TransactionResult AsFirstResponse(TransactionResult result) => result.Outcome.RetryKind == RetryKind.Replay
@@ -82,14 +79,6 @@ internal sealed class TransactionCoordinator(NodeContext node, StepClient steps,
         lock (random)
         {
             return random.NextInt64(limit);
-        }
-    }
-
-    private double NextDouble()
-    {
-        lock (random)
-        {
-            return random.NextDouble();
         }
     }
 }
