@@ -131,6 +131,18 @@ public interface IDaprDynamoClient
         CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.TransactAsync(KeyTransaction, CancellationToken)"/>
+    Task<TransactionResult> TransactAsync(KeyTransaction transaction, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.TransactAsync(IEnumerable{string}, Action{KeySnapshot,KeyTransaction}, int, CancellationToken)"/>
+    Task<TransactionResult> TransactAsync(
+        IEnumerable<string> keys,
+        Action<KeySnapshot, KeyTransaction> update,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.BatchAsync"/>
     Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {

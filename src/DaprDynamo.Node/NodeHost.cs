@@ -16,6 +16,7 @@ using DaprDynamo.Node.PublicApi.Listing;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
+using DaprDynamo.Node.PublicApi.Transactions;
 using DaprDynamo.Node.PublicApi.Watches;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults;
@@ -178,6 +179,9 @@ public static class NodeHost
         services.AddSingleton<BatchRequestParser>();
         services.AddSingleton<BatchResponseWriter>();
         services.AddSingleton<BatchEndpoint>();
+        services.AddSingleton<TransactionParser>();
+        services.AddSingleton<TransactionOutcomeMapper>();
+        services.AddSingleton<TransactionHandler>();
         services.AddSingleton<StatsReport>();
         services.AddSingleton<ProcessMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<ProcessMonitor>());

@@ -4,7 +4,7 @@ using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Client;
 
-/// <summary>One operation of a <see cref="KeyBatch"/>.</summary>
+/// <summary>One operation of a <see cref="KeyBatch"/> or a <see cref="KeyTransaction"/>.</summary>
 public abstract class BatchOperation
 {
     private protected BatchOperation()
@@ -21,7 +21,7 @@ public abstract class BatchOperation
     internal abstract void Fail(DaprDynamoException failure);
 }
 
-/// <summary>One operation of a <see cref="KeyBatch"/>, with its result.</summary>
+/// <summary>One operation of a <see cref="KeyBatch"/> or a <see cref="KeyTransaction"/>, with its result.</summary>
 /// <typeparam name="T">The type of the result.</typeparam>
 public sealed class BatchOperation<T> : BatchOperation
 {
@@ -44,7 +44,7 @@ public sealed class BatchOperation<T> : BatchOperation
     [SuppressMessage("Design", "CA1065", Justification = "Like Task<T>.Result, it throws if the operation failed.")]
     public T Result => Succeeded
         ? _result!
-        : throw Failure ?? (Exception)new InvalidOperationException("The batch has not been sent. Call BatchAsync first.");
+        : throw Failure ?? (Exception)new InvalidOperationException("The operation has not been sent. Call BatchAsync or TransactAsync.");
 
     internal override KeyRequest CreateRequest(JsonSerializerOptions json) => _createRequest(json);
 

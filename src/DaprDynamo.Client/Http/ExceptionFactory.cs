@@ -14,6 +14,9 @@ internal static class ExceptionFactory
     // The start of the error with which release 0.2.0 rejects a ttl. The client validates seconds itself, so an absolute expiry caused it.
     private const string OldReleaseBadTtlDetail = "'ttl' must be a whole number of seconds, 1 to ";
 
+    // The start of the error with which releases 0.2.0 and 0.3.0 reject a transaction.
+    private const string OldReleaseAtomicDetail = "'atomic' is not supported";
+
     /// <summary>Creates the exception for a response.</summary>
     /// <param name="response">The response.</param>
     /// <param name="body">The response's body; null if it is not JSON.</param>
@@ -24,6 +27,12 @@ internal static class ExceptionFactory
         if (detail.StartsWith(OldReleaseBadTtlDetail, StringComparison.Ordinal))
         {
             detail = "The node runs release 0.2.0, which does not support an absolute expiry. Upgrade the nodes, or use a time to live.";
+        }
+
+        if (detail.StartsWith(OldReleaseAtomicDetail, StringComparison.Ordinal) && body?.Problem is { } rejection)
+        {
+            detail = "The node runs a release before 0.4.0, which has no transactions. Upgrade all nodes.";
+            body = body with { Problem = rejection with { Type = ProblemTypes.NotSupportedYet } };
         }
 
         var failure = body?.Problem is { } problem ? FromStore(response, problem, detail) : FromProxyOrSidecar(response, detail);

@@ -32,6 +32,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The vector clock that identifies the values to replace or delete; null to send none.</summary>
     internal string? Clock { get; init; }
 
+    /// <summary>Whether the read is a transaction's check, which returns nothing.</summary>
+    internal bool IsCheck { get; init; }
+
     /// <summary>Whether the read is linearizable.</summary>
     internal bool IsStrongRead { get; init; }
 
@@ -122,7 +125,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>Converts the request into an operation of a batch.</summary>
     internal BatchOperationRequest ToBatchOperation() => new()
     {
-        Get = Method == HttpMethod.Get ? Key : null,
+        Get = Method == HttpMethod.Get && !IsCheck ? Key : null,
+        Check = IsCheck ? Key : null,
         Create = Method == HttpMethod.Post ? Key : null,
         Put = Method == HttpMethod.Put ? Key : null,
         Delete = Method == HttpMethod.Delete ? Key : null,

@@ -58,6 +58,10 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>Whether this result was omitted because the batch's response was full. The operation can be sent again.</summary>
     internal bool IsOmittedFromBatch => IsProblem(HttpStatusCode.RequestEntityTooLarge, ProblemTypes.AnswerFull);
 
+    /// <summary>The position of the operation whose condition has rejected a transaction; null for any other response.</summary>
+    internal int? RejectedOperationIndex =>
+        Status is HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed ? (error?.Problem as ProblemResponse)?.Operation : null;
+
     internal bool IsBadRequest => IsProblem(HttpStatusCode.BadRequest, ProblemTypes.BadRequest);
 
     /// <summary>
@@ -106,6 +110,13 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
 
     /// <summary>Returns the value that a successful write stored, with the version from this response.</summary>
     internal Versioned<T> ToWriteResult<T>(T value) => ToVersioned([value], State, Tag?.ToString());
+
+    /// <summary>Returns the value that a transaction wrote. It has no version if a later operation has replaced it.</summary>
+    internal Versioned<T> ToTransactionWriteResult<T>(T value) => Versioned<T>.From([value], State!, Tag?.ToString(), Coordinator);
+
+    /// <summary>Returns a key's values and version from the response to a read, without deserializing the values.</summary>
+    internal Versioned<RawJson> ToRawGetResult() =>
+        IsNotFound ? ToEmptyResult<RawJson>() : ToVersioned(ReadRawValues(), State, Tag?.ToString());
 
     /// <summary>Returns the siblings that a successful write stored, with the version from this response.</summary>
     /// <exception cref="DaprDynamoException">The write failed.</exception>

@@ -51,11 +51,7 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
             ThrowUnlessWriteConflict(write);
             if (tries == update.MaxTries)
             {
-                throw new DaprDynamoException(
-                    $"The update was not applied: all {tries} attempts conflicted with other writes. Retry, or increase maxTries.")
-                {
-                    Outcome = OperationOutcome.NotApplied,
-                };
+                throw KeyUpdate.CreateConflictException(tries);
             }
 
             await Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken).ConfigureAwait(false);

@@ -2,10 +2,16 @@ using System.Text.Json;
 
 namespace DaprDynamo.Client.Updates;
 
-/// <summary>The defaults of read-modify-write operations.</summary>
+/// <summary>What all read-modify-write operations share.</summary>
 internal static class KeyUpdate
 {
     internal const int DefaultMaxTries = 100;
+
+    internal static DaprDynamoException CreateConflictException(int tries) =>
+        new($"The update was not applied: all {tries} attempts conflicted with other writes. Retry, or increase maxTries.")
+        {
+            Outcome = OperationOutcome.NotApplied,
+        };
 }
 
 /// <summary>The arguments of a read-modify-write operation.</summary>

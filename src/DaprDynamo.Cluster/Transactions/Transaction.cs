@@ -28,6 +28,9 @@ public sealed record Transaction(ImmutableArray<TransactionOperation> Operations
 /// </param>
 public sealed record TransactionResult(OperationResult Outcome)
 {
+    /// <summary>Whether all operations took effect.</summary>
+    public bool IsSuccess => Outcome.Status is OperationStatus.Written or OperationStatus.Found;
+
     /// <summary>The position, from 1, of an operation whose condition has failed; 0 for none.</summary>
     public int RejectedNumber { get; init; }
 

@@ -30,6 +30,9 @@ public static class KeyApi
     /// <summary>The maximum number of operations in a batch request.</summary>
     public const int MaxBatchOperations = 1000;
 
+    /// <summary>The maximum number of operations in a transaction, which is a batch with <see cref="KeyBatchRequest.Atomic"/>.</summary>
+    public const int MaxTransactionOperations = 10_000;
+
     /// <summary>
     /// The maximum size of a batch request's body, in bytes. The same limit applies to the total size of the values in the response.
     /// </summary>

@@ -43,16 +43,21 @@ public sealed record SiblingRequest
     public string? TimeToLive { get; init; }
 }
 
-/// <summary>Independent operations on keys.</summary>
+/// <summary>Operations on keys, which are independent unless the batch is atomic.</summary>
 public sealed record KeyBatchRequest
 {
-    /// <summary>From 1 to 1,000 operations.</summary>
+    /// <summary>True for a transaction: all operations take effect, or none.</summary>
+    /// <remarks>Releases before 0.4.0 reject true with status 400.</remarks>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Atomic { get; init; }
+
+    /// <summary>From 1 to 1,000 operations, or to 10,000 in a transaction.</summary>
     public required IReadOnlyList<BatchOperationRequest> Operations { get; init; }
 }
 
 /// <summary>
-/// One operation of a batch. Set one of <c>get</c>, <c>create</c>, <c>put</c> and <c>delete</c> to the key. The other properties work like
-/// the options of a single-key request.
+/// One operation of a batch. Set one of <c>get</c>, <c>create</c>, <c>put</c>, <c>delete</c> and <c>check</c> to the key. The other
+/// properties work like the options of a single-key request.
 /// </summary>
 /// <remarks>Nodes reject a null key, clock or condition, so null properties are omitted whatever the serializer's options.</remarks>
 public sealed record BatchOperationRequest
@@ -72,6 +77,10 @@ public sealed record BatchOperationRequest
     /// <summary>The key to delete.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Delete { get; init; }
+
+    /// <summary>The key whose condition must be met. Only a transaction can contain a check.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Check { get; init; }
 
     /// <summary>The value to write: any JSON value.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

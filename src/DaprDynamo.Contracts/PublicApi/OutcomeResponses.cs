@@ -37,6 +37,12 @@ public sealed record ProblemResponse : KeyOutcomeResponse
 
     /// <summary>If a delete by prefix failed partway: the number of keys that it had deleted or counted.</summary>
     public long? Count { get; init; }
+
+    /// <summary>If an operation has rejected its transaction: the operation's position, from 0.</summary>
+    public int? Operation { get; init; }
+
+    /// <summary>If an operation has rejected its transaction: the operation's key.</summary>
+    public string? Key { get; init; }
 }
 
 /// <summary>

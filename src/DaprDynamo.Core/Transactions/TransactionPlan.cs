@@ -29,9 +29,13 @@ public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOpe
     public bool HasWrites => Keys.Any(static key => key.HasWrites);
 
     /// <summary>
-    /// Plans a transaction. The anchor is the first key with a condition, or else the first key. That is usually the one for which
-    /// transactions compete, and the anchor is locked for the shortest time.
+    /// Returns the first key with a condition, or else the first key. That is usually the one for which transactions compete, and the
+    /// anchor is locked for the shortest time. The choice must never change, because a retry looks for its receipt at the anchor.
     /// </summary>
+    public static Key AnchorOf(ImmutableArray<TransactionOperation> operations) =>
+        (operations.FirstOrDefault(static operation => !operation.Expected.IsAlwaysMet) ?? operations[0]).Key;
+
+    /// <summary>Plans a transaction.</summary>
     /// <exception cref="ArgumentException">There is no operation, or gets are mixed with writes.</exception>
     public static TransactionPlan Of(ImmutableArray<TransactionOperation> operations)
     {
@@ -46,7 +50,7 @@ public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOpe
             throw new ArgumentException("A transaction that writes cannot contain gets.", nameof(operations));
         }
 
-        var anchorKey = (operations.FirstOrDefault(static operation => !operation.Expected.IsAlwaysMet) ?? operations[0]).Key;
+        var anchorKey = AnchorOf(operations);
         var keys = operations
             .Select(static (operation, index) => operation with { Number = index + 1 })
             .GroupBy(static operation => operation.Key, static (key, ofKey) => new KeyOperations(key, [.. ofKey]))

@@ -7,6 +7,7 @@ using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
+using DaprDynamo.Node.PublicApi.Transactions;
 using DaprDynamo.Node.Telemetry;
 using Microsoft.AspNetCore.Mvc;
 
@@ -18,7 +19,8 @@ namespace DaprDynamo.Node.PublicApi;
 internal sealed class BatchEndpoint(
     NodeOptions options,
     RunningNode running,
-    BatchRequestParser request,
+    BatchRequestParser parser,
+    TransactionHandler transactions,
     RequestLimit limit,
     MemoryBudget responses,
     BatchResponseWriter writer,
@@ -26,12 +28,6 @@ internal sealed class BatchEndpoint(
     TimeToLive timeToLive,
     TimeProvider time)
 {
-    /// <summary>
-    /// The number of batch operations that count as one request against the node's concurrency limit, because together they cost about as
-    /// much as one single-key request.
-    /// </summary>
-    private const int OperationsPerPermit = 8;
-
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
 
     /// <summary>
@@ -44,7 +40,18 @@ internal sealed class BatchEndpoint(
 
     private async Task HandleAsync(HttpContext context)
     {
-        var (parts, problem) = await request.ReadAsync(context);
+        var (request, problem) = await parser.ReadAsync(context);
+        await (request switch
+        {
+            null => problem!.WriteAsync(context),
+            { IsAtomic: true } => transactions.HandleAsync(context, request),
+            _ => HandleBatchAsync(context, request),
+        });
+    }
+
+    private async Task HandleBatchAsync(HttpContext context, BatchRequest request)
+    {
+        var (parts, problem) = parser.Validate(request);
         if (parts is null)
         {
             await problem!.WriteAsync(context);
@@ -66,7 +73,7 @@ internal sealed class BatchEndpoint(
         }
 
         var deadline = Deadline.After(_timeout, time);
-        using var permit = limit.TryEnter(1 + (operations.Count / OperationsPerPermit));
+        using var permit = limit.TryEnterBatch(operations.Count);
         if (permit is null)
         {
             log.RecordOverloadRejection(context);

@@ -11,8 +11,8 @@ namespace DaprDynamo.ServiceDefaults.Guard;
 public sealed record BatchChange(RequestEffect Effect, string Verb, string Key);
 
 /// <summary>
-/// Classifies the body of a batch as a read, a TTL renewal or a write. Any operation that is not recognized as a get counts as a write,
-/// because a newer node may understand it.
+/// Classifies the body of a batch as a read, a TTL renewal or a write. Any operation that is not recognized as a get or a check counts as a
+/// write, because a newer node may understand it.
 /// </summary>
 /// <param name="Effect">The greatest effect of any operation.</param>
 /// <param name="Changes">The recognized renewals and writes, in the order of the operations.</param>
@@ -20,6 +20,7 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
 {
     private const string OperationsPropertyName = "operations";
     private const string GetVerbName = "get";
+    private const string CheckVerbName = "check";
 
     private static readonly BatchEffects Invalid = new(RequestEffect.Write, []);
     private static readonly string[] WriteVerbs = ["create", "put", "delete"];
@@ -45,8 +46,11 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
             using var document = Parse(body);
             var properties = document.RootElement.EnumerateObject()
                 .Where(static property => !property.NameEquals(KeyApiOptions.Atomic)).ToList();
+            var isAtomic = document.RootElement.TryGetProperty(KeyApiOptions.Atomic, out var flag) && flag.ValueKind == JsonValueKind.True;
+            var maxCount = isAtomic ? KeyApi.MaxTransactionOperations : KeyApi.MaxBatchOperations;
             if (properties is not [{ Name: OperationsPropertyName, Value: var operations }]
-                || operations.GetArrayLength() is 0 or > KeyApi.MaxBatchOperations)
+                || operations.GetArrayLength() == 0
+                || operations.GetArrayLength() > maxCount)
             {
                 return Invalid;
             }
@@ -76,10 +80,16 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
     private static string TextWithoutTimeToLive(JsonElement operation) =>
         $"{{{string.Join(',', operation.EnumerateObject().Where(static property => !property.NameEquals(KeyApi.TimeToLiveParameter)))}}}";
 
-    private static RequestEffect EffectOf(JsonElement operation) =>
-        operation.ValueKind == JsonValueKind.Object && operation.TryGetProperty(GetVerbName, out _)
-            ? operation.EnumerateObject().Max(EffectOfProperty)
-            : RequestEffect.Write;
+    private static RequestEffect EffectOf(JsonElement operation) => operation.ValueKind switch
+    {
+        JsonValueKind.Object when operation.TryGetProperty(GetVerbName, out _) => operation.EnumerateObject().Max(EffectOfProperty),
+        JsonValueKind.Object when operation.TryGetProperty(CheckVerbName, out _) && operation.EnumerateObject().All(IsPartOfCheck) =>
+            RequestEffect.Read,
+        _ => RequestEffect.Write,
+    };
+
+    private static bool IsPartOfCheck(JsonProperty property) =>
+        property.Name is CheckVerbName or KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch;
 
     /// <summary>
     /// Classifies one JSON property of a <c>get</c> operation in a batch: <c>ttl</c> makes it a TTL renewal, and an unrecognized property

@@ -21,9 +21,7 @@ public static class KeyApiOptions
     /// <summary>The name of the JSON property that a batch operation uses instead of the <c>If-None-Match</c> header.</summary>
     public const string IfNoneMatch = "ifNoneMatch";
 
-    /// <summary>
-    /// An option name that is reserved for transactions. No endpoint accepts it, so that no caller mistakes a batch for a transaction.
-    /// </summary>
+    /// <summary>The name of the JSON property that makes a batch a transaction.</summary>
     public const string Atomic = "atomic";
 
     /// <summary>All options. Generated clients take their arguments in this order, so add new options at the end.</summary>
@@ -55,15 +53,18 @@ public static class KeyApiOptions
             EndpointsAcceptingInQuery = Delete, EndpointsAcceptingInJson = Put | BatchPut | BatchDelete,
             EndpointsIgnoringInQuery = Get | Create, EndpointsIgnoringInJson = Create | BatchGet | BatchCreate,
         },
-        new(IfMatch) { HeaderName = HeaderNames.IfMatch, EndpointsAcceptingInHeader =
-            Get | Put | Delete, EndpointsAcceptingInJson = BatchGet | BatchPut | BatchDelete },
+        new(IfMatch)
+        {
+            HeaderName = HeaderNames.IfMatch, EndpointsAcceptingInHeader = Get | Put | Delete,
+            EndpointsAcceptingInJson = BatchGet | BatchPut | BatchDelete | BatchCheck,
+        },
 
         // Lists and watches ignore If-None-Match instead of rejecting it, because browsers and caches add it to any GET. They have no ETag,
         // so the full response is correct.
         new(IfNoneMatch)
         {
-            HeaderName = HeaderNames.IfNoneMatch, EndpointsAcceptingInHeader = SingleKey, EndpointsAcceptingInJson = BatchOperation,
-            EndpointsIgnoringInHeader = List | Watch,
+            HeaderName = HeaderNames.IfNoneMatch, EndpointsAcceptingInHeader = SingleKey,
+            EndpointsAcceptingInJson = BatchOperation | BatchCheck, EndpointsIgnoringInHeader = List | Watch,
         },
 
         // Define the idempotency key option. Endpoints that are safe to repeat ignore it instead of rejecting it, because existing clients
@@ -100,7 +101,7 @@ public static class KeyApiOptions
         },
         new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
         new(KeyApi.AllReplicasParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
-        new(Atomic) { IsFlag = true },
+        new(Atomic) { EndpointsAcceptingInJson = Batch, IsFlag = true },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),
     ];

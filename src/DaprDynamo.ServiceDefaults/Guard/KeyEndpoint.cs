@@ -43,9 +43,12 @@ public enum KeyEndpoint
     /// <summary>A <c>delete</c> in a batch.</summary>
     BatchDelete = 1 << 11,
 
+    /// <summary>A <c>check</c> in a transaction.</summary>
+    BatchCheck = 1 << 12,
+
     /// <summary>All endpoints at <c>/v1/{key}</c>.</summary>
     SingleKey = Get | Create | Put | Delete,
 
-    /// <summary>All verbs of a batch.</summary>
+    /// <summary>All verbs of a batch that is not atomic.</summary>
     BatchOperation = BatchGet | BatchCreate | BatchPut | BatchDelete,
 }

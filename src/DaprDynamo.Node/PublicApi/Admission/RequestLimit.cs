@@ -14,6 +14,9 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     /// </summary>
     private const double TargetLatencyFractionOfTimeout = 1 / 20.0;
 
+    /// <summary>The number of operations in a batch that together cost about as much as one single-key request.</summary>
+    private const int OperationsPerPermit = 8;
+
     private readonly AdaptiveLimit _limit =
         new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs) * TargetLatencyFractionOfTimeout);
     private readonly Lock _lock = new();
@@ -49,6 +52,9 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
             return new Permit(this, permits, time.GetTimestamp(), _limit.DecreaseCount);
         }
     }
+
+    /// <inheritdoc cref="TryEnter"/>
+    internal IDisposable? TryEnterBatch(int operationCount) => TryEnter(1 + (operationCount / OperationsPerPermit));
 
     private void Release(int permits, long enteredAt, int decreasesAtStart)
     {

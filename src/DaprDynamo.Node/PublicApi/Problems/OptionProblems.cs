@@ -22,6 +22,7 @@ internal static class OptionProblems
         (KeyEndpoint.BatchCreate, "a batch's 'create'"),
         (KeyEndpoint.BatchPut, "a batch's 'put'"),
         (KeyEndpoint.BatchDelete, "a batch's 'delete'"),
+        (KeyEndpoint.BatchCheck, "a transaction's 'check'"),
     ];
 
     /// <summary>Creates the error for an option that was sent to the wrong endpoint, or in the wrong part of the request.</summary>

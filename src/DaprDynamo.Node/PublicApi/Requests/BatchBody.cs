@@ -15,26 +15,31 @@ internal static class BatchBody
 
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 3 };
 
-    /// <summary>Parses a batch's body into its operations.</summary>
+    /// <summary>Parses a batch's body. It stops after one operation more than a transaction can contain.</summary>
     /// <exception cref="JsonException">The body as a whole is invalid. The message is meant for the client.</exception>
-    internal static IReadOnlyList<BatchItem> Parse(ReadOnlyMemory<byte> body) =>
+    internal static (IReadOnlyList<BatchItem> Items, bool IsAtomic) Parse(ReadOnlyMemory<byte> body) =>
         BodyReader.Parse(body, ReaderOptions.MaxDepth, Read);
 
-    private static List<BatchItem> Read(ReadOnlySpan<byte> utf8)
+    private static (IReadOnlyList<BatchItem> Items, bool IsAtomic) Read(ReadOnlySpan<byte> utf8)
     {
         var reader = new Utf8JsonReader(utf8, ReaderOptions);
         BodyReader.ReadStartObject(ref reader);
         List<BatchItem>? items = null;
+        bool? isAtomic = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             var name = BodyReader.ReadPropertyName(ref reader);
-            items = name switch
+            switch (name)
             {
-                OperationsPropertyName when items is null => ReadItems(ref reader),
-                OperationsPropertyName => throw new JsonException("Duplicate property 'operations'."),
-                KeyApiOptions.Atomic when reader.TokenType == JsonTokenType.False => items,
-                _ => throw new JsonException(DescribeUnexpectedProperty(name)),
-            };
+                case OperationsPropertyName:
+                    items = items is null ? ReadItems(ref reader) : throw new JsonException("Duplicate property 'operations'.");
+                    break;
+                case KeyApiOptions.Atomic:
+                    isAtomic = ReadAtomic(reader.TokenType, isAtomic);
+                    break;
+                default:
+                    throw new JsonException(DescribeUnexpectedProperty(name));
+            }
         }
 
         // Read past the closing brace, so that the reader throws if anything follows the object.
@@ -43,15 +48,24 @@ internal static class BatchBody
         {
             null => throw new JsonException("Missing property 'operations'."),
             [] => throw new JsonException("'operations' is empty."),
-            _ => items,
+            { Count: > KeyApi.MaxBatchOperations } when isAtomic is not true => throw new JsonException(
+                $"A batch can contain at most {KeyApi.MaxBatchOperations} operations. Split it into smaller batches."),
+            _ => (items, isAtomic is true),
         };
     }
 
+    private static bool ReadAtomic(JsonTokenType token, bool? earlier) => (token, earlier) switch
+    {
+        (JsonTokenType.True, not false) => true,
+        (JsonTokenType.False, not true) => false,
+        (JsonTokenType.True or JsonTokenType.False, _) => throw new JsonException("Duplicate property 'atomic'."),
+        _ => throw new JsonException("'atomic' must be true or false."),
+    };
+
     private static string DescribeUnexpectedProperty(string name) => KeyApiOptions.Find(name) switch
     {
-        _ when name == KeyApiOptions.Atomic => "'atomic' is not supported: the operations of a batch succeed or fail independently.",
         { } option when option.Name == name => OptionProblems.Misplaced(option, name, KeyEndpoint.Batch, OptionLocation.Property).Detail,
-        _ => $"Unknown property {OptionProblems.Quote(name)}. The body of a batch must contain only 'operations'.",
+        _ => $"Unknown property {OptionProblems.Quote(name)}. The body of a batch can contain only 'operations' and 'atomic'.",
     };
 
     private static List<BatchItem> ReadItems(ref Utf8JsonReader reader)
@@ -64,10 +78,11 @@ internal static class BatchBody
         var items = new List<BatchItem>();
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
-            if (items.Count == KeyApi.MaxBatchOperations)
+            if (items.Count > KeyApi.MaxTransactionOperations)
             {
-                throw new JsonException(
-                    $"A batch can contain at most {KeyApi.MaxBatchOperations} operations. Split it into smaller batches.");
+                // Continue, because the error depends on 'atomic', which may follow.
+                reader.Skip();
+                continue;
             }
 
             items.Add(BatchItemParser.Parse(ref reader));

@@ -14,7 +14,13 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <param name="Options">The options.</param>
 /// <param name="Body">The value and the clock.</param>
 /// <param name="Problem">Why the operation is invalid, in which case the other members are meaningless; null if it is valid.</param>
-internal sealed record BatchItem(string Method, Key? Key, OperationOptions Options, WriteBody Body, Problem? Problem);
+internal sealed record BatchItem(string Method, Key? Key, OperationOptions Options, WriteBody Body, Problem? Problem)
+{
+    /// <summary>Whether the operation is only a condition. Its method is GET.</summary>
+    internal bool IsCheck { get; init; }
+
+    internal bool IsGet => HttpMethods.IsGet(Method) && !IsCheck;
+}
 
 /// <summary>Parses one operation of a batch (<see cref="BatchOperationRequest"/>).</summary>
 internal sealed class BatchItemParser
@@ -25,6 +31,7 @@ internal sealed class BatchItemParser
         ["create"] = new(HttpMethods.Post, KeyEndpoint.BatchCreate),
         ["put"] = new(HttpMethods.Put, KeyEndpoint.BatchPut),
         ["delete"] = new(HttpMethods.Delete, KeyEndpoint.BatchDelete),
+        ["check"] = new(HttpMethods.Get, KeyEndpoint.BatchCheck),
     };
 
     // The names of the operation's JSON properties that have been read so far, to detect duplicates. The list stays short whatever a client
@@ -84,7 +91,7 @@ internal sealed class BatchItemParser
         if (_verb is not { } verb)
         {
             return Invalid(
-                Problem.BadRequest("Each operation must have a 'get', 'put', 'create' or 'delete' property whose value is the key."));
+                Problem.BadRequest("Each operation must have a 'get', 'put', 'create', 'delete' or 'check' property that holds the key."));
         }
 
         foreach (var option in _specifiedOptions)
@@ -97,6 +104,9 @@ internal sealed class BatchItemParser
 
         return Preconditions.TryRead(_ifMatch, _ifNoneMatch, out var conditions)
             ? new(verb.Method, _key, _options with { Conditions = conditions }, new WriteBody(_value, _causalContextToken), Problem: null)
+            {
+                IsCheck = verb.Endpoint == KeyEndpoint.BatchCheck,
+            }
             : Invalid(Problem.BadCondition);
     }
 
@@ -196,7 +206,7 @@ internal sealed class BatchItemParser
 
         if (_verb is not null)
         {
-            return Problem.BadRequest("An operation must have only one of 'get', 'put', 'create' and 'delete'.");
+            return Problem.BadRequest("An operation must have only one of 'get', 'put', 'create', 'delete' and 'check'.");
         }
 
         _verb = verb;

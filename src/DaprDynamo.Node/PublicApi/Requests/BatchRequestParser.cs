@@ -17,9 +17,9 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         "A batch with both '?overwrite=true' and 'Idempotency-Key' must not contain unconditional writes. "
         + "Set the JSON property 'overwrite' on each put instead. Nothing was changed.");
 
-    /// <summary>Reads and validates the body of a batch request.</summary>
-    /// <returns>Either the operations, or the problem that makes the whole batch invalid.</returns>
-    internal async Task<(IReadOnlyList<BatchPart>? Parts, Problem? Problem)> ReadAsync(HttpContext context)
+    /// <summary>Reads the query, headers and body of a batch or a transaction.</summary>
+    /// <returns>Either the request, or the problem that makes it invalid as a whole.</returns>
+    internal async Task<(BatchRequest? Request, Problem? Problem)> ReadAsync(HttpContext context)
     {
         if (OptionValidator.CheckQueryAndHeaders(context.Request, KeyEndpoint.Batch) is { } misplaced)
         {
@@ -50,11 +50,8 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
                 return (null, problem);
             }
 
-            var parts = ValidateOperations(BatchBody.Parse(body), defaults, idempotencyKey);
-
-            // Portals before 0.4.0 resend any request that has these two options, which would execute an unconditional write twice.
-            var mayBeResent = defaults.OverwritesAllSiblings is true && idempotencyKey.Count > 0;
-            return mayBeResent && parts.Any(IsUnconditionalWrite) ? (null, NotIdempotent) : (parts, null);
+            var (items, isAtomic) = BatchBody.Parse(body);
+            return (new(items, isAtomic, defaults, idempotencyKey), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -66,32 +63,23 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         }
     }
 
-    private static bool IsUnconditionalWrite(BatchPart part) => part.Parsed?.Operation is WriteKey { IsLinearizable: false };
-
-    /// <summary>Fills in the options that an operation takes, but does not set, from the batch's query.</summary>
-    private static OperationOptions ApplyDefaults(BatchItem item, OperationOptions defaults)
+    /// <summary>Validates the operations of a batch that is not atomic.</summary>
+    /// <returns>Either the operations, or the problem that makes the whole batch invalid.</returns>
+    internal (IReadOnlyList<BatchPart>? Parts, Problem? Problem) Validate(BatchRequest request)
     {
-        var own = item.Options;
-        var isPut = HttpMethods.IsPut(item.Method);
+        var parts = ValidateOperations(request);
 
-        // A put with a clock asks to keep the values that the client has not seen.
-        var defaultOverwrite = isPut && item.Body.CausalContextToken is null ? defaults.OverwritesAllSiblings : null;
-
-        // A get must not inherit the TTL. Portals authorize a batch by its body, so a caller who may only read could renew keys.
-        var inheritsTtl = isPut || (HttpMethods.IsPost(item.Method) && defaults.TimeToLive != KeyApi.KeepEnd);
-        var defaultTtl = inheritsTtl ? defaults.TimeToLive : null;
-        return own with
-        {
-            Quorum = own.Quorum ?? defaults.Quorum,
-            IsStrong = own.IsStrong || defaults.IsStrong,
-            OverwritesAllSiblings = own.OverwritesAllSiblings ?? defaultOverwrite,
-            TimeToLive = own.TimeToLive ?? defaultTtl,
-        };
+        // Portals before 0.4.0 resend any request that has these two options, which would execute an unconditional write twice.
+        var mayBeResent = request.Defaults.OverwritesAllSiblings is true && request.IdempotencyKey.Count > 0;
+        return mayBeResent && parts.Any(IsUnconditionalWrite) ? (null, NotIdempotent) : (parts, null);
     }
 
-    private BatchPart[] ValidateOperations(IReadOnlyList<BatchItem> items, OperationOptions defaults, StringValues idempotencyKey)
+    private static bool IsUnconditionalWrite(BatchPart part) => part.Parsed?.Operation is WriteKey { IsLinearizable: false };
+
+    private BatchPart[] ValidateOperations(BatchRequest request)
     {
-        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, ApplyDefaults(item, defaults), idempotencyKey))];
+        var items = request.Items;
+        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, request.OptionsOf(item), request.IdempotencyKey))];
 
         // Find the writes that use the batch's idempotency key instead of their own. Identical writes among them are given distinct request
         // IDs below, because they would otherwise be mistaken for retries of each other.
@@ -122,6 +110,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
     /// </summary>
     private BatchPart ValidateOperation(BatchItem item, OperationOptions options, StringValues idempotencyKey)
     {
+        if (item.IsCheck)
+        {
+            return new(null, Problem.BadRequest("'check' is valid only in a transaction, which has \"atomic\": true."));
+        }
+
         var hasOwnKey = options.IdempotencyKey.Count > 0;
         options = hasOwnKey ? options : options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyBatchWide = true };
         if (item.Problem is { } problem

@@ -1,10 +1,13 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Primitives;
 
@@ -34,14 +37,10 @@ internal static class IdempotencyKey
     internal static RequestIdentity ComputeRequestIdentity(
         string idempotencyKey, bool isShared, string method, WriteKey write, string? timeToLive)
     {
-        // Join the hashed fields with spaces. The result is unambiguous, because no field contains a space.
-        var expected = write.Expected;
-        var requirement = HashInputFor(expected.Requirement);
-        var tags = $"{string.Join(',', expected.IfMatchTags)} {string.Join(',', expected.IfNoneMatchTags)}";
-        var options = $"{method} {write.Key.HashText} {requirement} {tags} ";
-        var ttl = timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
+        var options = HashInputFor(method, write.Key, write.Expected);
+        var ttl = HashInputForTtl(timeToLive);
         var content = Hash(options + ttl, seed: write.Value is { } value ? JsonFingerprint.Of(value.Span) : 0);
-        var ownId = Hash($"{idempotencyKey} {write.Key.HashText}", seed: 0);
+        var ownId = IdOf(idempotencyKey, write.Key);
         var sharedId = Hash(idempotencyKey, seed: content);
         var legacyId = ComputeLegacyRequestId($"{idempotencyKey} {options}{(timeToLive == KeyApi.KeepEnd ? "" : ttl)}", write);
         return new(isShared ? sharedId : ownId, FingerprintOf(content), legacyId) { AlternateRequestId = isShared ? ownId : sharedId };
@@ -60,6 +59,26 @@ internal static class IdempotencyKey
         return ComputeRequestIdentity(idempotencyKey, isShared: false, HttpMethods.Put, summary, timeToLive: null);
     }
 
+    /// <summary>
+    /// Computes the request ID and fingerprint of a transaction. The ID is that of a write to the anchor, so that the same idempotency key
+    /// in a transaction with another anchor does not replace this one's receipts.
+    /// </summary>
+    /// <param name="idempotencyKey">A valid idempotency key.</param>
+    /// <param name="operations">The operations.</param>
+    /// <param name="timesToLive">The <c>ttl</c> of each operation, as the client sent it; null for none.</param>
+    internal static RequestIdentity ComputeIdentityOfTransaction(
+        string idempotencyKey, ImmutableArray<TransactionOperation> operations, IEnumerable<string?> timesToLive)
+    {
+        var content = 0UL;
+        foreach (var (operation, ttl) in operations.Zip(timesToLive))
+        {
+            var options = HashInputFor($"{content} {(int)operation.Verb}", operation.Key, operation.Expected) + HashInputForTtl(ttl);
+            content = Hash(options, seed: operation.Verb == TransactionVerb.Put ? JsonFingerprint.Of(operation.Value.Span) : 0);
+        }
+
+        return new(IdOf(idempotencyKey, TransactionPlan.AnchorOf(operations)), FingerprintOf(content), LegacyId: 0);
+    }
+
     /// <summary>Computes a distinct request ID for one of several identical writes that share the idempotency key of their batch.</summary>
     /// <param name="shared">The request ID and fingerprint that the identical writes have in common.</param>
     /// <param name="index">This write's position among the identical writes, from 0.</param>
@@ -74,6 +93,15 @@ internal static class IdempotencyKey
         // the shared ID.
         return shared with { Id = id, Fingerprint = fingerprint, IdenticalOperationsGroupId = shared.Id };
     }
+
+    private static ulong IdOf(string idempotencyKey, Key key) => Hash($"{idempotencyKey} {key.HashText}", seed: 0);
+
+    /// <summary>Joins the hashed fields with spaces. The result is unambiguous, because no field contains a space.</summary>
+    private static string HashInputFor(string verb, Key key, Condition expected) =>
+        $"{verb} {key.HashText} {HashInputFor(expected.Requirement)} "
+        + $"{string.Join(',', expected.IfMatchTags)} {string.Join(',', expected.IfNoneMatchTags)} ";
+
+    private static string HashInputForTtl(string? timeToLive) => timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
 
     /// <summary>
     /// Returns the text that is hashed into a write's request ID for its requirement that the key exist or not exist. The text must be the

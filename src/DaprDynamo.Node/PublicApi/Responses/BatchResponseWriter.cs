@@ -23,11 +23,17 @@ internal sealed class BatchResponseWriter(
     /// <param name="context">The request.</param>
     /// <param name="parts">All operations, including the invalid ones.</param>
     /// <param name="results">The results of the valid operations, in the same order.</param>
-    internal Task WriteAsync(HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results)
+    internal Task WriteAsync(HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results) =>
+        WriteAsync(context, EntriesOf(parts, results), ValuesSizeBytesOf(results));
+
+    /// <summary>Writes the response to a transaction that has succeeded. The caller has checked that the values fit.</summary>
+    internal Task WriteAsync(HttpContext context, IEnumerable<KeyOutcome> results, long valuesSizeBytes) =>
+        WriteAsync(context, results.Select(static outcome => (outcome, true)), valuesSizeBytes);
+
+    private Task WriteAsync(HttpContext context, IEnumerable<(KeyOutcome Outcome, bool WithValues)> entries, long valuesSizeBytes)
     {
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
-        var entries = EntriesOf(parts, results);
-        if (ValuesSizeBytesOf(results) > MemoryPlan.MaxSmallResponseSizeBytes)
+        if (valuesSizeBytes > MemoryPlan.MaxSmallResponseSizeBytes)
         {
             // Buffering a large response would triple its memory use.
             return StreamAsync(context, entries);

@@ -185,7 +185,9 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
     private Problem QuorumNotReached(KeyOperation operation, OperationResult result)
     {
         var view = running.Node.Membership.Current;
-        var replicas = result.Responders.Count(nodeId => view.IsReplica(nodeId, operation.Key));
+
+        // Fallback nodes take no part in Paxos, and the result of a transaction may come from any of its keys.
+        var replicas = result.Responders.Count(nodeId => operation.IsLinearizable || view.IsReplica(nodeId, operation.Key));
         var hasNoMajority = operation.IsLinearizable && result.HadNoEffect;
         var type = hasNoMajority ? ProblemTypes.NoMajority : ProblemTypes.QuorumNotReached;
         return new(hasNoMajority ? 503 : 504, type, QuorumFailureMessage.Of(operation, result, replicas))

@@ -1,0 +1,105 @@
+using System.Text.Json;
+using DaprDynamo.Client.Http;
+using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Updates;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client.Transactions;
+
+/// <summary>Sends transactions. Unlike a batch, a transaction is never split, and is retried as a whole.</summary>
+internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptions json, TimeProvider time)
+{
+    internal async Task<TransactionResult> SendAsync(
+        IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
+    {
+        if (operations.Count == 0)
+        {
+            return new();
+        }
+
+        List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(json))];
+        try
+        {
+            using var response = await store.SendIdempotentAsync(Combine(requests, quorum), cancellationToken).ConfigureAwait(false);
+            if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)
+            {
+                FailAll(operations, response.ToException());
+                return new() { RejectedIndex = index, RejectedKey = requests[index].Key };
+            }
+
+            foreach (var (operation, result) in operations.Zip(response.ReadBatchResults(requests)))
+            {
+                operation.ApplyResponse(result, json);
+            }
+
+            return new();
+        }
+        catch (DaprDynamoException failure)
+        {
+            FailAll(operations, failure);
+            throw;
+        }
+    }
+
+    /// <summary>Runs a read-modify-write loop with optimistic concurrency control.</summary>
+    internal async Task<TransactionResult> UpdateAsync(
+        IReadOnlyList<string> keys, Action<KeySnapshot, KeyTransaction> update, int maxTries, CancellationToken cancellationToken)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            var reads = await ReadAsync(keys, cancellationToken).ConfigureAwait(false);
+            var writes = new KeyTransaction();
+            update(new KeySnapshot(reads, json), writes);
+            if (writes.Count == 0)
+            {
+                return new();
+            }
+
+            // The checks come first, so that they see the keys before the caller's writes.
+            var checks = new KeyTransaction();
+            foreach (var key in keys)
+            {
+                checks.Check(key, reads[key].ETag);
+            }
+
+            var result = await SendAsync([.. checks.Operations, .. writes.Operations], writes.Quorum, cancellationToken)
+                .ConfigureAwait(false);
+            var isConflict = result.RejectedIndex < checks.Count;
+            if (!isConflict)
+            {
+                return result with { RejectedIndex = result.RejectedIndex - checks.Count };
+            }
+
+            if (tries == maxTries)
+            {
+                throw KeyUpdate.CreateConflictException(tries);
+            }
+
+            await Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Dictionary<string, Versioned<RawJson>>> ReadAsync(IReadOnlyList<string> keys, CancellationToken cancellationToken)
+    {
+        var transaction = new KeyTransaction();
+        var reads = keys.ToDictionary(static key => key, transaction.GetRaw, StringComparer.Ordinal);
+        await SendAsync(transaction.Operations, quorum: null, cancellationToken).ConfigureAwait(false);
+        return reads.ToDictionary(static read => read.Key, static read => read.Value.Result, StringComparer.Ordinal);
+    }
+
+    private static KeyRequest Combine(List<KeyRequest> requests, int? quorum) => new(HttpMethod.Post, Key: "", Quorum: null)
+    {
+        MultiKeyPathAndQuery =
+            quorum is null ? KeyApi.Path : FormattableString.Invariant($"{KeyApi.Path}?{KeyApi.QuorumParameter}={quorum}"),
+        Batch = new() { Atomic = true, Operations = [.. requests.Select(static request => request.ToBatchOperation())] },
+        IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
+    };
+
+    private static void FailAll(IReadOnlyList<BatchOperation> operations, DaprDynamoException failure)
+    {
+        foreach (var operation in operations)
+        {
+            operation.Fail(failure);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using DaprDynamo.Contracts.PublicApi;
+using Microsoft.Extensions.Primitives;
+
+namespace DaprDynamo.Node.PublicApi.Requests;
+
+/// <summary>A request to <c>POST /v1</c> whose operations are parsed, but not validated yet.</summary>
+/// <param name="Items">The operations.</param>
+/// <param name="IsAtomic">Whether they form a transaction.</param>
+/// <param name="Defaults">The options in the query.</param>
+/// <param name="IdempotencyKey">The header; empty if it was not sent.</param>
+internal sealed record BatchRequest(IReadOnlyList<BatchItem> Items, bool IsAtomic, OperationOptions Defaults, StringValues IdempotencyKey)
+{
+    /// <summary>Fills in the options that an operation takes, but does not set, from the query.</summary>
+    internal OperationOptions OptionsOf(BatchItem item)
+    {
+        var own = item.Options;
+        var isPut = HttpMethods.IsPut(item.Method);
+
+        // A put with a clock asks to keep the values that the client has not seen.
+        var defaultOverwrite = isPut && item.Body.CausalContextToken is null ? Defaults.OverwritesAllSiblings : null;
+
+        // A get must not inherit the TTL. Portals authorize a batch by its body, so a caller who may only read could renew keys.
+        var inheritsTtl = isPut || (HttpMethods.IsPost(item.Method) && Defaults.TimeToLive != KeyApi.KeepEnd);
+        var defaultTtl = inheritsTtl ? Defaults.TimeToLive : null;
+        return own with
+        {
+            Quorum = own.Quorum ?? Defaults.Quorum,
+            IsStrong = own.IsStrong || Defaults.IsStrong,
+            OverwritesAllSiblings = own.OverwritesAllSiblings ?? defaultOverwrite,
+            TimeToLive = own.TimeToLive ?? defaultTtl,
+        };
+    }
+}

@@ -1,0 +1,89 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.Node.PublicApi.Admission;
+using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.PublicApi.Responses;
+using DaprDynamo.Node.Telemetry;
+
+namespace DaprDynamo.Node.PublicApi.Transactions;
+
+/// <summary>Handles <c>POST /v1</c> with <c>"atomic": true</c>.</summary>
+internal sealed class TransactionHandler(
+    NodeOptions options,
+    RunningNode running,
+    TransactionParser parser,
+    RequestLimit limit,
+    MemoryBudget responses,
+    TransactionOutcomeMapper outcomes,
+    BatchResponseWriter writer,
+    KeyRequestLog log,
+    TimeProvider time)
+{
+    internal async Task HandleAsync(HttpContext context, BatchRequest request)
+    {
+        var (parsed, invalid) = request.Items.Count > KeyApi.MaxTransactionOperations
+            ? (null, TransactionProblems.TooManyOperations)
+            : parser.Parse(request);
+        if (parsed is null)
+        {
+            await invalid!.WriteAsync(context);
+            return;
+        }
+
+        List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
+        operations.ForEach(log.RecordKeyUse);
+
+        // A large transaction takes long, but runs no more steps at once than a full batch.
+        using var permit = limit.TryEnterBatch(Math.Min(operations.Count, KeyApi.MaxBatchOperations));
+        if (permit is null)
+        {
+            log.RecordOverloadRejection(context);
+            await Problem.Overloaded.WriteAsync(context);
+            return;
+        }
+
+        RequestTallyObserver.MarkAlreadyCounted(context);
+        using var response = responses.CreateLease();
+        response.PermitToReleaseOnWait = permit;
+        var started = time.GetTimestamp();
+        var result = await ExecuteAsync(parsed.Transaction, operations, response);
+        var results = TransactionOutcomeMapper.ResultsOf(parsed.Transaction, result);
+        var sizeBytes = result.IsSuccess ? BatchResponseWriter.ValuesSizeBytesOf(results) : 0;
+        permit.Dispose();
+
+        // This code may be running on the loop that receives messages from another node, which must not be blocked.
+        await Task.Yield();
+        log.RecordCompletion(operations, results, time.GetElapsedTime(started));
+
+        // The engine counts a key once, however many gets return it.
+        if (!result.IsSuccess || sizeBytes > KeyApi.MaxBatchSizeBytes)
+        {
+            response.Resize(0);
+            await (result.IsSuccess ? TransactionProblems.ResponseTooLarge : outcomes.ProblemOf(parsed, result)).WriteAsync(context);
+            return;
+        }
+
+        response.Resize(sizeBytes);
+        await writer.WriteAsync(context, results.Select((each, index) => outcomes.OutcomeOf(parsed, index, each)), sizeBytes);
+    }
+
+    private async Task<TransactionResult> ExecuteAsync(Transaction transaction, List<KeyOperation> operations, MemoryLease response)
+    {
+        var started = time.GetTimestamp();
+        var timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
+        try
+        {
+            return await running.Node.Keys.TransactAsync(transaction, response, Deadline.After(timeout, time));
+        }
+        catch (Exception failure)
+        {
+            operations.ForEach(operation => log.RecordException(operation, failure, time.GetElapsedTime(started)));
+            throw;
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.PublicApi.Responses;
+
+namespace DaprDynamo.Node.PublicApi.Transactions;
+
+/// <summary>Maps the engine's result of a transaction to one error, or to a result for each operation.</summary>
+internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
+{
+    /// <summary>Returns the result that each operation would have as a single request.</summary>
+    internal static IReadOnlyList<OperationResult> ResultsOf(Transaction transaction, TransactionResult result)
+    {
+        var operations = transaction.Operations;
+        var outcome = result.Outcome;
+        if (!result.IsSuccess)
+        {
+            return [.. operations.Select(_ => outcome)];
+        }
+
+        var lastWrites = new Dictionary<Key, int>();
+        foreach (var (index, operation) in operations.Index().Where(static each => each.Item.IsWrite))
+        {
+            lastWrites[operation.Key] = index;
+        }
+
+        return [.. operations.Select(ResultOf)];
+
+        OperationResult ResultOf(TransactionOperation operation, int index)
+        {
+            var hasRecord = operation.Verb == TransactionVerb.Get || (operation.IsWrite && lastWrites[operation.Key] == index);
+            var record = (hasRecord ? result.Records.GetValueOrDefault(operation.Key) : null) ?? DottedVersionVectorSet.Empty;
+            return outcome with { Status = StatusOf(operation, record), Versions = record, CausalContext = record.Context };
+        }
+    }
+
+    /// <summary>Returns the response of one operation of a transaction that has succeeded.</summary>
+    internal KeyOutcome OutcomeOf(
+        ParsedTransaction parsed, int index, OperationResult result) => parsed.Transaction.Operations[index].Verb switch
+    {
+        TransactionVerb.Check => new(StatusCodes.Status200OK),
+
+        // A later write of the transaction has replaced the value, so it has no version.
+        TransactionVerb.Put when !result.Versions.IsLive =>
+            new(result.Status == OperationStatus.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK),
+        _ => singles.Of(parsed.Operations[index], result),
+    };
+
+    /// <summary>Returns the error of a transaction that has not succeeded.</summary>
+    internal Problem ProblemOf(ParsedTransaction parsed, TransactionResult result) => result.Outcome.Status switch
+    {
+        OperationStatus.ConditionFailed when result.RejectedNumber > 0 => RejectionOf(parsed, result.RejectedNumber - 1),
+        OperationStatus.NotSupportedYet => TransactionProblems.NotSupportedYet,
+        OperationStatus.LeftOut => TransactionProblems.ResponseTooLarge,
+        _ => singles.Of(AsSingleRequest(parsed), result.Outcome).Problem!,
+    };
+
+    private static OperationStatus StatusOf(TransactionOperation operation, DottedVersionVectorSet record) => operation.Verb switch
+    {
+        TransactionVerb.Get when !record.IsLive => OperationStatus.NotFound,
+        TransactionVerb.Put when operation.Expected.Requirement == ValueRequirement.Absent => OperationStatus.Created,
+        TransactionVerb.Put => OperationStatus.Written,
+        TransactionVerb.Delete => OperationStatus.Deleted,
+        _ => OperationStatus.Found,
+    };
+
+    /// <summary>
+    /// The error depends only on the request, and contains no values. A retry therefore gets the same one, and it is also right if the
+    /// condition has failed against the transaction's own earlier write.
+    /// </summary>
+    private static Problem RejectionOf(ParsedTransaction parsed, int index)
+    {
+        var operation = parsed.Transaction.Operations[index];
+        var problem = (operation.Expected.Requirement, parsed.Operations[index].Conditions.HasAnyCondition) switch
+        {
+            (ValueRequirement.Absent, false) => TransactionProblems.AlreadyExists,
+            (ValueRequirement.Absent, true) => TransactionProblems.AlreadyExists with { Status = StatusCodes.Status412PreconditionFailed },
+            _ => TransactionProblems.ConditionFailed,
+        };
+        return TransactionProblems.AtOperation(problem, index, operation.Key);
+    }
+
+    /// <summary>Returns a conditional write or strong read whose failures mean the same as the transaction's.</summary>
+    private static ParsedOperation AsSingleRequest(ParsedTransaction parsed) =>
+        parsed.Operations.Select(static each => each.Operation).OfType<WriteKey>().FirstOrDefault() is { } write
+            ? new(write with { IdempotencyIdentity = parsed.Transaction.IdempotencyIdentity }, Conditions: default)
+            : parsed.Operations[0];
+}

@@ -1,0 +1,117 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.PublicApi.Requests;
+
+namespace DaprDynamo.Node.PublicApi.Transactions;
+
+/// <summary>A validated transaction.</summary>
+/// <param name="Transaction">What the engine executes.</param>
+/// <param name="Operations">Each operation as a single request, for the response and the metrics.</param>
+internal sealed record ParsedTransaction(Transaction Transaction, IReadOnlyList<ParsedOperation> Operations);
+
+/// <summary>Validates the operations of an atomic batch. One invalid operation rejects them all.</summary>
+internal sealed class TransactionParser(OperationRules rules)
+{
+    /// <returns>Either the transaction or the problem.</returns>
+    internal (ParsedTransaction? Parsed, Problem? Problem) Parse(BatchRequest request)
+    {
+        var parsed = new List<ParsedOperation>(request.Items.Count);
+        var operations = ImmutableArray.CreateBuilder<TransactionOperation>(request.Items.Count);
+        foreach (var (index, item) in request.Items.Index())
+        {
+            var options = request.OptionsOf(item);
+            var problem = item.Problem ?? FindUnsupportedOption(item);
+            var (single, invalid) = problem is null ? ParseOperation(item, options) : (null, problem);
+            if (single is null)
+            {
+                return (null, TransactionProblems.AtOperation(invalid!, index, item.Key));
+            }
+
+            parsed.Add(single);
+            operations.Add(ToTransactionOperation(item, single));
+        }
+
+        var transaction = new Transaction(operations.MoveToImmutable())
+        {
+            Quorum = request.Defaults.Quorum,
+            MaxReadSizeBytes = KeyApi.MaxBatchSizeBytes,
+        };
+        var getIndex = request.Items.Index().FirstOrDefault(static each => each.Item.IsGet, (-1, null!)).Index;
+        if (getIndex >= 0 && transaction.Operations.Any(static operation => operation.IsWrite))
+        {
+            return (null, TransactionProblems.AtOperation(TransactionProblems.GetAmongWrites, getIndex, request.Items[getIndex].Key));
+        }
+
+        if (request.IdempotencyKey is [{ } key])
+        {
+            var ttls = request.Items.Select(item => ExpiryTime.Normalize(request.OptionsOf(item).TimeToLive));
+            transaction = transaction with
+            {
+                IdempotencyIdentity = IdempotencyKey.ComputeIdentityOfTransaction(key, transaction.Operations, ttls),
+            };
+        }
+
+        return (new(transaction, parsed), null);
+    }
+
+    private static Problem? FindUnsupportedOption(BatchItem item) => item.Options switch
+    {
+        { Quorum: not null } => Problem.BadRequest("A transaction has one quorum. Send it as the query parameter 'quorum'."),
+        { IdempotencyKey.Count: > 0 } =>
+            Problem.BadRequest("A transaction has one idempotency key. Send it as the header 'Idempotency-Key'."),
+        { TimeToLive: not null } when item.IsGet => Problem.BadRequest("A 'get' in a transaction cannot extend an expiry."),
+        { Conditions.HasAnyCondition: false } when item.IsCheck => Problem.BadRequest("A 'check' needs 'ifMatch' or 'ifNoneMatch'."),
+        { Conditions.HasAnyCondition: false, OverwritesAllSiblings: not true } when AsksToKeepSiblings(item) => Problem.BadRequest(
+            "A write in a transaction replaces all values of its key, so 'clock' and 'overwrite': false cannot protect unseen values. "
+            + "Send the key's ETag in 'ifMatch'."),
+        _ => null,
+    };
+
+    private static bool AsksToKeepSiblings(BatchItem item) => HttpMethods.IsPut(item.Method)
+        ? item.Body.CausalContextToken is not null || item.Options.OverwritesAllSiblings is false
+        : item.Body.CausalContextToken is not null && HttpMethods.IsDelete(item.Method);
+
+    private (ParsedOperation? Parsed, Problem? Problem) ParseOperation(BatchItem item, OperationOptions options)
+    {
+        if (ConditionOf(item) is not { } expected)
+        {
+            return (null, Problem.ImpossibleCondition);
+        }
+
+        if (HttpMethods.IsGet(item.Method))
+        {
+            return (new(new ReadKey(item.Key!, Quorum: null) { IsLinearizable = true }, options.Conditions), null);
+        }
+
+        var write = WriteKey.Linearizable(item.Key!, quorum: null, value: null, expected);
+        return rules.ApplyBodyAndOptionsToWrite(item.Method, write, options, item.Body);
+    }
+
+    /// <summary>
+    /// Returns the condition that rejects the transaction. Unlike a single delete, a delete needs no value. The <c>ifNoneMatch</c> of a get
+    /// only omits the values, as it does in a single read.
+    /// </summary>
+    /// <returns>Null if no key can meet the condition.</returns>
+    private static Condition? ConditionOf(BatchItem item)
+    {
+        var conditions = item.IsGet ? item.Options.Conditions with { NoneMatch = null } : item.Options.Conditions;
+        return conditions.CombineWith(HttpMethods.IsPost(item.Method) ? Condition.NoValue : Condition.None);
+    }
+
+    private static TransactionOperation ToTransactionOperation(BatchItem item, ParsedOperation parsed) => parsed.Operation switch
+    {
+        WriteKey { Value: { } value } put => new(put.Key, TransactionVerb.Put, put.Expected)
+        {
+            Value = value,
+            ExpiresAtMs = put.ExpiresAtMs,
+            KeepsExpiry = put.KeepsExpiry,
+        },
+        WriteKey delete => new(delete.Key, TransactionVerb.Delete, delete.Expected),
+        var read => new(read.Key, item.IsCheck ? TransactionVerb.Check : TransactionVerb.Get, ConditionOf(item)!),
+    };
+}
