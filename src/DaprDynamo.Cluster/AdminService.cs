@@ -58,6 +58,9 @@ public sealed class AdminService
     /// <summary>The node's counters since it started.</summary>
     public NodeStatistics Statistics => _node.Statistics;
 
+    /// <summary>The node's aborted transactions and intents.</summary>
+    public TransactionStatistics Transactions => _node.Transactions;
+
     /// <summary>The last anti-entropy exchange with each peer.</summary>
     public IReadOnlyCollection<ExchangeReport> LatestExchanges => _maintenance.ExchangeScheduler.LatestReports;
 

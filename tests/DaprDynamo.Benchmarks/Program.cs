@@ -17,6 +17,7 @@ using DaprDynamo.Benchmarks.Routing;
 using DaprDynamo.Benchmarks.Scale;
 using DaprDynamo.Benchmarks.StateStore;
 using DaprDynamo.Benchmarks.Tail;
+using DaprDynamo.Benchmarks.Transactions;
 using DaprDynamo.Benchmarks.WarmUp;
 using DaprDynamo.Benchmarks.Watchers;
 
@@ -326,5 +327,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
+    TransactionSizesRun.CreateCommand(),
 };
 return await root.Parse(args).InvokeAsync();

@@ -5,6 +5,8 @@ internal interface ILease : IAsyncDisposable
 {
     string Name { get; }
 
+    string ETag { get; }
+
     CancellationToken CancellationToken { get; }
 
     bool IsHeld { get; }

@@ -10,7 +10,7 @@ namespace DaprDynamo.Client;
 /// The lock is exclusive under three conditions: the holder is not paused, the holder stops its work when <see cref="CancellationToken"/>
 /// is cancelled, and the clocks of the holder and the nodes are reasonably accurate. A process that is paused for longer than the TTL can
 /// resume its work while another client holds the lock. The lease has no fencing token (an increasing number that would let another system
-/// reject such late work), so protect your data with conditional writes.
+/// reject such late work), so protect your data with conditional writes, or with a transaction that checks <see cref="ETag"/>.
 /// </remarks>
 public sealed class LockLease : IAsyncDisposable
 {
@@ -30,6 +30,12 @@ public sealed class LockLease : IAsyncDisposable
 
     /// <summary>The name of the lock, which is its key.</summary>
     public string Name => _lease.Name;
+
+    /// <summary>
+    /// The ETag of the lock's key, which renewals do not change. Pass it with <see cref="Name"/> to <see cref="KeyTransaction.Check"/>, so
+    /// that the transaction commits only while this lease holds the lock.
+    /// </summary>
+    public string ETag => _lease.ETag;
 
     /// <summary>
     /// A token that is cancelled when the holder must stop its work. This happens if no renewal succeeds before the lease's deadline, if a

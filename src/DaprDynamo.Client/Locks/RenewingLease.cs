@@ -42,6 +42,8 @@ internal sealed class RenewingLease : ILease
 
     public string Name => _key.Name;
 
+    public string ETag => _lockETag.ToString();
+
     public CancellationToken CancellationToken => _holderCancellation.Token;
 
     public bool IsHeld

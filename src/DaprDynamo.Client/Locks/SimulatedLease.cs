@@ -16,6 +16,8 @@ internal sealed class SimulatedLease : ILease
 
     public string Name { get; }
 
+    public string ETag => "\"simulated\"";
+
     public CancellationToken CancellationToken { get; }
 
     public bool IsHeld => !CancellationToken.IsCancellationRequested;

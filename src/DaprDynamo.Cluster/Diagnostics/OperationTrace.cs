@@ -26,6 +26,9 @@ public sealed class OperationTrace
     /// <summary>The client's operation.</summary>
     public KeyOperation Operation { get; }
 
+    /// <summary>Whether the trace is that of a transaction. <see cref="Operation"/> then only stands for it, on its anchor.</summary>
+    public bool IsTransaction { get; internal set; }
+
     /// <summary>Whether another node forwarded the operation to this one.</summary>
     public bool IsForwarded { get; }
 

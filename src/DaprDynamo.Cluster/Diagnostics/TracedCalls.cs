@@ -9,6 +9,9 @@ namespace DaprDynamo.Cluster.Diagnostics;
 /// </summary>
 public sealed class TracedCalls
 {
+    /// <summary>Limits the trace of a large or often repeated transaction.</summary>
+    private const int MaxSteps = 60;
+
     private readonly Lock _lock = new();
     private readonly TimeProvider _time;
     private readonly long _startedAt;
@@ -80,6 +83,28 @@ public sealed class TracedCalls
         }
     }
 
+    /// <summary>Records a step of a transaction after it has ended, because only its result names the proposer.</summary>
+    internal void AddStep(string nodeId, TransactionPhase phase, long startedAt, PeerFailureKind? failure)
+    {
+        var call = new TracedCall(nodeId, CallKind.Write, FallbackForId: null, IsHedge: false, _time.GetElapsedTime(_startedAt, startedAt))
+        {
+            Step = phase,
+            Duration = _time.GetElapsedTime(startedAt),
+            HasResponse = true,
+            Failure = failure,
+        };
+        lock (_lock)
+        {
+            // The last steps show how the transaction has ended.
+            if (_calls.Count == MaxSteps)
+            {
+                _calls.RemoveAt(MaxSteps / 2);
+            }
+
+            _calls.Add(call);
+        }
+    }
+
     internal void End(int index, PeerResponse? response)
     {
         lock (_lock)
@@ -109,6 +134,9 @@ public sealed record TracedCall(string NodeId, CallKind Kind, string? FallbackFo
 {
     /// <summary>The Paxos phase; null for a call outside Paxos.</summary>
     public PaxosPhase? Phase { get; init; }
+
+    /// <summary>The phase of a transaction; null for a call of any other operation.</summary>
+    public TransactionPhase? Step { get; init; }
 
     /// <summary>The duration of the call; null while it is in flight.</summary>
     public TimeSpan? Duration { get; init; }
@@ -162,4 +190,23 @@ public enum PaxosPhase
 
     /// <summary>Stores the result of a linearizable read on the replicas that lack it.</summary>
     WriteBack,
+}
+
+/// <summary>The phase of a transaction to which a call to a key's proposer belongs.</summary>
+public enum TransactionPhase
+{
+    /// <summary>Registers an attempt at the anchor.</summary>
+    Begin,
+
+    /// <summary>Checks the conditions of the other keys, and locks them.</summary>
+    Intent,
+
+    /// <summary>Stores the outcome at the anchor.</summary>
+    Decide,
+
+    /// <summary>Makes the writes visible, and unlocks the keys.</summary>
+    Apply,
+
+    /// <summary>Unlocks the keys without changing them.</summary>
+    Abort,
 }

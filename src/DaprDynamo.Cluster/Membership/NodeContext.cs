@@ -47,6 +47,8 @@ internal sealed class NodeContext(
     /// <summary>The node's counters since it started.</summary>
     internal NodeStatistics Statistics { get; } = new();
 
+    internal TransactionStatistics Transactions { get; } = new(time);
+
     /// <summary>Logs persistent problems without repeating the message on every retry.</summary>
     internal AlertLog Alerts { get; } = new(time, logger);
 

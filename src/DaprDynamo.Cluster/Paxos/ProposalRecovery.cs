@@ -62,8 +62,11 @@ internal sealed class ProposalRecovery(
         _pending = registers.InProgress.ToArray()
             .Where(pair => pair.Value.Id != ProposalId.None && view.IsReplica(node.SelfId, pair.Key))
             .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
+        node.Transactions.SetIntents([.. _pending.Values.Where(static each => each.Progress.Role is not null).Select(LockedAtOf)]);
         var due = _pending.Where(pair => IsDue(pair.Value, CountPrecedingLiveReplicas(view, pair.Key)));
         return [.. due.OrderBy(static pair => pair.Value.AttemptedAt).Select(static pair => pair.Key)];
+
+        static long LockedAtOf(PendingProposal pending) => pending.AttemptSeenAt;
     }
 
     /// <summary>Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs.</summary>
@@ -99,6 +102,7 @@ internal sealed class ProposalRecovery(
         {
             Progress = progress,
             SeenAt = previous.Progress.Id == progress.Id ? previous.SeenAt : now,
+            AttemptSeenAt = previous.Progress.Role?.AttemptId == progress.Role?.AttemptId ? previous.AttemptSeenAt : now,
             ChangedAt = previous.Progress == progress ? previous.ChangedAt : now,
         };
     }
@@ -162,5 +166,7 @@ internal sealed class ProposalRecovery(
     /// <param name="SeenAt">The timestamp of the first poll that found this proposal.</param>
     /// <param name="ChangedAt">The timestamp of the first poll that found this progress.</param>
     /// <param name="AttemptedAt">The timestamp of the last attempt to recover the key; 0 for none.</param>
-    private readonly record struct PendingProposal(ProposalProgress Progress, long SeenAt, long ChangedAt, long AttemptedAt);
+    /// <param name="AttemptSeenAt">The timestamp of the first poll that found its transaction's attempt, under any ballot.</param>
+    private readonly record struct PendingProposal(
+        ProposalProgress Progress, long SeenAt, long ChangedAt, long AttemptedAt, long AttemptSeenAt);
 }

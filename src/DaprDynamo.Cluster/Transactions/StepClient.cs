@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
@@ -9,7 +10,8 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Transactions;
 
 /// <summary>Sends the steps of transactions to their keys' proposers, which may include this node.</summary>
-internal sealed class StepClient(NodeContext node, OperationRouter router, BatchExecutor batches) : ITransactionRecovery
+internal sealed class StepClient(NodeContext node, OperationRouter router, BatchExecutor batches, TracedCalls? trace = null)
+    : ITransactionRecovery
 {
     private const int MaxStalledRounds = 3;
     private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
@@ -17,8 +19,16 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     /// <summary>The number of keys that a coordinator handles between two renewals of its attempt.</summary>
     internal int KeysPerRenewal => node.Options.Capacity.ConcurrentBatchOperations;
 
-    internal Task<OperationResult> SendAsync(TransactionStep step, Deadline deadline, MemoryLease? response = null) =>
-        router.ExecuteAsync(step, response, deadline, CancellationToken.None);
+    /// <summary>Returns a client that records its steps in a transaction's trace.</summary>
+    internal StepClient TracedIn(TracedCalls calls) => new(node, router, batches, calls);
+
+    internal async Task<OperationResult> SendAsync(TransactionStep step, Deadline deadline, MemoryLease? response = null)
+    {
+        var startedAt = node.Time.GetTimestamp();
+        var result = await router.ExecuteAsync(step, response, deadline, CancellationToken.None);
+        trace?.AddStep(result.Coordinator, PhaseOf(step), startedAt, FailureOf(result));
+        return result;
+    }
 
     /// <summary>
     /// Sends steps on different keys concurrently; see <see cref="BatchExecutor"/>. It repeats those that a busy node rejects, because a
@@ -32,6 +42,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         var unsent = Enumerable.Range(0, all.Count).ToList();
         for (var stalledRounds = 0; ;)
         {
+            var startedAt = node.Time.GetTimestamp();
             var round = await batches.ExecuteAsync(
                 unsent.ConvertAll(index => all[index]), maxSizeBytes, response, deadline, CancellationToken.None);
             foreach (var (index, result) in unsent.Zip(round))
@@ -39,6 +50,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
                 results[index] = result;
             }
 
+            TraceRound(all, round, startedAt);
             var endedCount = unsent.RemoveAll(index => results[index].Status != OperationStatus.Overloaded);
             stalledRounds = endedCount == 0 ? stalledRounds + 1 : 0;
             if (unsent.Count == 0 || stalledRounds == MaxStalledRounds || deadline.Remaining(node.Time) <= BusyRetryDelay)
@@ -103,5 +115,37 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     {
         var result = await SendAsync(new ConfirmWrite(key), deadline);
         return result.Step is not null;
+    }
+
+    private static TransactionPhase PhaseOf(TransactionStep step) => step switch
+    {
+        BeginAttempt or RenewAttempt => TransactionPhase.Begin,
+        WriteIntent => TransactionPhase.Intent,
+        Decide => TransactionPhase.Decide,
+        Resolve { IsCommitted: false } => TransactionPhase.Abort,
+        _ => TransactionPhase.Apply,
+    };
+
+    private static PeerFailureKind? FailureOf(OperationResult result) => result switch
+    {
+        { Step.Outcome: StepOutcome.Rejected } => PeerFailureKind.Refused,
+        { Step: not null } => null,
+        { Status: OperationStatus.Overloaded } => PeerFailureKind.Overloaded,
+        { Status: OperationStatus.StoreFull } => PeerFailureKind.StoreFull,
+        _ => PeerFailureKind.Failed,
+    };
+
+    /// <summary>Records one call for each proposer, however many keys it has handled.</summary>
+    private void TraceRound(List<TransactionStep> steps, IReadOnlyList<OperationResult> results, long startedAt)
+    {
+        if (trace is null)
+        {
+            return;
+        }
+
+        foreach (var ofProposer in results.GroupBy(static result => result.Coordinator, StringComparer.Ordinal))
+        {
+            trace.AddStep(ofProposer.Key, PhaseOf(steps[0]), startedAt, ofProposer.Max(FailureOf));
+        }
     }
 }

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
@@ -5,6 +6,7 @@ using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Transactions;
 
@@ -21,7 +23,8 @@ namespace DaprDynamo.Cluster.Transactions;
 /// An uncommitted proposal locks its key against linearizable operations (<see cref="StepScheduler"/>). The coordinator stores nothing. If
 /// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>).
 /// </summary>
-internal sealed class TransactionCoordinator(NodeContext node, StepClient steps, BackgroundWork background, Random random)
+internal sealed class TransactionCoordinator(
+    NodeContext node, StepClient steps, BackgroundWork background, Random random, IOperationObserver? observer)
 {
     private const int StartOrderRandomBits = 20;
 
@@ -30,24 +33,69 @@ internal sealed class TransactionCoordinator(NodeContext node, StepClient steps,
         var plan = TransactionPlan.Of(transaction.Operations);
         var identity = plan.HasWrites ? IdentityOf(transaction) : default;
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline);
+        var trace = BeginTrace(plan);
+        try
+        {
+            var result = await RunAttemptsAsync(run, trace is { Calls.IsRecording: true } ? steps.TracedIn(trace.Calls) : steps);
+
+            // Each key has its own proposer and quorum, so only the counts of a key that has failed are meaningful.
+            var isFinal = CoordinatorRules.IsFinal(result.Outcome);
+            trace?.Complete(isFinal ? new(result.Outcome.Status, node.SelfId) : result.Outcome with { Coordinator = node.SelfId });
+            return result;
+        }
+        catch (Exception failure)
+        {
+            trace?.Fail(failure);
+            throw;
+        }
+    }
+
+    private OperationTrace? BeginTrace(TransactionPlan plan)
+    {
+        KeyOperation summary = plan.HasWrites
+            ? WriteKey.Linearizable(plan.Anchor.Key, quorum: null, ReadOnlyMemory<byte>.Empty, Condition.None)
+            : new ReadKey(plan.Anchor.Key, Quorum: null) { IsLinearizable = true };
+        var trace = OperationTrace.Begin(observer, summary, isForwarded: false, mayRecordCalls: true, node.Time);
+        trace?.IsTransaction = true;
+        return trace;
+    }
+
+    private async Task<TransactionResult> RunAttemptsAsync(TransactionRun run, StepClient client)
+    {
         var mayHaveApplied = false;
         for (var number = 1; ; number++)
         {
-            var attempt = new TransactionAttempt(node, steps, background, run);
+            var attempt = new TransactionAttempt(node, client, background, run);
             var result = await attempt.RunAsync();
+            CountIfAborted(attempt, result);
             if (result is not null && CoordinatorRules.IsFinal(result.Outcome))
             {
                 return mayHaveApplied ? AsFirstResponse(result) : result;
             }
 
-            mayHaveApplied |= plan.HasWrites && attempt.MayHaveApplied;
+            mayHaveApplied |= run.Plan.HasWrites && attempt.MayHaveApplied;
             var backoff = ContentionBackoff.After(number - 1, random);
-            if (result is not null || deadline.Remaining(node.Time) <= backoff)
+            if (result is not null || run.Deadline.Remaining(node.Time) <= backoff)
             {
                 return Fail(result?.Outcome ?? new(OperationStatus.Overloaded, node.SelfId), mayHaveApplied);
             }
 
             await Task.Delay(backoff, node.Time, CancellationToken.None);
+        }
+    }
+
+    private void CountIfAborted(TransactionAttempt attempt, TransactionResult? result)
+    {
+        AbortReason? reason = result switch
+        {
+            null => AbortReason.Conflict,
+            { RejectedNumber: > 0 } => AbortReason.Condition,
+            { IsSuccess: false } when !attempt.MayHaveApplied => AbortReason.Failure,
+            _ => null,
+        };
+        if (reason is not null)
+        {
+            node.Transactions.CountAbort(reason.Value);
         }
     }
 

@@ -23,8 +23,8 @@ public sealed record RequestCall(
         bool IsHedge, double StartMs, double? DurationMs, RequestCallOutcome? Outcome, int? Siblings, string? Versions = null)
 {
     /// <summary>
-    /// The Paxos phase of the call: <c>read</c>, <c>prepare</c>, <c>accept</c>, <c>commit</c> or <c>writeBack</c>. Null for a call outside
-    /// Paxos, and from nodes before 0.3.0.
+    /// The Paxos phase of the call: <c>read</c>, <c>prepare</c>, <c>accept</c>, <c>commit</c> or <c>writeBack</c>. In a transaction, it is
+    /// <c>begin</c>, <c>intent</c>, <c>decide</c>, <c>apply</c> or <c>abort</c>. Null for other calls, and from nodes before 0.3.0.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Phase { get; init; }

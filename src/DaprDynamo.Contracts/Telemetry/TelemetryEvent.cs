@@ -42,6 +42,12 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// <summary>Whether the operation is linearizable: a conditional write, an overwrite or a strong read.</summary>
     public bool IsDecided { get; init; }
 
+    /// <summary>
+    /// Whether the operation is a transaction. <c>key</c> is then its anchor, and <c>verb</c> is <c>put</c> for writes, else <c>get</c>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTransaction { get; init; }
+
     /// <summary>The key, or the prefix of a request for a range of keys; empty if the request has neither.</summary>
     public required string Key { get; init; }
 

@@ -23,7 +23,7 @@ internal sealed record RecordedRequest(RequestEvent Http, IReadOnlyList<Recorded
             return Http with { OmittedRows = OmittedCount, HasCallsNoted = !IsForSingleKey };
         }
 
-        if (IsForSingleKey && !Http.IsLongLived && Operations is [var only])
+        if (Operations is [var only] && (only.Event.IsTransaction || (IsForSingleKey && !Http.IsLongLived)))
         {
             return only.ToEvent() with
             {

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 using DaprDynamo.Cluster.AntiEntropy;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Reaping;
@@ -7,7 +8,7 @@ using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Node.Telemetry;
 
-/// <summary>Publishes metrics for replica maintenance: hints, repairs, anti-entropy, tombstones and failure detection.</summary>
+/// <summary>Publishes metrics for replica maintenance: hints, repairs, anti-entropy, tombstones, failure detection and locks.</summary>
 internal sealed class ReplicationMetrics : IDisposable
 {
     private readonly RunningNode _running;
@@ -59,6 +60,13 @@ internal sealed class ReplicationMetrics : IDisposable
         _meter.CreateObservableGauge(
             "dynamo.scrub.completed", () => MeasureScrub(progress => progress.LastPassEndedAt?.ToUnixTimeSeconds() ?? 0), "s",
             "When the background check for corrupt data last completed a pass, as a Unix time; 0 before the first.");
+        _meter.CreateObservableCounter(
+            "dynamo.transactions.aborts", MeasureAbortsByReason, "{attempt}", "Attempts of transactions that had no effect, by reason.");
+        _meter.CreateObservableGauge("dynamo.transactions.intents", () => MeasureTransactions(statistics => statistics.IntentCount),
+            "{key}", "Keys on this node that a transaction has locked.");
+        _meter.CreateObservableGauge(
+            "dynamo.transactions.oldest_intent", () => MeasureTransactions(statistics => statistics.OldestIntentAge.TotalSeconds), "s",
+            "How long the oldest intent on this node has locked its key; 0 if there is none.");
     }
 
     public void Dispose() => _meter.Dispose();
@@ -106,6 +114,14 @@ internal sealed class ReplicationMetrics : IDisposable
 
     private IEnumerable<Measurement<double>> MeasureScrub(Func<ScrubProgress, double> read) =>
         _running.IsRunning ? [new(read(_running.Node.Admin.ScrubProgress))] : [];
+
+    private IEnumerable<Measurement<double>> MeasureTransactions(Func<TransactionStatistics, double> read) =>
+        _running.IsRunning ? [new(read(_running.Node.Admin.Transactions))] : [];
+
+    private IEnumerable<Measurement<long>> MeasureAbortsByReason() => _running.IsRunning
+        ? Enum.GetValues<AbortReason>().Select(reason => new Measurement<long>(
+            _running.Node.Admin.Transactions.AbortsOf(reason), Tag("reason", JsonNamingPolicy.CamelCase.ConvertName(reason.ToString()))))
+        : [];
 
     private long CountUnacknowledgedLosses() => _running.IsRunning ? _running.Node.Admin.LostRecords.Unacknowledged : 0;
 

@@ -22,6 +22,7 @@ internal static class RequestEventFactory
             TraceId = traceId,
             Verb = OperationMetrics.VerbOf(trace.Operation),
             IsDecided = trace.Operation.IsLinearizable,
+            IsTransaction = trace.IsTransaction,
             Key = trace.Operation.Key.ToString(),
             Status = outcome.Status,
             IsFailure = outcome.IsFailure,
@@ -44,7 +45,7 @@ internal static class RequestEventFactory
         return request with
         {
             Calls = [.. current.Select(Of)],
-            QuorumMs = TimeToQuorumMs(QuorumCallsOf(current, request.DurationMs), request.Needed),
+            QuorumMs = request.IsTransaction ? null : TimeToQuorumMs(QuorumCallsOf(current, request.DurationMs), request.Needed),
             QueuedMs = calls.QueuedFor?.TotalMilliseconds,
             BatchedWith = calls.BatchedWith,
         };
@@ -87,7 +88,7 @@ internal static class RequestEventFactory
         call.SiblingCount,
         call.CausalContext is { } known ? Truncate(known.ToString()) : null)
     {
-        Phase = call.Phase is { } phase ? JsonNamingPolicy.CamelCase.ConvertName(phase.ToString()) : null,
+        Phase = (call.Phase?.ToString() ?? call.Step?.ToString()) is { } phase ? JsonNamingPolicy.CamelCase.ConvertName(phase) : null,
     };
 
     private static RequestCallOutcome? OutcomeOf(TracedCall call) => call switch

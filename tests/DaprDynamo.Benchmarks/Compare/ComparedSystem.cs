@@ -75,6 +75,7 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.Puts or Workload.Mixed => SupportsWrites,
         Workload.BatchPuts or Workload.BatchGets => SupportsWrites && load.BatchSize is not null,
         Workload.Conditional or Workload.OneKey => SupportsWrites && load.SupportsConditionalWrites,
+        Workload.Transactions => SupportsWrites && load.SupportsTransactions,
         Workload.Renewals or Workload.HotRenewals => SupportsWrites && load.SupportsRenewals,
         _ => SupportsWrites && load.SupportsSessions,
     };
@@ -90,6 +91,7 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.Mixed => load.MeasureReadWriteMixAsync(duration),
         Workload.Conditional => load.MeasureUncontendedCasAsync(duration),
         Workload.OneKey => load.MeasureContendedCasAsync(duration),
+        Workload.Transactions => load.MeasureTransactionsAsync(duration),
         Workload.Overwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: false)),
         Workload.NewKeyOverwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteNewKeyAsync()),
         Workload.BatchOverwrites => load.MeasureBatchOverwritesAsync(duration),

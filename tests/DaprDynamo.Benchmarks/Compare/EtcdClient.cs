@@ -10,7 +10,7 @@ namespace DaprDynamo.Benchmarks.Compare;
 /// A benchmark client for etcd. It uses etcd's default, linearizable reads. A conditional write is a transaction that compares the key's
 /// version.
 /// </summary>
-internal sealed class EtcdClient(Uri member, int number, int keys, string value) : IConditionalClient, ISessionClient
+internal sealed class EtcdClient(Uri member, int number, int keys, string value) : ITransactionClient, ISessionClient
 {
     private static readonly ByteString SharedKey = ByteString.CopyFromUtf8("load/shared");
     private static readonly ByteString SharedSessionKey = ByteString.CopyFromUtf8("session/shared");
@@ -107,6 +107,21 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
         }
         while (!isWritten);
         return 200;
+    });
+
+    /// <inheritdoc/>
+    public Task<int> TransactOnOwnKeysAsync() => TryAsync(async () =>
+    {
+        var request = new TxnRequest();
+        for (var i = 0; i < ITransactionClient.KeysPerTransaction; i++)
+        {
+            var key = _next++ % keys;
+            request.Compare.Add(new Etcd.Compare { Key = NameOf(key), Version = _versions[key] });
+            request.Success.Add(new RequestOp { Put = new PutRequest { Key = NameOf(key), Value = _value } });
+            _versions[key]++;
+        }
+
+        return (await Client.TxnAsync(request)).Succeeded ? 200 : 412;
     });
 
     /// <inheritdoc/>

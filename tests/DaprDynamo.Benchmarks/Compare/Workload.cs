@@ -27,6 +27,9 @@ internal enum Workload
     /// <summary>Conditional writes of several clients to one key. The first succeeds, and the others retry.</summary>
     OneKey,
 
+    /// <summary>Like <see cref="Conditional"/>, but each request is a transaction on three keys.</summary>
+    Transactions,
+
     /// <summary>Linearizable writes of existing keys, with an idempotency key. For etcd, they are puts.</summary>
     Overwrites,
 

@@ -16,6 +16,9 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     /// <summary>Whether the clients support conditional writes.</summary>
     public bool SupportsConditionalWrites { get; } = clients.All(static client => client is IConditionalClient);
 
+    /// <summary>Whether the clients support transactions.</summary>
+    public bool SupportsTransactions { get; } = clients.All(static client => client is ITransactionClient);
+
     /// <summary>Whether the clients support creates of new keys, overwrites and strong reads.</summary>
     public bool SupportsSessions { get; } = clients.All(static client => client is ISessionClient);
 
@@ -87,6 +90,10 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public Task<RequestStatistics> MeasureContendedCasAsync(TimeSpan duration) =>
         MeasureAsync(
             duration, rate: null, static (client, _) => ((IConditionalClient)client).CompareAndSwapSharedKeyAsync(), MaxContendingClients);
+
+    /// <summary>Measures transactions without contention.</summary>
+    public Task<RequestStatistics> MeasureTransactionsAsync(TimeSpan duration) =>
+        MeasureAsync(duration, rate: null, static (client, _) => ((ITransactionClient)client).TransactOnOwnKeysAsync());
 
     /// <summary>Measures one kind of request of <see cref="ISessionClient"/>.</summary>
     public Task<RequestStatistics> MeasureSessionsAsync(TimeSpan duration, Func<ISessionClient, Task<int>> sendAsync) =>

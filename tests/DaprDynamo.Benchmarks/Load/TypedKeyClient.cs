@@ -7,7 +7,7 @@ namespace DaprDynamo.Benchmarks.Load;
 /// <param name="number">The client's number, from which its keys are derived.</param>
 /// <param name="keys">The number of keys.</param>
 /// <param name="value">The value of every key.</param>
-internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int keys, string value) : IConditionalClient, ISessionClient
+internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int keys, string value) : ITransactionClient, ISessionClient
 {
     private const string SharedKey = "load/shared";
     private const string SharedSessionKey = "session/shared";
@@ -42,6 +42,9 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
     {
         var key = NextKey();
         _clocks[key] = await client.PutAsync(KeyOf(key), value, _clocks[key]);
+
+        // A put returns no ETag.
+        _tags[key] = "*";
         return 200;
     });
 
@@ -49,10 +52,8 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
 
     public Task<int> CompareAndSwapOwnKeyAsync() => TryAsync(async () =>
     {
-        // A put returns no ETag, so the first write after one is rejected, and learns the current ETag.
         var key = NextKey();
         var result = await client.TryReplaceAsync(KeyOf(key), value, _tags[key]);
-        result = result.Replaced ? result : await client.TryReplaceAsync(KeyOf(key), value, result.Current.ETag!);
         Remember(key, result.Current);
         return result.Replaced ? 200 : 412;
     });
@@ -68,6 +69,20 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
         }
         while (!result.Replaced);
         return 200;
+    });
+
+    public Task<int> TransactOnOwnKeysAsync() => TryAsync(async () =>
+    {
+        var transaction = new KeyTransaction();
+        var writes = Enumerable.Range(0, ITransactionClient.KeysPerTransaction).Select(_ => NextKey())
+            .ToDictionary(static key => key, key => transaction.Replace(KeyOf(key), value, _tags[key]));
+        var result = await client.TransactAsync(transaction);
+        foreach (var (key, write) in writes.Where(static each => each.Value.Succeeded))
+        {
+            Remember(key, write.Result);
+        }
+
+        return result.Committed ? 200 : 412;
     });
 
     public async Task CreateSessionsAsync()

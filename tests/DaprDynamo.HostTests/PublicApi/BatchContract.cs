@@ -179,7 +179,7 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
     [InlineData("""{"operations":{}}""", "must be an array")]
     [InlineData("""{"operations":[]}""", "is empty")]
     [InlineData("""{"operations":[{"get":"a"}],"operations":[{"get":"a"}]}""", "Duplicate property 'operations'")]
-    [InlineData("""{"operations":[{"get":"a"}],"atomic":true}""", "'atomic' is not supported")]
+    [InlineData("""{"operations":[{"get":"a"}],"atomic":1}""", "'atomic' must be true or false")]
     [InlineData("""{"operations":[{"get":"a"}],"Atomic":true}""", "Unknown property 'Atomic'")]
     [InlineData("""{"operations":[{"get":"a"}""", "Invalid JSON")]
     [InlineData("""{"operations":[{"get":"a"}]} x""", "Invalid JSON")]

@@ -56,6 +56,9 @@ public sealed class OpenApiOnANode(NodeApi node, ITestOutputHelper output) : Ope
 public sealed class BatchOnANode(NodeApi node, ITestOutputHelper output) : BatchContract(node, output);
 
 [Collection(NodeApiCollection.Name)]
+public sealed class TransactionOnANode(NodeApi node, ITestOutputHelper output) : TransactionContract(node, output);
+
+[Collection(NodeApiCollection.Name)]
 public sealed class LongPollOnANode(NodeApi node, ITestOutputHelper output) : LongPollContract(node, output);
 
 [Collection(NodeApiCollection.Name)]

@@ -46,6 +46,8 @@ public sealed class RequestEffectsTests
 
     [Theory]
     [InlineData("""{"atomic":false,"operations":[{"get":"a","quorum":1},{"get":"ttl"}]}""", RequestEffect.Read)]
+    [InlineData("""{"atomic":true,"operations":[{"get":"a"},{"check":"b","ifMatch":"*"}]}""", RequestEffect.Read)]
+    [InlineData("""{"atomic":true,"operations":[{"check":"b","delete":"b"}]}""", RequestEffect.Write)]
     [InlineData("""{"operations":[{"get":"a"},{"\u0074tl":1,"get":"b"}]}""", RequestEffect.Renew)]
     [InlineData("""{"operations":[{"get":"a","ttl":1},{"d\u0065lete":"b"}]}""", RequestEffect.Write)]
     [InlineData("""{"operations":[{"get":"a","delete":"b"}]}""", RequestEffect.Write)]

@@ -141,7 +141,8 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
             .Select(option => option.Name);
 
         Assert.Equal(
-            options.Concat(["get", "create", "put", "delete"]).Order(), _strict.Definitions["BatchOperation"].Properties.Keys.Order());
+            options.Concat(["get", "create", "put", "delete", "check"]).Order(),
+            _strict.Definitions["BatchOperation"].Properties.Keys.Order());
     }
 
     /// <summary>

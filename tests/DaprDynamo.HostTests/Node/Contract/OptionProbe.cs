@@ -33,6 +33,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
     private string Verb => endpoint switch
     {
         KeyEndpoint.Batch when option.Name == "consistency" => "get",
+        KeyEndpoint.Batch when option.Name == "atomic" => "create",
         KeyEndpoint.Create or KeyEndpoint.BatchCreate => "create",
         KeyEndpoint.Put or KeyEndpoint.BatchPut or KeyEndpoint.Batch => "put",
         KeyEndpoint.Delete or KeyEndpoint.BatchDelete or KeyEndpoint.DeletePrefix => "delete",
@@ -41,7 +42,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
 
     private bool IsLongPoll => endpoint == KeyEndpoint.Get && option.Name == "wait";
 
-    private string Key => _prefix + (IsLongPoll || (Verb == "create" && option.Name != "ifNoneMatch") ? "new" : "a");
+    private string Key => _prefix + (IsLongPoll || (Verb == "create" && option.Name is not ("ifNoneMatch" or "atomic")) ? "new" : "a");
 
     /// <summary>
     /// Creates the test keys, sends the request, and returns the response with the state of the keys before and after it.

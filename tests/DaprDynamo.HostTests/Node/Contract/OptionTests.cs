@@ -40,7 +40,7 @@ public sealed class OptionTests(ContractNodes nodes)
         "?encoding If-None-Match Idempotency-Key " + ExpiryAnywhere)]
     [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key", "?encoding")]
+    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic", "?encoding")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]

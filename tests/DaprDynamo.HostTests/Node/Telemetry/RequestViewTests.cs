@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;
@@ -91,6 +92,24 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
         Assert.Equal("conditionalWrite", received.Operation);
         Assert.Equal(["prepare", "accept", "commit"], coordinated.Calls.Select(call => call.Phase).Distinct());
         Assert.True(coordinated.QuorumMs >= coordinated.Calls.First(call => call.Phase == "commit").StartMs);
+    }
+
+    [Fact]
+    public async Task Transaction_is_one_event_with_its_phases_and_a_rejection_is_counted()
+    {
+        const string Body = """{"atomic":true,"operations":[{"create":"t/1","value":1},{"create":"t/2","value":2}]}""";
+
+        var committed = Assert.Single(await WaitForEventsAsync(Node, await SendAsync("POST", "/v1", Body)));
+        var rejected = Assert.Single(await WaitForEventsAsync(Node, await SendAsync("POST", "/v1", Body)));
+
+        Assert.Equal((true, "t/1", RequestStatus.Written), (committed.IsTransaction, committed.Key, committed.Status));
+        Assert.Equal(["begin", "intent", "decide", "apply"], committed.Calls.Select(call => call.Phase).Distinct());
+        Assert.Equal((RequestStatus.ConditionFailed, 409), (rejected.Status, rejected.HttpStatus));
+        Assert.Equal("intent", rejected.Calls.First(call => call.Outcome == RequestCallOutcome.Refused).Phase);
+        await Poll.ForValueAsync(
+            () => Node.Http.GetStringAsync("/metrics"),
+            metrics => Regex.IsMatch(metrics, """dynamo_transactions_aborts_total\{[^}]*reason="condition"[^}]*\} 1\b"""),
+            "The abort was not counted.");
     }
 
     [Fact]

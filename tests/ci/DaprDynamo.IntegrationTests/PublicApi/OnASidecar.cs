@@ -46,6 +46,9 @@ public sealed class Base64UrlKeysOnASidecar(SidecarApi api, ITestOutputHelper ou
 public sealed class BatchOnASidecar(SidecarApi api, ITestOutputHelper output) : BatchContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]
+public sealed class TransactionOnASidecar(SidecarApi api, ITestOutputHelper output) : TransactionContract(api, output);
+
+[Collection(SidecarApiCollection.Name)]
 public sealed class LongPollOnASidecar(SidecarApi api, ITestOutputHelper output) : LongPollContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]

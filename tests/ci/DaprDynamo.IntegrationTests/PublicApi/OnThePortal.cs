@@ -57,6 +57,9 @@ public sealed class OpenApiOnThePortal(PortalApi portal, ITestOutputHelper outpu
 public sealed class BatchOnThePortal(PortalApi portal, ITestOutputHelper output) : BatchContract(portal, output);
 
 [Collection(PortalApiCollection.Name)]
+public sealed class TransactionOnThePortal(PortalApi portal, ITestOutputHelper output) : TransactionContract(portal, output);
+
+[Collection(PortalApiCollection.Name)]
 public sealed class LongPollOnThePortal(PortalApi portal, ITestOutputHelper output) : LongPollContract(portal, output);
 
 [Collection(PortalApiCollection.Name)]

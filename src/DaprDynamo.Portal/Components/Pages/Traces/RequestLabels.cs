@@ -102,6 +102,12 @@ public static class RequestLabels
                 "Paxos phase 2: the coordinator proposes the new record. It is chosen as soon as a majority of the replicas accepts it.",
             { Phase: "commit" } => "Paxos commit: the replicas store the chosen record. The write is acknowledged once a quorum has it.",
             { Phase: "writeBack" } => "The coordinator stores the value that it read on a majority, so that no later read misses it.",
+            { Phase: "begin" } => "The transaction registers or renews its attempt at the anchor, the key that stores its outcome.",
+            { Phase: "intent" } => "This node checks the conditions of the keys for which it is the proposer, and locks those keys. "
+                + "It waits if another transaction has locked one.",
+            { Phase: "decide" } => "The anchor checks its own conditions and stores the outcome. This is the transaction's commit point.",
+            { Phase: "apply" } => "The transaction has committed. This node makes its writes visible, and unlocks the keys.",
+            { Phase: "abort" } => "A condition has failed, or an older transaction needs a key. This node unlocks the keys unchanged.",
             { IsHedge: true } => "A replica was slow, so the coordinator also sent the request to this node. "
                 + "The coordinator uses whichever response arrives first.",
             { Kind: RequestCallKind.Coordinate } =>

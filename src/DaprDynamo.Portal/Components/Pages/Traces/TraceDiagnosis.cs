@@ -159,6 +159,11 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             .Where(row => row is { IsOnCriticalPath: true, Call.Kind: not RequestCallKind.Coordinate })
             .Select(row => row.Call!)
             .ToList();
+        if (request.IsTransaction && awaitedCalls.MaxBy(static call => call.DurationMs) is { } step)
+        {
+            return $"the transaction's longest phase was '{step.Phase}' on {step.NodeId}";
+        }
+
         if (awaitedCalls.Find(call => call.DurationMs >= mostOfTheTimeMs) is { } slowCall)
         {
             return $"{slowCall.NodeId} was slow, and its response was needed for the quorum";

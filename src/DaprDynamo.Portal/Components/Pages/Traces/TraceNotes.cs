@@ -13,7 +13,7 @@ public static class TraceNotes
         bool Has(Func<RequestCall, bool> isRemarkable) => trace.AllCalls.Any(isRemarkable);
         if (trace.Request.IsDecided)
         {
-            yield return "linearizable";
+            yield return trace.Request.IsTransaction ? "transaction" : "linearizable";
         }
 
         if (trace.NodeReports.Any(static part => part.Request.QueuedMs is not null))
