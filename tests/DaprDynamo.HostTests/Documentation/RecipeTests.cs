@@ -66,6 +66,23 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Transaction_recipes_transfer_index_and_publish()
+    {
+        await servers.Client.OverwriteAsync("accounts/ann", 15);
+        await servers.Client.OverwriteAsync("accounts/bo", 0);
+
+        foreach (var example in Recipe("Transactions").Select(static code => new CSharpExample(code)))
+        {
+            await example.RunAsync(servers.Client);
+            await example.RunAsync(servers.Client);
+        }
+
+        Assert.Equal(10, (await servers.Client.GetAsync<int>("accounts/bo")).Value);
+        Assert.Equal(17, (await servers.Client.GetAsync<int>("emails/ann@example.com")).Value);
+        Assert.Equal("All is well.", (await servers.Client.GetAsync<string>("reports/latest")).Value);
+    }
+
+    [Fact]
     public async Task Session_and_data_protection_recipes_share_a_session_between_instances()
     {
         var code = $"{Recipe("Data protection")[0]}\n{Recipe("Sessions")[0]}\ntestResult = app;";
