@@ -41,7 +41,8 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
 
     /// <summary>
     /// The timeout of one request including all its attempts, in milliseconds, from 1 to 600,000. The default is 10,000. Keep this timeout
-    /// longer than the nodes' own request timeout. Otherwise, the client can time out before a node's error response arrives.
+    /// longer than the nodes' own request timeout. Otherwise, the client can time out before a node's error response arrives. A
+    /// transaction gets 4 ms more for each operation.
     /// </summary>
     [Range(1, 600_000)]
     public int TimeoutMs { get; set; } = 10_000;

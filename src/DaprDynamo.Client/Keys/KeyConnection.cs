@@ -115,7 +115,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             KeyAddress.ThrowIfInvalidKey(request.Key, parameterName: "key");
         }
 
-        var timeout = TimeSpan.FromMilliseconds(options.TimeoutMs) + TimeSpan.FromSeconds(request.WaitSeconds);
+        var timeout = TimeSpan.FromMilliseconds(options.TimeoutMs) + request.ExtraTimeout;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         var startedAt = time.GetTimestamp();
@@ -222,7 +222,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var send = new FailoverRequest(
             order, safety, (node, token) => SendToNodeAsync(request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt)), node, token))
         {
-            LongPollTimeout = TimeSpan.FromSeconds(request.WaitSeconds),
+            ExtraTimeout = request.ExtraTimeout,
             IsSingleKey = request.MultiKeyPathAndQuery is null,
         };
         var sent = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);

@@ -10,7 +10,7 @@ namespace DaprDynamo.Client.Keys;
 /// An immutable request of the key API. Each attempt creates a new HTTP message from it, or includes it in a batch as one operation.
 /// </summary>
 /// <param name="Method">The HTTP method.</param>
-/// <param name="Key">The key; empty if the request is for several keys.</param>
+/// <param name="Key">The key. A request for several keys has the one by which it is routed, or else an empty one.</param>
 /// <param name="Quorum">The number of replicas that must respond; null for the cluster's default.</param>
 internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
 {
@@ -75,6 +75,11 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
 
     /// <summary>Whether this is a conditional write or an overwrite. The store deduplicates retries of these writes only.</summary>
     internal bool IsLinearizableWrite => Method != HttpMethod.Get && (IfMatch is not null || IfNoneMatch is not null || IsOverwrite);
+
+    /// <summary>How much longer than an ordinary request this one may take, as a long poll or a large transaction.</summary>
+    internal TimeSpan ExtraTimeout => Batch is { Atomic: true }
+        ? TimeSpan.FromMilliseconds(KeyApi.TransactionTimeoutMsPerOperation * Batch.Operations.Count)
+        : TimeSpan.FromSeconds(WaitSeconds);
 
     private string? Consistency => IsStrongRead ? KeyApi.StrongConsistency : null;
 

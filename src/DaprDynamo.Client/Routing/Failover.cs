@@ -8,8 +8,8 @@ namespace DaprDynamo.Client.Routing;
 /// <param name="Send">Sends the request to one node.</param>
 internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySafety Safety, SendToNode Send)
 {
-    /// <summary>How long a node may wait for a change before it responds; zero unless the request is a long poll.</summary>
-    internal TimeSpan LongPollTimeout { get; init; }
+    /// <summary>How much longer than usual a node may take; zero unless the request is a long poll or a transaction.</summary>
+    internal TimeSpan ExtraTimeout { get; init; }
 
     /// <summary>
     /// Whether the request is for one key. Only such requests are hedged (sent to a second node if the first is slower than usual), because
@@ -18,7 +18,7 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
     internal bool IsSingleKey { get; init; }
 
     /// <summary>Whether the request is also sent to a second node (hedged) if the first node responds more slowly than usual.</summary>
-    internal bool IsHedged => Safety != RetrySafety.NotIdempotent && IsSingleKey && LongPollTimeout == TimeSpan.Zero;
+    internal bool IsHedged => Safety != RetrySafety.NotIdempotent && IsSingleKey && ExtraTimeout == TimeSpan.Zero;
 }
 
 /// <summary>
@@ -48,7 +48,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     {
         using var attempts = new AttemptTracker(request, MaxAttempts, time, deadline);
         attempts.StartNext();
-        var fullDelay = nodeTimeout + request.LongPollTimeout;
+        var fullDelay = nodeTimeout + request.ExtraTimeout;
         var delay = DelayBeforeNextAttempt(request, attempts.StartedCount);
         while (attempts.InFlight.Count > 0)
         {
@@ -116,7 +116,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
     {
         if (!request.IsHedged || (request.Safety == RetrySafety.Idempotent && started > 1))
         {
-            return nodeTimeout + request.LongPollTimeout;
+            return nodeTimeout + request.ExtraTimeout;
         }
 
         var delay = HedgeDelayOf(request).Current * Math.Pow(2, started - 1);

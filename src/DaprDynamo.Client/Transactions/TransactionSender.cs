@@ -87,13 +87,17 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         return reads.ToDictionary(static read => read.Key, static read => read.Value.Result, StringComparer.Ordinal);
     }
 
-    private static KeyRequest Combine(List<KeyRequest> requests, int? quorum) => new(HttpMethod.Post, Key: "", Quorum: null)
+    private static KeyRequest Combine(List<KeyRequest> requests, int? quorum) => new(HttpMethod.Post, AnchorOf(requests), Quorum: null)
     {
         MultiKeyPathAndQuery =
             quorum is null ? KeyApi.Path : FormattableString.Invariant($"{KeyApi.Path}?{KeyApi.QuorumParameter}={quorum}"),
         Batch = new() { Atomic = true, Operations = [.. requests.Select(static request => request.ToBatchOperation())] },
         IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
     };
+
+    /// <summary>Returns the key that will store the outcome. A request to its first replica saves three forwarded steps.</summary>
+    private static string AnchorOf(List<KeyRequest> requests) =>
+        (requests.Find(static request => request.IfMatch is not null || request.IfNoneMatch is not null) ?? requests[0]).Key;
 
     private static void FailAll(IReadOnlyList<BatchOperation> operations, DaprDynamoException failure)
     {

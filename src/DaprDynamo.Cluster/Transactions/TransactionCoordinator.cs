@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -24,7 +25,7 @@ namespace DaprDynamo.Cluster.Transactions;
 /// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>).
 /// </summary>
 internal sealed class TransactionCoordinator(
-    NodeContext node, StepClient steps, BackgroundWork background, Random random, IOperationObserver? observer)
+    NodeContext node, OperationRouter router, StepClient steps, BackgroundWork background, Random random, IOperationObserver? observer)
 {
     private const int StartOrderRandomBits = 20;
 
@@ -32,6 +33,14 @@ internal sealed class TransactionCoordinator(
     {
         var plan = TransactionPlan.Of(transaction.Operations);
         var identity = plan.HasWrites ? IdentityOf(transaction) : default;
+        if (transaction.Operations is [{ Verb: TransactionVerb.Put } put] && node.Members.Current.AllMembersSupport(Feature.Transactions))
+        {
+            var write = SinglePut.ToWrite(put, transaction.Quorum, identity);
+            var written = SinglePut.ToResult(put, await router.ExecuteAsync(write, response, deadline, CancellationToken.None));
+            CountIfAborted(written, mayHaveApplied: !written.Outcome.HadNoEffect);
+            return written;
+        }
+
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline);
         var trace = BeginTrace(plan);
         try
@@ -67,7 +76,7 @@ internal sealed class TransactionCoordinator(
         {
             var attempt = new TransactionAttempt(node, client, background, run);
             var result = await attempt.RunAsync();
-            CountIfAborted(attempt, result);
+            CountIfAborted(result, attempt.MayHaveApplied);
             if (result is not null && CoordinatorRules.IsFinal(result.Outcome))
             {
                 return mayHaveApplied ? AsFirstResponse(result) : result;
@@ -84,13 +93,13 @@ internal sealed class TransactionCoordinator(
         }
     }
 
-    private void CountIfAborted(TransactionAttempt attempt, TransactionResult? result)
+    private void CountIfAborted(TransactionResult? result, bool mayHaveApplied)
     {
         AbortReason? reason = result switch
         {
             null => AbortReason.Conflict,
             { RejectedNumber: > 0 } => AbortReason.Condition,
-            { IsSuccess: false } when !attempt.MayHaveApplied => AbortReason.Failure,
+            { IsSuccess: false } when !mayHaveApplied => AbortReason.Failure,
             _ => null,
         };
         if (reason is not null)

@@ -33,6 +33,9 @@ public static class KeyApi
     /// <summary>The maximum number of operations in a transaction, which is a batch with <see cref="KeyBatchRequest.Atomic"/>.</summary>
     public const int MaxTransactionOperations = 10_000;
 
+    /// <summary>The milliseconds that nodes, portals and clients add to their timeouts for each operation of a transaction.</summary>
+    public const int TransactionTimeoutMsPerOperation = 4;
+
     /// <summary>
     /// The maximum size of a batch request's body, in bytes. The same limit applies to the total size of the values in the response.
     /// </summary>

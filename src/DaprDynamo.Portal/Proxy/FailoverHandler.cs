@@ -43,6 +43,9 @@ internal sealed class FailoverHandler(
     /// </summary>
     internal static readonly HttpRequestOptionsKey<CancellationToken> SignInEndedTokenKey = new(nameof(SignInEndedTokenKey));
 
+    /// <summary>The option that holds <see cref="BatchEffects.ExtraTimeout"/>.</summary>
+    internal static readonly HttpRequestOptionsKey<TimeSpan> ExtraTimeoutKey = new(nameof(BatchEffects.ExtraTimeout));
+
     // The time that is added to the configured timeouts, so that the error response of a node that reaches its own timeout can still
     // arrive.
     private static readonly TimeSpan TimeoutMargin = TimeSpan.FromSeconds(1);
@@ -99,13 +102,14 @@ internal sealed class FailoverHandler(
 
         var isRead = RequestEffects.IsSafeMethod(request.Method.Method);
         var wait = WatchRequests.ParseLongPollWait(request.RequestUri.Query);
+        var extraTimeout = request.Options.TryGetValue(ExtraTimeoutKey, out var ofTransaction) ? wait + ofTransaction : wait;
         var isStream = isRead && WatchRequests.IsStream(request.Headers);
         var forwarded = await ForwardedRequest.ReadAsync(request, cancellationToken);
         var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
         var startedAt = Stopwatch.GetTimestamp();
         var send = new FailoverRequest(isStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, RetrySafetyOf(request), SendToAsync)
         {
-            LongPollTimeout = wait,
+            ExtraTimeout = extraTimeout,
             IsSingleKey = target.Key is not null,
         };
 
@@ -113,7 +117,7 @@ internal sealed class FailoverHandler(
         var interruption = mayWait ? stopping : CancellationToken.None;
         var signInEnd = mayWait && request.Options.TryGetValue(SignInEndedTokenKey, out var end) ? end : CancellationToken.None;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interruption, signInEnd);
-        deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + wait);
+        deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + extraTimeout);
         var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
 
         // Do not relay a node's rejection of a TTL renewal (a read that extends the key's expiry) if an earlier attempt has an unknown

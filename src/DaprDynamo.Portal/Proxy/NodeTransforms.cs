@@ -44,6 +44,8 @@ internal static class NodeTransforms
             transform.ProxyRequest.Options.Set(RelayedResponse.OptionKey, relayed);
             transform.ProxyRequest.Options.Set(
                 FailoverHandler.SignInEndedTokenKey, signIns.GetSignInCancellationToken(transform.HttpContext.User));
+            transform.ProxyRequest.Options.Set(
+                FailoverHandler.ExtraTimeoutKey, transform.HttpContext.Features.Get<BatchEffects>()?.ExtraTimeout ?? TimeSpan.Zero);
             return ValueTask.CompletedTask;
         });
         transforms.ResponseTransforms.Add(new ResponseFuncTransform(RemoveUnrequestedClusterId));

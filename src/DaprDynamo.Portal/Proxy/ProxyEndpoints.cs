@@ -146,7 +146,9 @@ internal sealed class ProxyEndpoints(
             headers.Remove(name);
         }
 
-        var error = waits ? await ForwardWatchAsync(context) : await ForwardAsync(context, _forwarderConfig, CancellationToken.None);
+        var extra = context.Features.Get<BatchEffects>()?.ExtraTimeout ?? TimeSpan.Zero;
+        var config = extra > TimeSpan.Zero ? _forwarderConfig with { ActivityTimeout = nodes.Timeout + extra } : _forwarderConfig;
+        var error = waits ? await ForwardWatchAsync(context) : await ForwardAsync(context, config, CancellationToken.None);
         if (error != ForwarderError.None && !context.Response.HasStarted)
         {
             context.Response.Clear();

@@ -36,6 +36,9 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
         KeyApi.ConsistencyParameter, KeyApi.QuorumParameter, KeyApi.IdempotencyKeyProperty,
     ];
 
+    /// <summary>How much longer than an ordinary request a node may take; zero unless the batch is a transaction.</summary>
+    public TimeSpan ExtraTimeout { get; init; }
+
     /// <summary>
     /// Classifies the body of a batch. An invalid body, which nodes reject as a whole, counts as a write with an empty list of changes.
     /// </summary>
@@ -55,7 +58,11 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
                 return Invalid;
             }
 
-            return new(operations.EnumerateArray().Max(EffectOf), [.. operations.EnumerateArray().SelectMany(ChangesOf)]);
+            var extraMs = isAtomic ? KeyApi.TransactionTimeoutMsPerOperation * operations.GetArrayLength() : 0;
+            return new(operations.EnumerateArray().Max(EffectOf), [.. operations.EnumerateArray().SelectMany(ChangesOf)])
+            {
+                ExtraTimeout = TimeSpan.FromMilliseconds(extraMs),
+            };
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)
         {

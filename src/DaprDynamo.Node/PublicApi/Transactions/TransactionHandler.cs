@@ -75,7 +75,7 @@ internal sealed class TransactionHandler(
     private async Task<TransactionResult> ExecuteAsync(Transaction transaction, List<KeyOperation> operations, MemoryLease response)
     {
         var started = time.GetTimestamp();
-        var timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
+        var timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs + (KeyApi.TransactionTimeoutMsPerOperation * operations.Count));
         try
         {
             return await running.Node.Keys.TransactAsync(transaction, response, Deadline.After(timeout, time));
