@@ -26,6 +26,8 @@ internal static class TransactionsAreAtomic
             yield return $"{entry} took effect, although it was reported to have none.";
         }
 
+        // A transaction of one put is an ordinary write, which is acknowledged once all replicas have accepted it.
+        var isAcknowledgedAfterCommit = entry is { HasSucceeded: true, Transaction.Operations.Length: > 1 };
         foreach (var key in entry.PutKeys)
         {
             var stored = run.StoredByWriter[entry.Number].Where(value => value.Key == key).ToList();
@@ -33,7 +35,7 @@ internal static class TransactionsAreAtomic
             {
                 yield return $"{entry} was applied to '{key}' {stored.Count} times.";
             }
-            else if (entry is { IsOrdinary: false, HasSucceeded: true } && only.FirstStoredAt > entry.CompletedAt)
+            else if (isAcknowledgedAfterCommit && only.FirstStoredAt > entry.CompletedAt)
             {
                 yield return $"{entry} was acknowledged before any record of '{key}' had its value.";
             }
