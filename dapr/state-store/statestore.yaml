@@ -13,3 +13,6 @@ spec:
     # One or more nodes. The component discovers the others.
     - name: nodes
       value: http://127.0.0.1:5081,http://127.0.0.1:5082
+    # Also store actors and workflows here. Only one of an application's state stores may have this entry.
+    - name: actorStateStore
+      value: "true"

@@ -58,6 +58,8 @@ public static class StateStoreHost
 
         var app = builder.Build();
         app.MapGrpcService<StateStoreService>();
+        app.MapGrpcService<TransactionService>();
+        app.MapGrpcService<TransactionLimitService>();
 
         // A sidecar finds out what a socket offers through gRPC reflection.
         app.MapGrpcReflectionService();
@@ -120,6 +122,7 @@ public static class StateStoreHost
         services.AddSingleton<ComponentRegistry>();
         services.AddHostedService(static provider => provider.GetRequiredService<ComponentRegistry>());
         services.AddSingleton<StateStoreService>();
+        services.AddSingleton<TransactionService>();
         services.AddGrpc(static grpc => grpc.MaxReceiveMessageSize = MaxRequestSizeBytes);
         services.AddGrpcReflection();
     }

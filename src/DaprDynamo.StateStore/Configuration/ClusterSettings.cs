@@ -11,14 +11,13 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
     private const string ApiTokenName = "apiToken";
     private const string InitWaitName = "initWaitSeconds";
     private const int MaxInitWaitSeconds = 3600;
-    private const string ActorStateStoreName = "actorStateStore";
-    private const string OutboxPrefix = "outbox";
 
     // The sidecar applies these entries itself, but passes them to the component too.
-    private static readonly string[] SidecarNames = ["keyPrefix", "primaryEncryptionKey", "secondaryEncryptionKey", ActorStateStoreName];
-
-    // The values that the sidecar reads as true.
-    private static readonly string[] TrueValues = ["true", "t", "yes", "y", "on", "1"];
+    private static readonly string[] SidecarNames =
+    [
+        "keyPrefix", "primaryEncryptionKey", "secondaryEncryptionKey", "actorStateStore",
+        "outboxPublishPubsub", "outboxPublishTopic", "outboxPubsub", "outboxDiscardWhenMissingState",
+    ];
 
     // Dapr's own components ignore the case of metadata names.
     private static readonly StringComparer NameComparer = StringComparer.OrdinalIgnoreCase;
@@ -35,7 +34,7 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
         var entries = new Dictionary<string, string>(NameComparer);
         foreach (var (name, value) in metadata)
         {
-            ThrowIfUnsupported(name, value.Trim());
+            ThrowIfUnknown(name);
             var isNew = entries.TryAdd(name, value.Trim());
             if (!isNew)
             {
@@ -51,16 +50,8 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
     /// <summary>Returns the nodes only, so that the token cannot end up in a log.</summary>
     public override string ToString() => Nodes;
 
-    private static void ThrowIfUnsupported(string name, string value)
+    private static void ThrowIfUnknown(string name)
     {
-        var isForActors = NameComparer.Equals(name, ActorStateStoreName) && TrueValues.Contains(value, NameComparer);
-        if (isForActors || name.StartsWith(OutboxPrefix, StringComparison.OrdinalIgnoreCase))
-        {
-            throw new FormatException(
-                $"The metadata entry '{name}' needs transactions, which DaprDynamo does not have. "
-                + "Use another state store for actors, workflows and the outbox.");
-        }
-
         if (!SidecarNames.Append(NodesName).Append(ApiTokenName).Append(InitWaitName).Contains(name, NameComparer))
         {
             throw new FormatException(

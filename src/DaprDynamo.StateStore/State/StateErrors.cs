@@ -15,7 +15,10 @@ namespace DaprDynamo.StateStore.State;
 internal static class StateErrors
 {
     /// <summary>The write's condition was false. The application gets status 409, or the gRPC code <c>Aborted</c>.</summary>
-    internal static RpcException ETagMismatch(string message) => ForETag(Code.FailedPrecondition, message);
+    /// <param name="key">The key of that write.</param>
+    /// <param name="context">Sentences to put after the message, with a leading space; empty for none.</param>
+    internal static RpcException ETagMismatch(string key, string context) =>
+        ForETag(Code.FailedPrecondition, $"The key '{key}' does not have the expected version.{context}");
 
     /// <summary>The request's ETag is malformed. The application gets status 400.</summary>
     internal static RpcException InvalidETag(string message) => ForETag(Code.InvalidArgument, message);

@@ -6,7 +6,10 @@ using Grpc.Core;
 
 namespace DaprDynamo.StateStore.State;
 
-/// <summary>Executes gets. They are linearizable unless the application asks for eventual consistency.</summary>
+/// <summary>
+/// Executes gets. They are linearizable unless the application asks for eventual consistency. Actors and workflows never ask, and depend on
+/// this default: after a transaction with an unknown outcome, quorum reads could load only some of its keys.
+/// </summary>
 internal static class StateReader
 {
     // The largest message that a sidecar accepts from a component. The sidecar's --max-body-size does not change it.

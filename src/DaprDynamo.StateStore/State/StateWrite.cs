@@ -13,19 +13,28 @@ internal sealed class StateWrite
 {
     private const string AnyETag = "*";
 
-    private readonly Func<KeyBatch, BatchOperation> _addToBatch;
+    // Null for a delete.
+    private readonly RawJson? _value;
+    private readonly string? _etag;
+    private readonly bool _isFirstWrite;
+    private readonly ValueExpiry _expiry;
 
-    // False for an overwrite, and for a delete without an ETag, which also succeeds if the key has no value.
-    private readonly bool _hasCondition;
-
-    private StateWrite(string key, bool hasCondition, Func<KeyBatch, BatchOperation> addToBatch)
+    private StateWrite(string key, string? etag, RawJson? value = null, bool isFirstWrite = false, ValueExpiry expiry = default)
     {
         Key = key;
-        _hasCondition = hasCondition;
-        _addToBatch = addToBatch;
+        _etag = etag;
+        _value = value;
+        _isFirstWrite = isFirstWrite;
+        _expiry = expiry;
     }
 
     internal string Key { get; }
+
+    /// <summary>A lower bound of the bytes that the write adds to a request.</summary>
+    internal int MinSizeBytes => Key.Length + (_value?.Utf8.Length ?? 0);
+
+    // False for an overwrite, and for a delete without an ETag, which also succeeds if the key has no value.
+    private bool HasCondition => _etag is not null || _isFirstWrite;
 
     /// <summary>Validates and converts a set.</summary>
     /// <exception cref="Grpc.Core.RpcException">The key, value, ETag or TTL is invalid.</exception>
@@ -40,15 +49,8 @@ internal sealed class StateWrite
         }
 
         var expiry = StateExpiry.Parse(request.Metadata);
-        var value = StateValue.Encode(request.Value.Memory);
-        if (StateETag.ToHttp(request.Etag) is { } etag)
-        {
-            return new(key, hasCondition: true, batch => batch.TryReplace(key, value, etag, expiry));
-        }
-
-        return request.Options?.Concurrency == Concurrency.FirstWrite
-            ? new(key, hasCondition: true, batch => batch.TryCreate(key, value, expiry))
-            : new(key, hasCondition: false, batch => batch.Overwrite(key, value, expiry));
+        var isFirstWrite = request.Options?.Concurrency == Concurrency.FirstWrite;
+        return new(key, StateETag.ToHttp(request.Etag), StateValue.Encode(request.Value.Memory), isFirstWrite, expiry);
     }
 
     /// <summary>Validates and converts a delete.</summary>
@@ -56,15 +58,47 @@ internal sealed class StateWrite
     internal static StateWrite From(DeleteRequest request)
     {
         StateKey.ThrowIfInvalid(request.Key);
-        var etag = StateETag.ToHttp(request.Etag);
-        return new(request.Key, hasCondition: etag is not null, batch => batch.TryDelete(request.Key, etag ?? AnyETag));
+        return new(request.Key, StateETag.ToHttp(request.Etag));
     }
 
-    internal BatchOperation AddTo(KeyBatch batch) => _addToBatch(batch);
+    /// <summary>Validates and converts an operation of a transaction.</summary>
+    /// <exception cref="Grpc.Core.RpcException">The operation is invalid, or of a kind that a later version of Dapr has added.</exception>
+    internal static StateWrite From(TransactOperation operation) => operation switch
+    {
+        { Set: { } set } => From(set),
+        { Delete: { } delete } => From(delete),
+        _ => throw StateErrors.InvalidRequest("A transaction can contain only sets and deletes."),
+    };
+
+    internal BatchOperation AddTo(KeyBatch batch) => (_value, _etag) switch
+    {
+        (null, _) => batch.TryDelete(Key, _etag ?? AnyETag),
+        ({ } value, { } etag) => batch.TryReplace(Key, value, etag, _expiry),
+        ({ } value, null) => _isFirstWrite ? batch.TryCreate(Key, value, _expiry) : batch.Overwrite(Key, value, _expiry),
+    };
+
+    internal void AddTo(KeyTransaction transaction)
+    {
+        switch (_value, _etag)
+        {
+            case (null, _):
+                transaction.Delete(Key, _etag);
+                break;
+            case ({ } value, { } etag):
+                transaction.Replace(Key, value, etag, _expiry);
+                break;
+            case ({ } value, null) when _isFirstWrite:
+                transaction.Create(Key, value, _expiry);
+                break;
+            case ({ } value, null):
+                transaction.Overwrite(Key, value, _expiry);
+                break;
+        }
+    }
 
     /// <summary>Returns whether the store rejected this write because its ETag did not match, or its key already had a value.</summary>
-    /// <param name="operation">The operation that <see cref="AddTo"/> returned, after its batch was sent.</param>
-    internal bool IsConflict(BatchOperation operation) => _hasCondition && operation switch
+    /// <param name="operation">The operation that <see cref="AddTo(KeyBatch)"/> returned, after its batch was sent.</param>
+    internal bool IsConflict(BatchOperation operation) => HasCondition && operation switch
     {
         BatchOperation<ReplaceResult<RawJson>> { Succeeded: true } replace => !replace.Result.Replaced,
         BatchOperation<CreateResult<RawJson>> { Succeeded: true } create => !create.Result.Created,

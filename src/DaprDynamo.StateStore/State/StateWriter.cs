@@ -34,7 +34,7 @@ internal static class StateWriter
         if (conflicts is [var first, ..])
         {
             var context = writes.Count == 1 ? "" : $" {conflicts.Count} of {writes.Count} writes were rejected, and the others succeeded.";
-            throw StateErrors.ETagMismatch($"The key '{first.Key}' does not have the expected version.{context}");
+            throw StateErrors.ETagMismatch(first.Key, context);
         }
     }
 

@@ -22,8 +22,7 @@ public sealed class ClusterSettingsTests
     [InlineData("nodes=http://a|apiToken=secreté", "not ASCII")]
     [InlineData("nodes=http://a|initWaitSeconds=60s", "a whole number from 0 to 3600")]
     [InlineData("nodes=http://a|initWaitSeconds=3601", "a whole number from 0 to 3600")]
-    [InlineData("nodes=http://a|actorStateStore=True", "needs transactions")]
-    [InlineData("nodes=http://a|outboxPublishTopic=orders", "needs transactions")]
+    [InlineData("nodes=http://a|outboxTopic=orders", "'outboxTopic' is unknown")]
     public void Wrong_metadata_is_rejected_with_its_cause_and_without_secrets(string metadata, string expected)
     {
         var message = Assert.Throws<FormatException>(() => Parse(metadata)).Message;
@@ -36,6 +35,12 @@ public sealed class ClusterSettingsTests
     public void Spelling_order_and_the_sidecars_own_entries_do_not_change_the_settings() => Assert.Equal(
         new ClusterSettings("http://a:5081,https://b/store", "secret"),
         Parse("NODES=https://B:443/store/, http://a:5081|apitoken=secret\r\n|keyPrefix=none|actorStateStore=false|primaryEncryptionKey=k"));
+
+    [Theory]
+    [InlineData("actorStateStore=true")]
+    [InlineData("outboxPublishPubsub=a|outboxPublishTopic=b|outboxPubsub=c|outboxDiscardWhenMissingState=true")]
+    public void Entries_for_actors_and_the_outbox_do_not_change_the_settings(string entries) =>
+        Assert.Equal(Parse("nodes=http://a"), Parse($"nodes=http://a|{entries}"));
 
     [Fact]
     public void Init_wait_is_opt_in_and_does_not_change_the_shared_settings()

@@ -14,6 +14,8 @@ namespace DaprDynamo.HostTests.StateStore;
 /// <summary>Calls the state store as a Dapr sidecar does: on one connection, with the component's name and a 4 MiB limit.</summary>
 internal sealed class FakeSidecar : IDisposable
 {
+    private readonly TransactionalStateStore.TransactionalStateStoreClient _transactions;
+
     internal FakeSidecar(string socketPath, string component)
     {
         var handler = new SocketsHttpHandler
@@ -28,7 +30,9 @@ internal sealed class FakeSidecar : IDisposable
         };
         Channel = GrpcChannel.ForAddress(
             "http://localhost", new() { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = 4 * 1024 * 1024 });
-        Grpc = new(Channel.Intercept(_ => new Metadata { { "x-component-instance", component } }));
+        var invoker = Channel.Intercept(_ => new Metadata { { "x-component-instance", component } });
+        Grpc = new(invoker);
+        _transactions = new(invoker);
     }
 
     internal GrpcChannel Channel { get; }
@@ -109,5 +113,14 @@ internal sealed class FakeSidecar : IDisposable
 
     internal async Task BulkDeleteAsync(params IEnumerable<DeleteRequest> items) => await Grpc.BulkDeleteAsync(new() { Items = { items } });
 
+    /// <summary>Sends a transaction of <see cref="SetRequest"/> and <see cref="DeleteRequest"/> messages.</summary>
+    internal async Task TransactAsync(params IEnumerable<IMessage> operations) => await _transactions.TransactAsync(new()
+    {
+        Operations = { operations.Select(ToOperation) },
+    });
+
     public void Dispose() => Channel.Dispose();
+
+    private static TransactOperation ToOperation(IMessage request) =>
+        request is SetRequest set ? new() { Set = set } : new() { Delete = request as DeleteRequest };
 }

@@ -100,6 +100,40 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
     }
 
     [Fact]
+    public async Task Transaction_whose_response_is_lost_succeeds_instead_of_reporting_a_mismatch()
+    {
+        var other = NewKey();
+        var attempts = 0;
+        _intercept = async (_, send) =>
+        {
+            var response = await send();
+            return Interlocked.Increment(ref attempts) == 1 ? throw new HttpRequestException(HttpRequestError.ResponseEnded) : response;
+        };
+
+        await _sidecar.TransactAsync(Set(_key, "1", firstWrite: true), Set(other, "2", firstWrite: true));
+
+        Assert.True(attempts > 1);
+        Assert.Equal(("1", "2"), (await _sidecar.ReadAsync(_key), await _sidecar.ReadAsync(other)));
+    }
+
+    [Theory]
+    [InlineData(504, ProblemTypes.QuorumNotReached, "may have taken effect")]
+    [InlineData(503, ProblemTypes.NoMajority, "No operation of the transaction took effect. the cause")]
+    [InlineData(503, ProblemTypes.NotSupportedYet, "No operation of the transaction took effect. the cause")]
+    public async Task Error_text_of_a_transaction_states_its_outcome(int status, string type, string text)
+    {
+        _intercept = (_, _) =>
+        {
+            // The delay exceeds the client's timeout, so the client gives up without waiting.
+            var response = Problem((HttpStatusCode)status, type);
+            response.Headers.RetryAfter = new(TimeSpan.FromHours(1));
+            return Task.FromResult(response);
+        };
+
+        await AssertFailsAsync(_sidecar.TransactAsync(Set(_key, "1"), Delete(NewKey())), status, text);
+    }
+
+    [Fact]
     public async Task Request_without_a_majority_is_503_and_never_an_empty_result()
     {
         _intercept = (_, _) => Task.FromResult(Problem(HttpStatusCode.ServiceUnavailable, ProblemTypes.NoMajority));

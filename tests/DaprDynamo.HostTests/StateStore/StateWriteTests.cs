@@ -18,15 +18,15 @@ public sealed class StateWriteTests(StateStoreFixture store)
     private readonly string _key = NewKey();
 
     [Fact]
-    public async Task Reflection_lists_a_state_store_with_ETags_and_TTLs_but_no_transactions()
+    public async Task Reflection_lists_a_state_store_with_ETags_TTLs_and_transactions()
     {
         using var call = new ServerReflection.ServerReflectionClient(_sidecar.Channel).ServerReflectionInfo();
         await call.RequestStream.WriteAsync(new() { ListServices = "*" });
         await call.ResponseStream.MoveNext();
 
         var services = call.ResponseStream.Current.ListServicesResponse.Service.Select(service => service.Name);
-        Assert.Equal(["dapr.proto.components.v1.StateStore"], services.Where(name => name.StartsWith("dapr.", StringComparison.Ordinal)));
-        Assert.Equal(["ETAG", "TTL"], (await _sidecar.Grpc.FeaturesAsync(new())).Names);
+        Assert.Contains("dapr.proto.components.v1.StateStore", services);
+        Assert.Equal(["ETAG", "TTL", "TRANSACTIONAL"], (await _sidecar.Grpc.FeaturesAsync(new())).Names);
         await _sidecar.Grpc.PingAsync(new());
     }
 

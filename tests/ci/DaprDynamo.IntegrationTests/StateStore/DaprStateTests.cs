@@ -1,5 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json;
+using Dapr;
+using Dapr.Client;
 using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -96,6 +99,33 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
 
         await dapr.Dapr.DeleteBulkStateAsync(IStateApi.Store, [new(_key, etag: ""), new("missing", etag: "")]);
         Assert.True((await dapr.Dapr.GetByteStateAsync(IStateApi.Store, _key)).IsEmpty);
+    }
+
+    [Fact]
+    public async Task Transaction_is_atomic_and_its_error_text_names_a_conflict()
+    {
+        var api = dapr.Api("SDK");
+        var other = _key + "-other";
+        await dapr.Dapr.ExecuteStateTransactionAsync(IStateApi.Store, [Upsert(_key, 1), Upsert(other, 1)]);
+
+        var conflict = await Assert.ThrowsAsync<DaprException>(
+            () => dapr.Dapr.ExecuteStateTransactionAsync(IStateApi.Store, [Upsert(_key, 2), Upsert(other, 2, "bad-etag")]));
+
+        Assert.Contains($"'shop||{other}' does not have the expected version", conflict.InnerException!.Message, StringComparison.Ordinal);
+        Assert.Equal([1, 1], (await api.BulkGetAsync(_key, other)).Select(item => item.Value));
+
+        static StateTransactionRequest Upsert(string key, int value, string? etag = null) =>
+            new(key, JsonSerializer.SerializeToUtf8Bytes(value), StateOperationType.Upsert, etag);
+    }
+
+    [Fact]
+    public async Task Sidecar_rejects_a_transaction_beyond_the_reported_limit()
+    {
+        var operations = Enumerable.Repeat(new { operation = "delete", request = new { key = _key } }, 5001);
+
+        using var response = await dapr.Http.PostAsJsonAsync($"{StatePath}/transaction", new { operations });
+
+        await AssertErrorAsync(response, HttpStatusCode.BadRequest, "5000");
     }
 
     [Fact]

@@ -1,0 +1,29 @@
+using System.Runtime.Versioning;
+using DaprDynamo.Client;
+using DaprDynamo.StateStore.Components;
+using DaprDynamo.StateStore.Sockets;
+using DaprDynamo.StateStore.State;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace DaprDynamo.StateStore;
+
+/// <summary>Identifies the component and the sidecar of a gRPC call.</summary>
+[UnsupportedOSPlatform("windows")]
+internal static class SidecarCall
+{
+    private const string ComponentHeader = "x-component-instance";
+
+    extension(ServerCallContext context)
+    {
+        internal string ComponentName => context.GetHttpContext().Request.Headers[ComponentHeader] is [{ Length: > 0 } name, ..]
+            ? name
+            : throw StateErrors.InvalidRequest($"The header '{ComponentHeader}' must contain the component's name.");
+
+        internal SidecarConnection Connection => context.GetHttpContext().Features.GetRequiredFeature<SidecarConnection>();
+    }
+
+    /// <summary>Returns the client for the cluster of the call's component.</summary>
+    internal static DaprDynamoClient ClientOf(this ComponentRegistry components, ServerCallContext context) =>
+        components.Use(context.ComponentName, context.Connection);
+}

@@ -1,0 +1,51 @@
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.StateStore.Protocol;
+using Grpc.Core;
+
+namespace DaprDynamo.StateStore.State;
+
+/// <summary>
+/// Executes a transaction's sets and deletes in order, so that all or none take effect. A sidecar reports every failure of a transaction as
+/// status 500, so only the error's text distinguishes a conflict from an unknown outcome. That text is the same as for a single write.
+/// </summary>
+internal static class StateTransaction
+{
+    /// <exception cref="RpcException">An operation is invalid, a condition is false, or the transaction failed.</exception>
+    internal static async Task ExecuteAsync(DaprDynamoClient client, TransactRequest request, CancellationToken cancellationToken)
+    {
+        List<StateWrite> writes = [.. request.Operations.Select(StateWrite.From)];
+        if (writes.Count == 1)
+        {
+            // Many actor turns write one key. As a single write, it can share a batch with the turns of other actors.
+            await StateWriter.WriteAsync(client, writes, cancellationToken);
+            return;
+        }
+
+        if (writes.Sum(static write => write.MinSizeBytes) > KeyApi.MaxBatchSizeBytes)
+        {
+            throw StateErrors.InvalidRequest(
+                "The transaction is too large. Its limit is 4 MiB, and values other than compact JSON count a third more.");
+        }
+
+        var transaction = new KeyTransaction();
+        writes.ForEach(write => write.AddTo(transaction));
+        TransactionResult result;
+        try
+        {
+            result = await client.TransactAsync(transaction, cancellationToken);
+        }
+        catch (DaprDynamoException failure)
+        {
+            var context = failure.Outcome == OperationOutcome.Unknown
+                ? "The transaction applies to all of its keys or to none. "
+                : "No operation of the transaction took effect. ";
+            throw StateErrors.From(failure, context);
+        }
+
+        if (result.RejectedKey is { } key)
+        {
+            throw StateErrors.ETagMismatch(key, " No operation of the transaction took effect.");
+        }
+    }
+}

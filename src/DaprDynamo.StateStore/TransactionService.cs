@@ -1,0 +1,18 @@
+using System.Runtime.Versioning;
+using DaprDynamo.StateStore.Components;
+using DaprDynamo.StateStore.Protocol;
+using DaprDynamo.StateStore.State;
+using Grpc.Core;
+
+namespace DaprDynamo.StateStore;
+
+/// <summary>The gRPC service for the transactions of Dapr's state API, actors, workflows and outbox.</summary>
+[UnsupportedOSPlatform("windows")]
+internal sealed class TransactionService(ComponentRegistry components) : TransactionalStateStore.TransactionalStateStoreBase
+{
+    public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
+    {
+        await StateTransaction.ExecuteAsync(components.ClientOf(context), request, context.CancellationToken);
+        return new();
+    }
+}
