@@ -3,7 +3,7 @@ version: 1
 common:
   # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
-  # A single space disables these services, which only actors and jobs need.
+  # A single space disables these services, which only the checkout needs. To try it, delete the next two lines and set CHECKOUT below.
   placementHostAddress: " "
   schedulerHostAddress: " "
   configFilePath: config.mdns.yaml
@@ -25,10 +25,13 @@ apps:
     # A sidecar looks for the state store only once, and "dapr run" does not wait for one app before it starts the next sidecar. This
     # folder therefore replaces daprd with a script, .dapr/bin/daprd, that waits for the state store and then runs the installed daprd.
     runtimePath: dapr/wait-for-state-store
+    # The sidecar calls the sample's actor on this port.
+    appPort: 5070
     daprHTTPPort: 3510
     daprGRPCPort: 14010
     daprInternalGRPCPort: 14110
     metricsPort: 9110
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5070
+      CHECKOUT: "false"
     command: ["dotnet", "run", "--project", "src/DaprDynamo.CartSample"]

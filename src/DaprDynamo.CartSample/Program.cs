@@ -1,7 +1,8 @@
 // Shopping carts in a Dapr state store. To start the sample, see src/docs/state-store.md.
 using Dapr.Client;
+using DaprDynamo.CartSample;
 
-const string Store = "statestore";
+const string Store = Cart.Store;
 const int MaxAttempts = 20;
 
 // A cart has no ETag until it is first saved. With first-write concurrency, only one of several such saves succeeds.
@@ -10,7 +11,19 @@ var expiresInOneWeek = new Dictionary<string, string> { ["ttlInSeconds"] = "6048
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddDaprClient();
+
+// The checkout needs Dapr's placement and scheduler services. Without them, the SDK would log an error every five seconds.
+var hasCheckout = builder.Configuration.GetValue<bool>("Checkout");
+if (hasCheckout)
+{
+    builder.Services.AddCheckout();
+}
+
 var app = builder.Build();
+if (hasCheckout)
+{
+    app.MapCheckout();
+}
 
 app.MapGet("/carts/{id}", async (string id, DaprClient dapr) => await dapr.GetStateAsync<string[]?>(Store, id) ?? []);
 
