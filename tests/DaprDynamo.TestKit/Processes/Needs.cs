@@ -59,6 +59,17 @@ public static class Needs
         }
     }
 
+    /// <summary>Returns the path of one of Dapr's services, or skips the test, in CI too, if it is not in the folder of daprd.</summary>
+    /// <param name="name"><c>placement</c> or <c>scheduler</c>.</param>
+    public static string DaprService(string name)
+    {
+        Daprd();
+        var path = Path.Combine(Path.GetDirectoryName(Programs.Daprd)!, Programs.FileNameOf(name));
+        return File.Exists(path)
+            ? path
+            : throw new InvalidOperationException($"{SkipEvenInCiMessagePrefix}There is no '{name}' beside daprd: run 'dapr init --slim'.");
+    }
+
     /// <summary>Skips the test, in CI too, if there is no Dapr CLI.</summary>
     public static void DaprCli()
     {

@@ -1,6 +1,6 @@
 namespace DaprDynamo.TestKit.Processes;
 
-/// <summary>A real <c>daprd</c> without an application, for Dapr's state API. It looks for components only in the given folder.</summary>
+/// <summary>A real <c>daprd</c> for Dapr's state API. It looks for pluggable components only in the given folder.</summary>
 public sealed class StateSidecar : IAsyncDisposable
 {
     /// <summary>The sidecar's app ID, which prefixes every key.</summary>
@@ -15,11 +15,18 @@ public sealed class StateSidecar : IAsyncDisposable
         """;
 
     private readonly TempFolder _folder = new();
+    private readonly Func<ChildProcess> _start;
+    private readonly int _components;
 
-    private StateSidecar(string socketsFolder, IReadOnlyList<string> components, Dictionary<string, string>? variables)
+    private StateSidecar(
+        string socketsFolder, IReadOnlyList<string> components, Dictionary<string, string>? variables, IReadOnlyList<string>? appArguments)
     {
         var resources = Directory.CreateDirectory(Path.Combine(_folder.Path, "resources")).FullName;
-        File.WriteAllText(Path.Combine(resources, "components.yaml"), string.Join("\n---\n", components));
+        foreach (var (index, text) in components.Index())
+        {
+            File.WriteAllText(Path.Combine(resources, $"{index}.yaml"), text);
+        }
+
         File.WriteAllText(Path.Combine(_folder.Path, "config.yaml"), Configuration);
         var port = LoopbackPorts.FindFreeRange(3);
         HttpAddress = new($"http://127.0.0.1:{port}");
@@ -31,12 +38,14 @@ public sealed class StateSidecar : IAsyncDisposable
             "--app-id", AppId, "--config", "config.yaml", "--resources-path", resources, "--enable-metrics=false",
             "--dapr-http-port", $"{port}", "--dapr-grpc-port", $"{port + 1}", "--dapr-internal-grpc-port", $"{port + 2}",
             "--dapr-listen-addresses", "127.0.0.1", "--dapr-internal-grpc-listen-address", "127.0.0.1",
-            "--placement-host-address", "", "--scheduler-host-address", "",
+            .. appArguments ?? ["--placement-host-address", "", "--scheduler-host-address", ""],
         ];
-        Process = ChildProcess.StartProgram("daprd", Programs.Daprd!, arguments, _folder.Path, environment);
+        _components = components.Count(static text => text.Contains("kind: Component", StringComparison.Ordinal));
+        _start = () => ChildProcess.StartProgram("daprd", Programs.Daprd!, arguments, _folder.Path, environment);
+        Process = _start();
     }
 
-    public ChildProcess Process { get; }
+    public ChildProcess Process { get; private set; }
 
     public Uri HttpAddress { get; }
 
@@ -55,22 +64,22 @@ public sealed class StateSidecar : IAsyncDisposable
 
     /// <summary>Starts a sidecar, and waits until it has initialized its components.</summary>
     /// <param name="socketsFolder">The folder in which the sidecar looks for pluggable components.</param>
-    /// <param name="components">The text of each component file.</param>
+    /// <param name="components">The text of each component file, or of another resource.</param>
     /// <param name="variables">More environment variables.</param>
+    /// <param name="appArguments">The arguments that name an application and Dapr's services; null for a sidecar without them.</param>
     /// <exception cref="InvalidOperationException">There is no <c>daprd</c>, or it exited. The message contains its output.</exception>
     public static async Task<StateSidecar> StartAsync(
-        string socketsFolder, IReadOnlyList<string> components, Dictionary<string, string>? variables = null)
+        string socketsFolder,
+        IReadOnlyList<string> components,
+        Dictionary<string, string>? variables = null,
+        IReadOnlyList<string>? appArguments = null)
     {
         Needs.Daprd();
-        var sidecar = new StateSidecar(socketsFolder, components, variables);
+        var sidecar = new StateSidecar(socketsFolder, components, variables, appArguments);
         try
         {
-            var process = sidecar.Process;
-            await Poll.UntilAsync(
-                () => process.HasExited || IsReady(process.Output.ToString(), components.Count), process.Output.ToString);
-            return process.HasExited
-                ? throw new InvalidOperationException($"daprd exited with code {await process.WaitForExitAsync()}.\n{process.Output}")
-                : sidecar;
+            await sidecar.WaitUntilReadyAsync();
+            return sidecar;
         }
         catch
         {
@@ -79,13 +88,34 @@ public sealed class StateSidecar : IAsyncDisposable
         }
     }
 
+    /// <summary>Kills the sidecar, and starts it again on the same ports.</summary>
+    public async Task KillAndRestartAsync()
+    {
+        var killed = Process;
+        await killed.KillAsync();
+        Process = _start();
+        await killed.DisposeAsync();
+        await WaitUntilReadyAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Process.DisposeAsync();
         _folder.Dispose();
     }
 
+    private async Task WaitUntilReadyAsync()
+    {
+        await Poll.UntilAsync(() => Process.HasExited || IsReady(Process.Output), Process.Output.ToString);
+        if (Process.HasExited)
+        {
+            throw new InvalidOperationException($"daprd exited with code {await Process.WaitForExitAsync()}.\n{Process.Output}");
+        }
+    }
+
     // A sidecar whose component failed can still report that it is initialized, just before it exits.
-    private static bool IsReady(string output, int components) =>
-        output.Contains("dapr initialized", StringComparison.Ordinal) && output.AsSpan().Count("Component loaded") >= components;
+    // A sidecar with an application waits for it, and the caller starts the application afterwards.
+    private bool IsReady(CapturedOutput output) =>
+        output.ToString().AsSpan().Count("Component loaded") >= _components
+        && (output.Contains("dapr initialized") || output.Contains("waiting on port"));
 }

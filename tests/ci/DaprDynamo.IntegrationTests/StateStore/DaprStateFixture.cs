@@ -43,15 +43,16 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Starts a sidecar whose component names the given node and the cluster's second node.</summary>
-    internal Task<StateSidecar> StartSidecarAsync(Uri node, string token = Token)
+    internal Task<StateSidecar> StartSidecarAsync(Uri node, string token = Token) => StateSidecar.StartAsync(
+        _sockets.Path,
+        [StateSidecar.Component("secrets", "secretstores.local.env", ""), ShippedComponent(node) + TokenEntry],
+        new() { ["STATE_TOKEN"] = token });
+
+    /// <summary>Starts an application with a sidecar of its own, which loads the repository's component file and the given ones.</summary>
+    internal Task<DaprApplication> StartApplicationAsync(string[] command, string[]? moreComponents = null, bool hasServices = true)
     {
-        var shipped = File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "dapr", "state-store", "statestore.yaml"));
-        var component = shipped.Replace("http://127.0.0.1:5081,http://127.0.0.1:5082", $"{node},{Cluster.Nodes[1].Address}");
-        Assert.NotEqual(shipped, component);
-        return StateSidecar.StartAsync(
-            _sockets.Path,
-            [StateSidecar.Component("secrets", "secretstores.local.env", ""), component + TokenEntry],
-            new() { ["STATE_TOKEN"] = token });
+        var component = $"{ShippedComponent(Cluster.Nodes[0].Address)}    - {{name: apiToken, value: {Token}}}";
+        return DaprApplication.StartAsync(command, _sockets.Path, [component, .. moreComponents ?? []], hasServices);
     }
 
     /// <summary>Kills the state store, which leaves a stale socket, and starts it again. The sidecar keeps running.</summary>
@@ -75,5 +76,13 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
         Dapr?.Dispose();
         Http.Dispose();
         _sockets.Dispose();
+    }
+
+    private string ShippedComponent(Uri node)
+    {
+        var shipped = File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "dapr", "state-store", "statestore.yaml"));
+        var component = shipped.Replace("http://127.0.0.1:5081,http://127.0.0.1:5082", $"{node},{Cluster.Nodes[1].Address}");
+        Assert.NotEqual(shipped, component);
+        return component;
     }
 }

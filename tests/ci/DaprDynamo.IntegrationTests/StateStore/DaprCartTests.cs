@@ -1,0 +1,47 @@
+using System.Net;
+using System.Net.Http.Json;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.StateStore;
+
+/// <summary>The cart sample with a real sidecar and the repository's component file.</summary>
+public sealed class DaprCartTests(DaprStateFixture dapr) : IClassFixture<DaprStateFixture>
+{
+    private const string Sample = "DaprDynamo.CartSample.dll";
+
+    [Fact]
+    public async Task Carts_work_without_placement_and_scheduler()
+    {
+        await using var sample = await dapr.StartApplicationAsync([Sample], hasServices: false);
+
+        await PostAsync(sample, "/carts/ann/tea");
+
+        Assert.Equal("""["tea"]""", await sample.Http.GetStringAsync("/carts/ann"));
+    }
+
+    [Fact]
+    public async Task Checkout_counts_the_sales_of_each_item_and_deletes_the_cart()
+    {
+        DaprApplication.CheckPrerequisites();
+        await using var sample = await dapr.StartApplicationAsync([Sample, "--Checkout=true"]);
+
+        await PostAsync(sample, "/carts/bob/milk", "/carts/bob/bread", "/carts/bob/milk", "/checkout/bob");
+        await PostAsync(sample, "/carts/bob/milk", "/checkout/bob");
+
+        Assert.Equal(3, await sample.Http.GetFromJsonAsync<int>("/sales/milk"));
+        Assert.Equal(1, await sample.Http.GetFromJsonAsync<int>("/sales/bread"));
+        Assert.Equal("[]", await sample.Http.GetStringAsync("/carts/bob"));
+        using var repeated = await sample.Http.PostAsync("/checkout/bob", null);
+        Assert.Equal(HttpStatusCode.NotFound, repeated.StatusCode);
+    }
+
+    private static async Task PostAsync(DaprApplication sample, params string[] paths)
+    {
+        foreach (var path in paths)
+        {
+            using var response = await sample.Http.PostAsync(path, null);
+            Assert.True(response.IsSuccessStatusCode, $"{path}: {response.StatusCode}\n{sample.Output()}");
+        }
+    }
+}
