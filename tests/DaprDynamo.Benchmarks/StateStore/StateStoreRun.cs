@@ -38,7 +38,7 @@ internal sealed class StateStoreRun(int connections, TimeSpan duration, bool use
         using var sockets = new TempFolder();
         using var redisFolder = new TempFolder();
         var redisPort = LoopbackPorts.FindFreeRange(1);
-        await using var redis = StartRedisIfInstalled(redisPort, redisFolder.Path);
+        await using var redis = Programs.Find("redis-server") is null ? null : await RedisProcess.StartAsync(redisPort, redisFolder.Path);
         await using var cluster = await NodeCluster.StartAsync(new());
         await using var component = await StateStoreProcess.StartAsync(sockets.Path, usesTool);
         var (baselineName, baselineMetadata) =
@@ -78,14 +78,6 @@ internal sealed class StateStoreRun(int connections, TimeSpan duration, bool use
             CultureInfo.InvariantCulture, $"The component's resident memory: {component.Usage.MemorySizeBytes / BytesPerMiB:0} MiB."));
         return failures > 0 ? 1 : 0;
     }
-
-    private static ChildProcess? StartRedisIfInstalled(int port, string folder) => Programs.Find("redis-server") is { } program
-        ? ChildProcess.StartProgram(
-            "Redis",
-            program,
-            ["--port", $"{port}", "--bind", "127.0.0.1", "--appendonly", "yes", "--appendfsync", "always", "--save", ""],
-            folder)
-        : null;
 
     /// <summary>Measures one kind of request, and prints each system's rate and the CPU time that each process used in its turns.</summary>
     /// <returns>The number of failed requests.</returns>
