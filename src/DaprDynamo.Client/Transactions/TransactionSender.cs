@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
@@ -20,7 +21,9 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(json))];
         try
         {
-            using var response = await store.SendIdempotentAsync(Combine(requests, quorum), cancellationToken).ConfigureAwait(false);
+            var request = Combine(requests, quorum);
+            ThrowIfTooLarge(request.Batch!);
+            using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
             if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)
             {
                 FailAll(operations, response.ToException());
@@ -98,6 +101,21 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <summary>Returns the key that will store the outcome. A request to its first replica saves three forwarded steps.</summary>
     private static string AnchorOf(List<KeyRequest> requests) =>
         (requests.Find(static request => request.IfMatch is not null || request.IfNoneMatch is not null) ?? requests[0]).Key;
+
+    /// <summary>A node closes the connection during an oversized upload, which would leave the outcome unknown.</summary>
+    private static void ThrowIfTooLarge(KeyBatchRequest body)
+    {
+        var sizeBytes = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Context.KeyBatchRequest).Length;
+        if (sizeBytes > KeyApi.MaxBatchSizeBytes)
+        {
+            throw new DaprDynamoRequestException(
+                $"The transaction is too large: it has {sizeBytes} bytes as JSON, and the limit is 4 MiB.",
+                HttpStatusCode.RequestEntityTooLarge)
+            {
+                ProblemType = ProblemTypes.TooLarge,
+            };
+        }
+    }
 
     private static void FailAll(IReadOnlyList<BatchOperation> operations, DaprDynamoException failure)
     {

@@ -30,7 +30,7 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
         + "White space between JSON tokens is not counted. For a base64 data URL, the decoded size counts.";
 
     /// <summary>The message for a batch that exceeds the size limit.</summary>
-    protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Split it into smaller batches.";
+    protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Send fewer operations at once.";
 
     /// <summary>The message for a write of several siblings that exceeds the size limit.</summary>
     protected const string SiblingsTooLargeDetail = "The siblings are too large: the limit of the body is 26,214,400 bytes.";

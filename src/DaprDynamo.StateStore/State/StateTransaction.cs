@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
 using Grpc.Core;
 
@@ -20,12 +19,6 @@ internal static class StateTransaction
             // Many actor turns write one key. As a single write, it can share a batch with the turns of other actors.
             await StateWriter.WriteAsync(client, writes, cancellationToken);
             return;
-        }
-
-        if (writes.Sum(static write => write.MinSizeBytes) > KeyApi.MaxBatchSizeBytes)
-        {
-            throw StateErrors.InvalidRequest(
-                "The transaction is too large. Its limit is 4 MiB, and values other than compact JSON count a third more.");
         }
 
         var transaction = new KeyTransaction();

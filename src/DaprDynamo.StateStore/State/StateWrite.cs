@@ -30,9 +30,6 @@ internal sealed class StateWrite
 
     internal string Key { get; }
 
-    /// <summary>A lower bound of the bytes that the write adds to a request.</summary>
-    internal int MinSizeBytes => Key.Length + (_value?.Utf8.Length ?? 0);
-
     // False for an overwrite, and for a delete without an ETag, which also succeeds if the key has no value.
     private bool HasCondition => _etag is not null || _isFirstWrite;
 

@@ -142,6 +142,21 @@ public sealed class TransactionTests(RunningStore store) : IClassFixture<Running
         Assert.Equal((3, created.ExpiresAt), (last.Result.Value, last.Result.ExpiresAt));
     }
 
+    [Fact]
+    public async Task Oversized_transaction_is_rejected_without_a_request()
+    {
+        var client = store.Client(new InterceptingHandler((_, _) => throw new InvalidOperationException("A request was sent.")));
+        var transaction = new KeyTransaction();
+        foreach (var number in Enumerable.Range(0, 5))
+        {
+            transaction.Overwrite($"large/{number}", new string('v', 1_000_000));
+        }
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => client.TransactAsync(transaction));
+
+        Assert.Equal((ProblemTypes.TooLarge, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
+    }
+
     [Theory]
     [InlineData("'atomic' is not supported yet: each operation of a batch is carried out by itself.")]
     [InlineData("'atomic' is not supported: the operations of a batch succeed or fail independently.")]

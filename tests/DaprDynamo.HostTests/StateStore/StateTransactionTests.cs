@@ -120,7 +120,7 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
         Assert.Equal(Binary(_b).Value, (await _sidecar.GetAsync(_b)).Value);
 
         await AssertFailsAsync(_sidecar.TransactAsync(Delete(_a), Binary(_c, extraBytes: 1)), 400, $"(1 MiB). The value of '{_c}'");
-        await AssertFailsAsync(_sidecar.TransactAsync(Binary(_a), Binary(_b), Binary(_c)), 400, "too large. Its limit is 4 MiB");
+        await AssertFailsAsync(_sidecar.TransactAsync(Binary(_a), Binary(_b), Binary(_c)), 400, "the limit is 4 MiB");
         Assert.Null(await _sidecar.ReadAsync(_c));
 
         static SetRequest Binary(string key, int extraBytes = 0) =>
