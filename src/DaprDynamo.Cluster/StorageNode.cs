@@ -89,7 +89,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, proposer, steps, _background);
         _stepScheduler = new StepScheduler(node, proposer, resolver, new(phases, epochs, new(node, _background), forProposals));
-        var transactions = new TransactionCoordinator(node, router, steps, _background, forProposals, ports.Observer);
+        var transactions = new TransactionCoordinator(node, router, steps, peers.Detector, _background, forProposals, ports.Observer);
         var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);

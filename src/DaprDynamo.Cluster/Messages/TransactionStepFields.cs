@@ -18,12 +18,16 @@ internal static class TransactionStepFields
             ?? Variant(ref f, 6, m as RenewAttempt, (ref f, m) => new(key, f.Fixed64(1, m?.AttemptId)))
             ?? Variant(ref f, 7, m as WriteIntent, (ref f, m) => new(
                 key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.StartOrder), f.List(3, m?.Operations, OperationOn(key)),
-                f.Key(4, m?.Anchor)))
+                f.Key(4, m?.Anchor))
+            {
+                MayRespondEarly = f.Flag(5, m?.MayRespondEarly),
+            })
             ?? Variant(ref f, 8, m as Decide, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.StartOrder), f.List(3, m?.Operations, OperationOn(key)))
                 {
                     Intents = f.List<IntentReference>(4, m?.Intents, (ref f, m) => new(f.Key(1, m.Key), f.Fixed64(2, m.Id))),
                     RejectedNumber = f.Number(5, m?.RejectedNumber),
+                    MayRespondEarly = f.Flag(6, m?.MayRespondEarly),
                 })
             ?? Variant(ref f, 9, m as AskOutcome, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.Flag(3, m?.IsByOlder)))
@@ -35,7 +39,7 @@ internal static class TransactionStepFields
     }
 
     internal static StepReply Result(ref FieldCodec f, StepReply? m) =>
-        new(f.EnumValue(1, m?.Outcome), f.Fixed64(2, m?.Id), f.Number(3, m?.RejectedNumber));
+        new(f.EnumValue(1, m?.Outcome), f.Fixed64(2, m?.Id), f.Number(3, m?.RejectedNumber)) { NeedsNoCommit = f.Flag(4, m?.NeedsNoCommit) };
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : TransactionStep => f.LengthDelimitedField(number, m, fields);

@@ -37,6 +37,9 @@ internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(
 internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
     : TransactionStep(Key)
 {
+    /// <summary>Whether the coordinator wants to respond before the commits; see <see cref="StepReply.NeedsNoCommit"/>.</summary>
+    public bool MayRespondEarly { get; init; }
+
     public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);
 
     internal override bool MayReturnValues => !Operations.All(static operation => operation.IsBlindPut);
@@ -119,4 +122,11 @@ internal enum StepOutcome
 /// <param name="Outcome">The state of the attempt.</param>
 /// <param name="Id">The ID of the new attempt or intent; 0 for other steps.</param>
 /// <param name="RejectedNumber">The number of the operation whose condition has failed; 0 for none.</param>
-internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int RejectedNumber = 0);
+internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int RejectedNumber = 0)
+{
+    /// <summary>
+    /// Whether the transaction may be acknowledged before this key's commit: the step writes nothing, or all replicas have accepted its
+    /// write and show that to readers (<see cref="Core.Quorum.PendingWrite"/>).
+    /// </summary>
+    public bool NeedsNoCommit { get; init; }
+}

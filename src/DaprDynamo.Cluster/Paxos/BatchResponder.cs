@@ -20,14 +20,22 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
         view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.SuspectCount == 0
         && UncommittedWrite.IsPossibleWith(accepts.AcceptorIds.Length);
 
+    /// <summary>Waits until all replicas have accepted a proposal.</summary>
+    /// <returns>Whether they have in time, and will all mark the key in their responses to reads.</returns>
+    internal static async Task<bool> WaitForAllMarksAsync(AcceptorRound accepts, Deadline deadline, Task? interruption = null)
+    {
+        var haveAllAccepted = await accepts.WaitForQuorumAsync(int.MaxValue, deadline, interruption);
+        return haveAllAccepted && accepts.GrantingResponses.All(static grant => grant.TracksPendingProposals);
+    }
+
     /// <summary>
     /// Acknowledges the successful writes if all replicas accept the proposal before its commit ends. A write whose quorum exceeds a
     /// majority waits for the commit, because smaller reads must find it. So does a read, which may be resolving a mark.
     /// </summary>
     internal async Task RespondIfAllAcceptAsync(IReadOnlyList<PlannedResult> results, AcceptorRound accepts, Task committing)
     {
-        var haveAllAccepted = await accepts.WaitForQuorumAsync(int.MaxValue, Deadline.Never, interruption: committing);
-        if (haveAllAccepted && accepts.GrantingResponses.All(static grant => grant.TracksPendingProposals))
+        var isMarked = await WaitForAllMarksAsync(accepts, Deadline.Never, interruption: committing);
+        if (isMarked)
         {
             var majority = Majority.Of(accepts.AcceptorIds.Length);
             Respond(results.Where(result => result.IsSuccessfulWrite && result.Queued.Operation.WriteQuorum <= majority), accepts);

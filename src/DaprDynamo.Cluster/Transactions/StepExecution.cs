@@ -210,6 +210,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
 
         var receipt = effect.ReceiptFor(step.Identity);
         var role = RoleOf(step, effect, receipt);
+        var proposedAt = Node.Time.GetTimestamp();
         State.Attempts?.Close(step.AttemptId);
         var chosen = await Phases.Accept.ProposeAsync(Session, change, step is Decide && receipt is { } own ? [own] : [], role);
         if (chosen is null)
@@ -233,12 +234,18 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         }
 
         var reply = role is Intent intent ? new StepReply(StepOutcome.Running, intent.Id) : new(StepOutcome.Committed);
-        Respond(reply, ResultingRecord(step, effect.Record));
+        var needsNoCommit = effect.Write is null || (role is { MayBeAcknowledged: true } && await WaitForAllMarksAsync(chosen, proposedAt));
+        Respond(reply with { NeedsNoCommit = needsNoCommit }, ResultingRecord(step, effect.Record));
 
         // The local store still holds the value, so the step must keep its memory.
         await chosen.Acceptors.WaitForOwnResponseAsync();
         return AttemptResult.Done;
     }
+
+    /// <summary>Gives the other replicas as long again as the majority took. A longer wait would cost more than the commit.</summary>
+    private async Task<bool> WaitForAllMarksAsync(ChosenProposal chosen, long proposedAt) =>
+        BatchResponder.MayRespondBeforeCommit(Session.View, chosen.Acceptors)
+        && await BatchResponder.WaitForAllMarksAsync(chosen.Acceptors, Deadline.After(Node.Time.GetElapsedTime(proposedAt), Node.Time));
 
     private TransactionRole? RoleOf(EvaluatingStep step, KeyEffect effect, Receipt? receipt) => step switch
     {
@@ -246,8 +253,9 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         WriteIntent write => new Intent(step.AttemptId, Phases.ProposerIds.Next(), write.Anchor, step.StartOrder)
         {
             Receipt = effect.Write is null ? null : receipt,
+            MayBeAcknowledged = step.MayRespondEarly && effect.Write is not null,
         },
-        _ => new Decision(step.AttemptId, ((Decide)step).Intents),
+        _ => new Decision(step.AttemptId, ((Decide)step).Intents) { MayBeAcknowledged = step.MayRespondEarly && effect.Write is not null },
     };
 
     private static DottedVersionVectorSet ResultingRecord(EvaluatingStep step, DottedVersionVectorSet record) =>

@@ -18,7 +18,14 @@ namespace DaprDynamo.Cluster.Transactions;
 /// <param name="Response">The memory for the values in the result.</param>
 /// <param name="Deadline">When the client stops waiting.</param>
 internal sealed record TransactionRun(
-    Transaction Transaction, TransactionPlan Plan, RequestIdentity Identity, ulong StartOrder, MemoryLease? Response, Deadline Deadline);
+    Transaction Transaction, TransactionPlan Plan, RequestIdentity Identity, ulong StartOrder, MemoryLease? Response, Deadline Deadline)
+{
+    /// <summary>Whether more than a majority of each key's replicas must store its write.</summary>
+    internal bool ExceedsMajority { get; init; }
+
+    /// <summary>Whether the client may get its response before the commits.</summary>
+    internal bool MayRespondEarly { get; init; }
+}
 
 /// <summary>Takes one attempt through the steps that <see cref="TransactionCoordinator"/> lists.</summary>
 internal sealed class TransactionAttempt(NodeContext node, StepClient steps, BackgroundWork background, TransactionRun run)
@@ -33,11 +40,14 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     private ulong _id;
     private long _readSizeBytes;
+    private bool _hasIntentThatNeedsCommit;
 
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
     internal bool MayHaveApplied { get; private set; }
 
     private KeyOperations Anchor => run.Plan.Anchor;
+
+    private bool MayRespondEarly => run.MayRespondEarly && !_hasIntentThatNeedsCommit;
 
     /// <returns>The result or failure; null if the attempt was aborted, and another one may succeed.</returns>
     internal async Task<TransactionResult?> RunAsync()
@@ -81,8 +91,11 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 return renewed;
             }
 
-            var writes = keys.Select(key =>
-                new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key) { Identity = run.Identity });
+            var writes = keys.Select(key => new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key)
+            {
+                Identity = run.Identity,
+                MayRespondEarly = run.MayRespondEarly,
+            });
             var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
             OperationResult? obstacle = null;
             foreach (var (key, result) in keys.Zip(results))
@@ -115,6 +128,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         _intents.Add(new(key.Key, result.Step.Id));
+        _hasIntentThatNeedsCommit |= !result.Step.NeedsNoCommit;
         return AddRecord(key, result);
     }
 
@@ -154,7 +168,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         var step = rejection is null
-            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations) { Intents = [.. _intents] }
+            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations) { Intents = [.. _intents], MayRespondEarly = MayRespondEarly }
             : new Decide(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: []) { RejectedNumber = rejection.Step!.RejectedNumber };
         var decided = await SendUntilKnownAsync(step with { Identity = run.Identity });
         if (decided.Step?.Outcome == StepOutcome.Committed)
@@ -200,9 +214,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         if (_id != 0)
         {
-            // The client need not wait for this. If the task cannot start, recovery unlocks the keys.
-            var decision = new Decision(_id, [.. _intents]);
-            _ = background.TryStart(() => steps.FinishAsync(Anchor.Key, decision, Deadline.After(CleanupTimeout, node.Time)));
+            // If the task cannot start, recovery unlocks the keys.
+            _ = TryFinishInBackground();
         }
 
         var tooLarge = AddRecord(Anchor, decided);
@@ -221,15 +234,26 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         MayHaveApplied = true;
         AddRecord(Anchor, decided);
+        var needsNoCommit = _id != 0 && MayRespondEarly && decided.Step!.NeedsNoCommit;
+        var isFinishing = needsNoCommit && TryFinishInBackground();
+        if (isFinishing)
+        {
+            return Succeed(OperationStatus.Written, decided);
+        }
+
         var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, [.. _intents]), run.Deadline);
         if (!isVisible)
         {
             return new(decided with { Status = OperationStatus.QuorumNotReached, Versions = DottedVersionVectorSet.Empty, Step = null });
         }
 
-        var quorum = node.Members.Current.Settings.Quorum;
-        var exceedsMajority = quorum.EffectiveQuorum(run.Transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
-        return exceedsMajority ? await ConfirmAsync(decided) : Succeed(OperationStatus.Written, decided);
+        return run.ExceedsMajority ? await ConfirmAsync(decided) : Succeed(OperationStatus.Written, decided);
+    }
+
+    private bool TryFinishInBackground()
+    {
+        var decision = new Decision(_id, [.. _intents]);
+        return background.TryStart(() => steps.FinishAsync(Anchor.Key, decision, Deadline.After(CleanupTimeout, node.Time)));
     }
 
     /// <summary>Stores a committed transaction's writes on its quorum, and gets their versions from the receipts.</summary>

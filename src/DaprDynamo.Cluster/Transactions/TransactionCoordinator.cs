@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
@@ -18,15 +19,19 @@ namespace DaprDynamo.Cluster.Transactions;
 /// <item><see cref="WriteIntent"/>: all other keys check their conditions, and get an <see cref="Intent"/> chosen.</item>
 /// <item><see cref="Decide"/>: if the attempt is still registered, the anchor checks its own conditions, and gets a
 /// <see cref="Decision"/> chosen. This is the commit point.</item>
-/// <item><see cref="Resolve"/>: the intents are committed, and then the decision. Only then does the client get its response, so that
-/// quorum reads, lists, watches and backups need to know nothing about transactions.</item>
+/// <item><see cref="Resolve"/>: the intents are committed, and then the decision. The client of a small transaction need not wait for
+/// that if all replicas have accepted its writes. Quorum reads that meet such a write wait instead.</item>
 /// </list>
 /// An uncommitted proposal locks its key against linearizable operations (<see cref="StepScheduler"/>). The coordinator stores nothing. If
 /// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>).
 /// </summary>
 internal sealed class TransactionCoordinator(
-    NodeContext node, OperationRouter router, StepClient steps, BackgroundWork background, Random random, IOperationObserver? observer)
+    NodeContext node, OperationRouter router, StepClient steps, FailureDetector detector, BackgroundWork background, Random random,
+    IOperationObserver? observer)
 {
+    /// <summary>A larger transaction would keep quorum reads waiting for too long.</summary>
+    private const int MaxKeysForEarlyResponse = 16;
+
     private const int StartOrderRandomBits = 20;
 
     internal async Task<TransactionResult> ExecuteAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
@@ -41,7 +46,13 @@ internal sealed class TransactionCoordinator(
             return written;
         }
 
-        var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline);
+        var quorum = node.Members.Current.Settings.Quorum;
+        var exceedsMajority = quorum.EffectiveQuorum(transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
+        var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline)
+        {
+            ExceedsMajority = exceedsMajority,
+            MayRespondEarly = !exceedsMajority && plan.Others.Length < MaxKeysForEarlyResponse && IsClusterHealthy(),
+        };
         var trace = BeginTrace(plan);
         try
         {
@@ -57,6 +68,13 @@ internal sealed class TransactionCoordinator(
             trace?.Fail(failure);
             throw;
         }
+    }
+
+    /// <summary>While a member is down, the next failure could cost the anchor its majority, and keep quorum reads waiting.</summary>
+    private bool IsClusterHealthy()
+    {
+        var view = node.Members.Current;
+        return !view.Ring.IsChanging && !view.MemberIds.Any(detector.IsSuspect);
     }
 
     private OperationTrace? BeginTrace(TransactionPlan plan)

@@ -10,6 +10,11 @@ namespace DaprDynamo.Core.Paxos;
 /// <param name="AttemptId">The attempt of the transaction.</param>
 public abstract record TransactionRole(ulong AttemptId)
 {
+    /// <summary>
+    /// Whether the transaction may be acknowledged while this proposal's write is uncommitted. Quorum reads must then wait for its outcome.
+    /// </summary>
+    public bool MayBeAcknowledged { get; init; }
+
     /// <summary>The approximate size of the encoding.</summary>
     public abstract int SizeBytes { get; }
 }

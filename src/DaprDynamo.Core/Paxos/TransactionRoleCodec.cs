@@ -5,17 +5,18 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// Serializes a <see cref="TransactionRole"/> within a register. Layout: kind, attempt, and then an intent's ID, anchor, start order and
-/// receipts, or a decision's number of intents and the key and ID of each.
+/// Serializes a <see cref="TransactionRole"/> within a register. Layout: kind and flag, attempt, and then an intent's ID, anchor, start
+/// order and receipts, or a decision's number of intents and the key and ID of each.
 /// </summary>
 internal static class TransactionRoleCodec
 {
     private const ulong IntentKind = 1;
     private const ulong DecisionKind = 2;
+    private const ulong MayBeAcknowledgedFlag = 4;
 
     internal static void Write(IBufferWriter<byte> to, TransactionRole role)
     {
-        Varint.Write(to, role is Intent ? IntentKind : DecisionKind);
+        Varint.Write(to, (role is Intent ? IntentKind : DecisionKind) | (role.MayBeAcknowledged ? MayBeAcknowledgedFlag : 0));
         Fixed64.Write(to, role.AttemptId);
         if (role is Intent intent)
         {
@@ -40,12 +41,13 @@ internal static class TransactionRoleCodec
     {
         var kind = Varint.Read(from, ref offset);
         var attemptId = Fixed64.Read(from, ref offset);
-        return kind switch
+        TransactionRole role = (kind & ~MayBeAcknowledgedFlag) switch
         {
             IntentKind => ReadIntent(attemptId, from, ref offset),
             DecisionKind => ReadDecision(attemptId, from, ref offset),
             _ => throw new ArgumentException("Unknown role in a transaction."),
         };
+        return role with { MayBeAcknowledged = (kind & MayBeAcknowledgedFlag) != 0 };
     }
 
     private static Intent ReadIntent(ulong attemptId, ReadOnlySpan<byte> from, ref int offset) =>

@@ -42,10 +42,10 @@ public static class UncommittedWrite
             return null;
         }
 
-        // A transaction is acknowledged only after its commits, and proposes only once a majority stores the key's earlier writes.
+        // A transaction proposes only once a majority stores the key's earlier writes. Votes do not tell its own outcome.
         if (oldest.Role is not null)
         {
-            return DottedVersionVectorSet.Empty;
+            return oldest.Role.MayBeAcknowledged ? null : DottedVersionVectorSet.Empty;
         }
 
         // Within a ballot, a proposal follows only one that a majority has committed, or that was abandoned.

@@ -121,7 +121,7 @@ internal sealed partial class SimulationRun
         if (!_simulator.HasFailed)
         {
             _violations.AddRange(AllCheckers.Check(toCheck));
-            _violations.AddRange(_transactions?.Check() ?? []);
+            _violations.AddRange(_transactions?.Check(ReadsSeeAcknowledgedWrites.MayReadsMissWrites(toCheck)) ?? []);
         }
 
         return new RunResult(_options)

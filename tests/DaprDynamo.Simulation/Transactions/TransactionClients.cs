@@ -2,6 +2,8 @@ using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
@@ -16,6 +18,10 @@ namespace DaprDynamo.Simulation.Transactions;
 internal sealed class TransactionClients(Simulator simulator, SimulatedCluster cluster, RunOptions run, Random random)
 {
     private const int MaxCopies = 6;
+
+    // Most writes are not read back, because such a read also helps to finish their transaction.
+    private const double ReadBackChance = 0.25;
+
     private static readonly TimeSpan RoundTripAllowance = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxWorkTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AuditTimeout = TimeSpan.FromSeconds(20);
@@ -136,7 +142,40 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
             simulator.Digest.Add(simulator.NowTicks);
             simulator.Digest.Add((long)(result?.Outcome.Status ?? 0));
             simulator.Trace.Write(simulator.NowTicks, "transactions", $"{entry} ends at {node.NodeId}");
+            if (result is { Outcome.Status: OperationStatus.Written } && random.Chance(ReadBackChance))
+            {
+                StartReadBack(entry);
+            }
+
             onEnded();
+        }
+    }
+
+    private void StartReadBack(TransactionEntry entry)
+    {
+        var keys = entry.PutKeys.Except(Account.GroupKeys).ToList();
+        var node = random.Pick(cluster.Nodes);
+        if (keys.Count > 0 && node.Process is { } process)
+        {
+            var key = random.Pick(keys);
+            simulator.Schedule(TimeSpan.Zero, process, () => _ = ReadBackAsync(node, process, entry, key));
+        }
+    }
+
+    private async Task ReadBackAsync(SimulatedNode node, SimulatedProcess process, TransactionEntry entry, Key key)
+    {
+        if (node.Engine is not { } engine || node.Process != process)
+        {
+            return;
+        }
+
+        using var request = process.BeginRequest();
+        var view = engine.Membership.Current;
+        var read = new ReadKey(key, Majority.Of(view.Settings.Quorum.Replicas));
+        var result = await engine.Keys.ExecuteAsync(read, Deadline.After(_options.Timeout, node.Clock!), CancellationToken.None);
+        if (result.Status is OperationStatus.Found or OperationStatus.NotFound && result.Responders.All(id => view.IsReplica(id, key)))
+        {
+            entry.ReadBack = (key, result);
         }
     }
 

@@ -21,6 +21,9 @@ internal sealed record TransactionEntry(int Number, Transaction Transaction, Tim
     /// <summary>The responses in their order; null for one that did not arrive.</summary>
     internal List<TransactionResult?> Responses { get; } = [];
 
+    /// <summary>A quorum read, by a majority of the replicas, of an account that the request had been reported to have put.</summary>
+    internal (Key Key, OperationResult Result)? ReadBack { get; set; }
+
     /// <summary>When <see cref="Result"/> arrived.</summary>
     internal TimeSpan? CompletedAt { get; set; }
 

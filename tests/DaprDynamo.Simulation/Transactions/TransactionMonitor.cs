@@ -33,9 +33,9 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
     }
 
     /// <summary>Checks a run that has ended.</summary>
-    internal IEnumerable<string> Check()
+    internal IEnumerable<string> Check(bool mayReadsMissWrites)
     {
-        var run = new TransactionRunLog(Clients.History, [.. _stored.Values]);
+        var run = new TransactionRunLog(Clients.History, [.. _stored.Values]) { MayReadsMissWrites = mayReadsMissWrites };
         return
         [
             .. TransactionsAreAtomic.Check(run).Select(violation => $"{nameof(TransactionsAreAtomic)}: {violation}"),
@@ -69,7 +69,7 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
     {
         foreach (var sibling in record.Siblings.Where(sibling => Keys.Contains(key) && !_stored.ContainsKey((key, sibling.Dot))))
         {
-            _stored[(key, sibling.Dot)] = new(key, sibling.Dot, Account.Decode(sibling.Value), simulator.Now);
+            _stored[(key, sibling.Dot)] = new(key, sibling.Dot, Account.Decode(sibling.Value));
         }
     }
 

@@ -4,7 +4,7 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Simulation.Transactions;
 
 /// <summary>A value that was committed to a record.</summary>
-internal sealed record StoredValue(Key Key, Dot Dot, Account Account, TimeSpan FirstStoredAt)
+internal sealed record StoredValue(Key Key, Dot Dot, Account Account)
 {
     internal int Writer => Account.Writers[^1];
 }
@@ -14,6 +14,9 @@ internal sealed record StoredValue(Key Key, Dot Dot, Account Account, TimeSpan F
 /// <param name="Stored">The values that any disk has stored in a record.</param>
 internal sealed record TransactionRunLog(IReadOnlyList<TransactionEntry> History, IReadOnlyList<StoredValue> Stored)
 {
+    /// <inheritdoc cref="Checkers.ReadsSeeAcknowledgedWrites.MayReadsMissWrites"/>
+    internal bool MayReadsMissWrites { get; init; }
+
     internal ILookup<int, StoredValue> StoredByWriter { get; } = Stored.ToLookup(value => value.Writer);
 
     internal IEnumerable<TransactionEntry> Reads => History.Where(entry => entry is { HasSucceeded: true, HasWrites: false });

@@ -26,8 +26,6 @@ internal static class TransactionsAreAtomic
             yield return $"{entry} took effect, although it was reported to have none.";
         }
 
-        // A transaction of one put is an ordinary write, which is acknowledged once all replicas have accepted it.
-        var isAcknowledgedAfterCommit = entry is { HasSucceeded: true, Transaction.Operations.Length: > 1 };
         foreach (var key in entry.PutKeys)
         {
             var stored = run.StoredByWriter[entry.Number].Where(value => value.Key == key).ToList();
@@ -35,9 +33,10 @@ internal static class TransactionsAreAtomic
             {
                 yield return $"{entry} was applied to '{key}' {stored.Count} times.";
             }
-            else if (isAcknowledgedAfterCommit && only.FirstStoredAt > entry.CompletedAt)
+            else if (!run.MayReadsMissWrites && entry.ReadBack is var (readKey, read) && readKey == key
+                && !read.CausalContext.Contains(only.Dot))
             {
-                yield return $"{entry} was acknowledged before any record of '{key}' had its value.";
+                yield return $"{entry} was acknowledged, but a later quorum read of '{key}' has missed it.";
             }
         }
     }

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -7,6 +8,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Paxos;
+using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;
 using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
 
@@ -138,6 +140,27 @@ public sealed class TransactionRecoveryTests
         var reads = scenario.Cluster.Nodes.Select(node => scenario.Execute(node, new ReadKey(keys[1], Quorum: null)));
 
         Assert.All(reads, read => Assert.Equal(["old"], Scenario.ValuesOf(read.Versions)));
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(17, false)]
+    public void Quorum_reads_find_a_transaction_whose_coordinator_died_after_responding(int keyCount, bool respondsEarly)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = ManyKeys.Of(keyCount).ToList();
+        var coordinator = scenario.ReplicasOf(keys[0])[0];
+        scenario.Run(TimeSpan.FromSeconds(2));
+        scenario.Cluster.Nodes.ToList().ForEach(node => node.Disk.ExtraLatency = TimeSpan.FromMilliseconds(20));
+
+        Assert.True(scenario.Transact(coordinator, new([.. keys.Select(key => Put(key, "1"))])).IsSuccess);
+        var isUncommitted = scenario.Cluster.Nodes.All(node => StoredPages.RecordOf(node.Disk.DurableStore, keys[0]) is null);
+        coordinator.Crash();
+
+        Assert.Equal(respondsEarly, isUncommitted);
+        var reads = scenario.Invoke(scenario.AnyNode(), node => node.Engine!.Keys.ExecuteAllAsync(
+            [.. keys.Select(key => new ReadKey(key, Quorum: null))], long.MaxValue, Deadline.After(ClientTimeout, node.Clock!), default));
+        Assert.All(reads, read => Assert.Equal(["1"], Scenario.ValuesOf(read.Versions)));
     }
 
     [Fact]

@@ -44,7 +44,7 @@ internal static class RegisterSamples
         var rejection = new Receipt(9, Write: null) { RequestFingerprint = 1, RejectedOperationNumber = 300 };
         TransactionRole? role = (id.Ballot.Number, id.Step) switch
         {
-            (3, 1) => new Intent(AttemptId: 1, Id: 2, key, StartOrder: 3) { Receipt = rejection },
+            (3, 1) => new Intent(AttemptId: 1, Id: 2, key, StartOrder: 3) { Receipt = rejection, MayBeAcknowledged = true },
             (3, 2) => new Decision(AttemptId: 1, [new(key, Id: 2), new(key, ulong.MaxValue)]),
             _ => null,
         };

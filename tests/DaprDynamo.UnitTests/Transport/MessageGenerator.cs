@@ -163,7 +163,8 @@ internal sealed class MessageGenerator(ulong seed)
         new KeysListed([]) { PendingKeys = ListOf(() => new ListedKey(Key(), Small(), Small(), Small())) },
         .. Steps(Key()).Select(step =>
             new CoordinateOperation(step with { Quorum = Quorum(), Identity = new(Number(), 7, LegacyId: 0) }, Id(), Echo())),
-        new OperationCoordinated(new(OperationStatus.Found, NodeId()) { Step = new(StepOutcome.Rejected, Number(), Small()) }),
+        new OperationCoordinated(
+            new(OperationStatus.Found, NodeId()) { Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true } }),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
@@ -173,11 +174,12 @@ internal sealed class MessageGenerator(ulong seed)
     [
         new BeginAttempt(key),
         new RenewAttempt(key, Number()),
-        new WriteIntent(key, Number(), Number(), ListOf(() => Operation(key)), Key()),
+        new WriteIntent(key, Number(), Number(), ListOf(() => Operation(key)), Key()) { MayRespondEarly = true },
         new Decide(key, Number(), Number(), ListOf(() => Operation(key)))
         {
             Intents = ListOf(() => new IntentReference(Key(), Number())),
             RejectedNumber = Small(),
+            MayRespondEarly = true,
         },
         new AskOutcome(key, Number(), Number(), Flag()),
         new Resolve(key, Number(), Number(), Flag()),
