@@ -328,6 +328,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     listing, neighbours, coldStart, backup, codecs, bare,
     ActorsRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
-    TransactionSizesRun.CreateCommand(),
+    TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms),
 };
 return await root.Parse(args).InvokeAsync();
