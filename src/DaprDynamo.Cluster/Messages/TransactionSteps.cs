@@ -125,8 +125,8 @@ internal enum StepOutcome
 internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int RejectedNumber = 0)
 {
     /// <summary>
-    /// Whether the transaction may be acknowledged before this key's commit: the step writes nothing, or all replicas have accepted its
-    /// write and show that to readers (<see cref="Core.Quorum.PendingWrite"/>).
+    /// Whether the transaction may be acknowledged before this key's commit: the intent writes nothing, or all replicas have accepted the
+    /// proposal and show that to readers (<see cref="Core.Quorum.PendingWrite"/>).
     /// </summary>
     public bool NeedsNoCommit { get; init; }
 }

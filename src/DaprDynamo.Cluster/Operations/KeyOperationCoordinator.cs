@@ -74,11 +74,16 @@ internal sealed class KeyOperationCoordinator(
             return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
         }
 
-        var needsStrongRead = record is null && pending == PendingWrite.MustResolve;
+        // A second read could be served by a majority, and would then promise an intersection although the write is still unresolved.
+        if (record is null && pending == PendingWrite.TryToResolve)
+        {
+            return null;
+        }
+
         return ResultOf(operation, read.Progress, record ?? DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached) with
         {
             Responders = [],
-            PendingWrite = needsStrongRead ? PendingWrite.MustResolve : PendingWrite.ReadAgain,
+            PendingWrite = record is null ? PendingWrite.MustResolve : PendingWrite.ReadAgain,
         };
     }
 

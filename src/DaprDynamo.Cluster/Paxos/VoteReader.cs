@@ -1,8 +1,11 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -20,31 +23,47 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
 {
     internal async Task<VoteReadOutcome> ReadAsync(RunningOperation operation)
     {
+        var round = await ReadUntilAsync(
+            operation,
+            operation.Key,
+            static votes => UncommittedWrite.Find(votes) is not null || UncommittedWrite.FindIntent(votes) is not null);
+        var write = UncommittedWrite.Find(VotesOf(round));
+        if (write is null && UncommittedWrite.FindIntent(VotesOf(round)) is { Role: Intent intent } proposal)
+        {
+            var atAnchor = await ReadUntilAsync(
+                operation, intent.Anchor, votes => UncommittedWrite.FindAtAnchor(proposal, votes) is not null);
+            write = UncommittedWrite.FindAtAnchor(proposal, VotesOf(atAnchor));
+        }
+
+        return write is null
+            ? new(Record: null, round.WithheldSizeBytes)
+            : new(CompleteResponsesOf(round).Aggregate(write, static (all, response) => all.Merge(response.Versions)), 0);
+    }
+
+    private async Task<AcceptorRound> ReadUntilAsync(RunningOperation operation, Key key, Func<ImmutableArray<Vote>, bool> suffice)
+    {
         var context = new RoundContext(
-            operation.View, operation.Key, node.Time.GetTimestamp(), operation.Deadline,
+            operation.View, key, node.Time.GetTimestamp(), operation.Deadline,
             operation.Trace?.Calls is { IsRecording: true } calls ? [calls] : [])
         {
             ReadLimitBytes = RecordMemory.LimitFor(operation.RecordSizeBytes, node.Options.Capacity),
         };
-        var round = acceptors.Prepare(context, new(operation.Key, Ballot.None), asksAll: true);
+        var round = acceptors.Prepare(context, new(key, Ballot.None), asksAll: true);
         var deadline = operation.Deadline.Min(Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time));
         var hasMore = await round.WaitForMajorityAsync(deadline);
-        var record = FindRecord(round);
 
         // Stop as soon as the votes suffice, because a replica that has yet to respond may be a proposer that hangs.
-        while (hasMore && record is null && round.GrantingNodeIds.Length + round.SuspectCount < round.AcceptorIds.Length)
+        while (hasMore && !suffice(VotesOf(round)) && round.GrantingNodeIds.Length + round.SuspectCount < round.AcceptorIds.Length)
         {
             hasMore = await round.WaitBrieflyForQuorumAsync(round.GrantingNodeIds.Length + 1, deadline);
-            record = FindRecord(round);
         }
 
-        return new(record, record is null ? round.WithheldSizeBytes : 0);
+        return round;
     }
 
-    private static DottedVersionVectorSet? FindRecord(AcceptorRound round)
-    {
-        var responses = round.GrantingResponses.RemoveAll(static response => !response.HasCompletePartitionCopy);
-        var write = UncommittedWrite.Find([.. responses.Select(static each => new Vote(each.Register.Accepted, each.LastPeerVote))]);
-        return write is null ? null : responses.Aggregate(write, static (all, response) => all.Merge(response.Versions));
-    }
+    private static ImmutableArray<AcceptorResponse> CompleteResponsesOf(AcceptorRound round) =>
+        round.GrantingResponses.RemoveAll(static response => !response.HasCompletePartitionCopy);
+
+    private static ImmutableArray<Vote> VotesOf(AcceptorRound round) =>
+        [.. CompleteResponsesOf(round).Select(static each => new Vote(each.Register.Accepted, each.LastPeerVote))];
 }

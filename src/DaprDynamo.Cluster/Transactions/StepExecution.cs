@@ -234,7 +234,9 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         }
 
         var reply = role is Intent intent ? new StepReply(StepOutcome.Running, intent.Id) : new(StepOutcome.Committed);
-        var needsNoCommit = effect.Write is null || (role is { MayBeAcknowledged: true } && await WaitForAllMarksAsync(chosen, proposedAt));
+        var needsNoCommit = role is { MayBeAcknowledged: true }
+            ? await WaitForAllMarksAsync(chosen, proposedAt)
+            : role is Intent && effect.Write is null;
         Respond(reply with { NeedsNoCommit = needsNoCommit }, ResultingRecord(step, effect.Record));
 
         // The local store still holds the value, so the step must keep its memory.
@@ -255,7 +257,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
             Receipt = effect.Write is null ? null : receipt,
             MayBeAcknowledged = step.MayRespondEarly && effect.Write is not null,
         },
-        _ => new Decision(step.AttemptId, ((Decide)step).Intents) { MayBeAcknowledged = step.MayRespondEarly && effect.Write is not null },
+        _ => new Decision(step.AttemptId, ((Decide)step).Intents) { MayBeAcknowledged = step.MayRespondEarly },
     };
 
     private static DottedVersionVectorSet ResultingRecord(EvaluatingStep step, DottedVersionVectorSet record) =>

@@ -47,8 +47,6 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     private KeyOperations Anchor => run.Plan.Anchor;
 
-    private bool MayRespondEarly => run.MayRespondEarly && !_hasIntentThatNeedsCommit;
-
     /// <returns>The result or failure; null if the attempt was aborted, and another one may succeed.</returns>
     internal async Task<TransactionResult?> RunAsync()
     {
@@ -168,7 +166,11 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         var step = rejection is null
-            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations) { Intents = [.. _intents], MayRespondEarly = MayRespondEarly }
+            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
+            {
+                Intents = [.. _intents],
+                MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
+            }
             : new Decide(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: []) { RejectedNumber = rejection.Step!.RejectedNumber };
         var decided = await SendUntilKnownAsync(step with { Identity = run.Identity });
         if (decided.Step?.Outcome == StepOutcome.Committed)
@@ -234,8 +236,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         MayHaveApplied = true;
         AddRecord(Anchor, decided);
-        var needsNoCommit = _id != 0 && MayRespondEarly && decided.Step!.NeedsNoCommit;
-        var isFinishing = needsNoCommit && TryFinishInBackground();
+        var isFinishing = decided.Step!.NeedsNoCommit && TryFinishInBackground();
         if (isFinishing)
         {
             return Succeed(OperationStatus.Written, decided);

@@ -20,7 +20,7 @@ namespace DaprDynamo.Cluster.Transactions;
 /// <item><see cref="Decide"/>: if the attempt is still registered, the anchor checks its own conditions, and gets a
 /// <see cref="Decision"/> chosen. This is the commit point.</item>
 /// <item><see cref="Resolve"/>: the intents are committed, and then the decision. The client of a small transaction need not wait for
-/// that if all replicas have accepted its writes. Quorum reads that meet such a write wait instead.</item>
+/// that if all replicas have accepted its writes. Quorum reads find them through <see cref="UncommittedWrite"/>.</item>
 /// </list>
 /// An uncommitted proposal locks its key against linearizable operations (<see cref="StepScheduler"/>). The coordinator stores nothing. If
 /// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>).
@@ -29,7 +29,7 @@ internal sealed class TransactionCoordinator(
     NodeContext node, OperationRouter router, StepClient steps, FailureDetector detector, BackgroundWork background, Random random,
     IOperationObserver? observer)
 {
-    /// <summary>A larger transaction would keep quorum reads waiting for too long.</summary>
+    /// <summary>A quorum read that cannot tell the outcome waits for the commits, which take long in a larger transaction.</summary>
     private const int MaxKeysForEarlyResponse = 16;
 
     private const int StartOrderRandomBits = 20;
@@ -51,7 +51,7 @@ internal sealed class TransactionCoordinator(
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline)
         {
             ExceedsMajority = exceedsMajority,
-            MayRespondEarly = !exceedsMajority && plan.Others.Length < MaxKeysForEarlyResponse && IsClusterHealthy(),
+            MayRespondEarly = plan.HasWrites && !exceedsMajority && plan.Others.Length < MaxKeysForEarlyResponse && IsClusterHealthy(),
         };
         var trace = BeginTrace(plan);
         try

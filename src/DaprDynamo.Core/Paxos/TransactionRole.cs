@@ -11,7 +11,7 @@ namespace DaprDynamo.Core.Paxos;
 public abstract record TransactionRole(ulong AttemptId)
 {
     /// <summary>
-    /// Whether the transaction may be acknowledged while this proposal's write is uncommitted. Quorum reads must then wait for its outcome.
+    /// Whether the transaction may be acknowledged while this proposal is uncommitted, so that quorum reads must find its outcome.
     /// </summary>
     public bool MayBeAcknowledged { get; init; }
 

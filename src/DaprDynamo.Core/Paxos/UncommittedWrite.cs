@@ -35,17 +35,16 @@ public static class UncommittedWrite
             return DottedVersionVectorSet.Empty;
         }
 
-        // Only the oldest proposal can have been acknowledged early, because its holder has accepted none of the others.
-        var oldest = votes.Select(static vote => vote.Accepted).MinBy(static proposal => proposal!.Id);
+        var oldest = OldestOf(votes);
         if (oldest is null)
         {
             return null;
         }
 
-        // A transaction proposes only once a majority stores the key's earlier writes. Votes do not tell its own outcome.
-        if (oldest.Role is not null)
+        // A transaction proposes only once a majority stores the key's earlier writes.
+        if (oldest is { Role.MayBeAcknowledged: false } or { Role: not null, NewRecord.IsEmpty: true })
         {
-            return oldest.Role.MayBeAcknowledged ? null : DottedVersionVectorSet.Empty;
+            return DottedVersionVectorSet.Empty;
         }
 
         // Within a ballot, a proposal follows only one that a majority has committed, or that was abandoned.
@@ -54,7 +53,37 @@ public static class UncommittedWrite
             return DottedVersionVectorSet.Empty;
         }
 
-        var ofPeers = votes.Select(static vote => vote.LastPeerVote).Where(vote => vote.Id == oldest.Id).ToList();
-        return ofPeers is [var first, ..] && ofPeers.Count >= first.PeerCount ? oldest.NewRecord : null;
+        return oldest.Role is not Intent && IsAcceptedByAllPeers(oldest, votes) ? oldest.NewRecord : null;
+    }
+
+    /// <summary>Returns the intent whose outcome only its anchor's votes can tell, if <see cref="Find"/> has no result.</summary>
+    /// <returns>Null if the votes are about another kind of proposal.</returns>
+    public static Proposal? FindIntent(ImmutableArray<Vote> votes) => OldestOf(votes) is { Role: Intent } intent ? intent : null;
+
+    /// <summary>Like <see cref="Find"/>, for an intent.</summary>
+    /// <param name="proposal">The result of <see cref="FindIntent"/>.</param>
+    /// <param name="anchorVotes">The votes of the anchor's replicas, read after the intent.</param>
+    public static DottedVersionVectorSet? FindAtAnchor(Proposal proposal, ImmutableArray<Vote> anchorVotes)
+    {
+        ArgumentNullException.ThrowIfNull(proposal);
+        var intent = (Intent)proposal.Role!;
+
+        // If a replica lacks the decision, the transaction was not acknowledged early, or all of its intents are committed.
+        if (!anchorVotes.All(vote => vote.Accepted?.Role is Decision { MayBeAcknowledged: true } decision && decision.Lists(intent.Id)))
+        {
+            return DottedVersionVectorSet.Empty;
+        }
+
+        return OldestOf(anchorVotes) is { } oldest && IsAcceptedByAllPeers(oldest, anchorVotes) ? proposal.NewRecord : null;
+    }
+
+    /// <summary>Only the oldest proposal can have been acknowledged early, because its holder has accepted none of the others.</summary>
+    private static Proposal? OldestOf(ImmutableArray<Vote> votes) =>
+        votes.Select(static vote => vote.Accepted).OfType<Proposal>().MinBy(static proposal => proposal.Id);
+
+    private static bool IsAcceptedByAllPeers(Proposal proposal, ImmutableArray<Vote> votes)
+    {
+        var ofPeers = votes.Select(static vote => vote.LastPeerVote).Where(vote => vote.Id == proposal.Id).ToList();
+        return ofPeers is [var first, ..] && ofPeers.Count >= first.PeerCount;
     }
 }

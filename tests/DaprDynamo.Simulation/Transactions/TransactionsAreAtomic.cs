@@ -21,6 +21,12 @@ internal static class TransactionsAreAtomic
             yield break;
         }
 
+        var readDots = entry.ReadBack?.Result.Versions.Siblings.Select(sibling => sibling.Dot) ?? [];
+        if (readDots.Any(dot => !run.Stored.Any(value => value.Key == entry.ReadBack!.Value.Key && value.Dot == dot)))
+        {
+            yield return $"the quorum read after {entry} has returned a value that was never committed.";
+        }
+
         if (entry.IsCertainlyNotApplied)
         {
             yield return $"{entry} took effect, although it was reported to have none.";

@@ -163,6 +163,60 @@ public sealed class TransactionRecoveryTests
         Assert.All(reads, read => Assert.Equal(["1"], Scenario.ValuesOf(read.Versions)));
     }
 
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Quorum_read_learns_the_outcome_of_a_small_transaction_without_any_proposer(bool isDecided, bool writesAnchor)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(2);
+        scenario.Transact(Put(keys[0], "old"), Put(keys[1], "old"));
+        scenario.Run(TimeSpan.FromSeconds(2));
+        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var intentId = scenario.Step(new WriteIntent(keys[1], attemptId, 1, [Put(keys[1], "new")], keys[0]) { MayRespondEarly = true }).Id;
+        if (isDecided)
+        {
+            var onAnchor = writesAnchor ? Put(keys[0], "new") : Check(keys[0], Condition.AnyValue);
+            scenario.Step(new Decide(keys[0], attemptId, 1, [onAnchor]) { Intents = [new(keys[1], intentId)], MayRespondEarly = true });
+        }
+
+        scenario.Run(TimeSpan.FromMilliseconds(50));
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request.Unbundle().Any(part => part is CoordinateOperation));
+
+        var values = keys.SelectMany(key => Scenario.ValuesOf(scenario.Execute(scenario.AnyNode(), new ReadKey(key, null)).Versions));
+
+        Assert.Equal([isDecided && writesAnchor ? "new" : "old", isDecided ? "new" : "old"], values);
+    }
+
+    [Fact]
+    public void Read_that_could_not_resolve_a_write_does_not_report_a_majority_of_replicas()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var key = scenario.SpreadKeys(1)[0];
+        var replicas = scenario.ReplicasOf(key);
+        var reader = scenario.Cluster.Nodes.Except(replicas).First();
+        scenario.Run(TimeSpan.FromSeconds(2));
+        var conditions = scenario.Cluster.Network.Conditions;
+        conditions.Block((_, _, request) => request.IsCommit());
+        Assert.True(scenario.Transact(replicas[0], new([Put(key, "acknowledged")])).IsSuccess);
+        var hasAskedForVotes = false;
+        conditions.Block(IsUnanswered);
+
+        var read = scenario.Execute(reader, new ReadKey(key, Quorum: null));
+
+        Assert.True(hasAskedForVotes);
+        Assert.True(read.Versions.IsLive || read.Responders.Except(replicas.Select(node => node.NodeId)).Any());
+
+        // The first read needs a fallback, and no votes arrive. A second read would reach both of the proposer's peers.
+        bool IsUnanswered(string from, string to, PeerRequest request)
+        {
+            hasAskedForVotes |= from == reader.NodeId && request is PrepareRequest;
+            var isSilent = to == replicas[0].NodeId || (to == replicas[1].NodeId && !hasAskedForVotes);
+            return from == reader.NodeId && (request is PrepareRequest || (request is ReadReplica && isSilent));
+        }
+    }
+
     [Fact]
     public void Proposer_that_was_frozen_does_not_resurrect_a_reaped_transaction()
     {
