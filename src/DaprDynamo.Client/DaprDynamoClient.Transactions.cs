@@ -63,6 +63,23 @@ public sealed partial class DaprDynamoClient
         int maxTries = KeyUpdate.DefaultMaxTries,
         CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(update);
+        return TransactAsync(keys, UpdateAsync, maxTries, cancellationToken);
+
+        Task UpdateAsync(KeySnapshot read, KeyTransaction write)
+        {
+            update(read, write);
+            return Task.CompletedTask;
+        }
+    }
+
+    /// <inheritdoc cref="TransactAsync(IEnumerable{string}, Action{KeySnapshot, KeyTransaction}, int, CancellationToken)"/>
+    public Task<TransactionResult> TransactAsync(
+        IEnumerable<string> keys,
+        Func<KeySnapshot, KeyTransaction, Task> update,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        CancellationToken cancellationToken = default)
+    {
         ArgumentNullException.ThrowIfNull(keys);
         ArgumentNullException.ThrowIfNull(update);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxTries, 1);

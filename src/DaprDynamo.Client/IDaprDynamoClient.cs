@@ -143,6 +143,14 @@ public interface IDaprDynamoClient
         CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.TransactAsync(IEnumerable{string}, Action{KeySnapshot,KeyTransaction}, int, CancellationToken)"/>
+    Task<TransactionResult> TransactAsync(
+        IEnumerable<string> keys,
+        Func<KeySnapshot, KeyTransaction, Task> update,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.BatchAsync"/>
     Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {

@@ -46,13 +46,13 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
 
     /// <summary>Runs a read-modify-write loop with optimistic concurrency control.</summary>
     internal async Task<TransactionResult> UpdateAsync(
-        IReadOnlyList<string> keys, Action<KeySnapshot, KeyTransaction> update, int maxTries, CancellationToken cancellationToken)
+        IReadOnlyList<string> keys, Func<KeySnapshot, KeyTransaction, Task> update, int maxTries, CancellationToken cancellationToken)
     {
         for (var tries = 1; ; tries++)
         {
             var reads = await ReadAsync(keys, cancellationToken).ConfigureAwait(false);
             var writes = new KeyTransaction();
-            update(new KeySnapshot(reads, json), writes);
+            await update(new KeySnapshot(reads, json), writes).ConfigureAwait(false);
             if (writes.Count == 0)
             {
                 return new();
@@ -67,7 +67,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
 
             var result = await SendAsync([.. checks.Operations, .. writes.Operations], writes.Quorum, cancellationToken)
                 .ConfigureAwait(false);
-            var isConflict = result.RejectedIndex < checks.Count;
+            var isConflict = await IsConflictAsync(result, checks, cancellationToken).ConfigureAwait(false);
             if (!isConflict)
             {
                 return result with { RejectedIndex = result.RejectedIndex - checks.Count };
@@ -80,6 +80,18 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
 
             await Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    private async Task<bool> IsConflictAsync(TransactionResult result, KeyTransaction checks, CancellationToken cancellationToken)
+    {
+        if (result.Committed || result.RejectedIndex < checks.Count)
+        {
+            return !result.Committed;
+        }
+
+        // The store names only one unmet condition. The caller's may have failed because it was computed from outdated values.
+        var checksAlone = await SendAsync(checks.Operations, quorum: null, cancellationToken).ConfigureAwait(false);
+        return !checksAlone.Committed;
     }
 
     private async Task<Dictionary<string, Versioned<RawJson>>> ReadAsync(IReadOnlyList<string> keys, CancellationToken cancellationToken)

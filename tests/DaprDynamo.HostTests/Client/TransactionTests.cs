@@ -91,6 +91,37 @@ public sealed class TransactionTests(RunningStore store) : IClassFixture<Running
     }
 
     [Fact]
+    public async Task Async_update_starts_again_if_an_outdated_read_makes_its_own_condition_fail()
+    {
+        var client = store.Client();
+        await client.CreateAsync("numbered/next", 0);
+        var isFirstCall = true;
+
+        var result = await client.TransactAsync(["numbered/next"], async (read, write) =>
+        {
+            AddOrder(read, write);
+            if (isFirstCall)
+            {
+                isFirstCall = false;
+                await client.TransactAsync(["numbered/next"], AddOrder);
+            }
+
+            write.Overwrite("numbered/last", true);
+        });
+
+        Assert.True(result.Committed);
+        Assert.Equal(2, (await client.GetAsync<int>("numbered/next")).Value);
+        Assert.True((await client.GetAsync<bool>("numbered/last")).Exists);
+
+        static void AddOrder(KeySnapshot read, KeyTransaction write)
+        {
+            var number = read.Get<int>("numbered/next").Value;
+            write.Overwrite("numbered/next", number + 1);
+            write.Create($"numbered/{number}", "order");
+        }
+    }
+
+    [Fact]
     public async Task Update_returns_the_rejection_of_its_own_operation_without_a_retry()
     {
         var client = store.Client();
