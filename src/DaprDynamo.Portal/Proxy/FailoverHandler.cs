@@ -43,8 +43,8 @@ internal sealed class FailoverHandler(
     /// </summary>
     internal static readonly HttpRequestOptionsKey<CancellationToken> SignInEndedTokenKey = new(nameof(SignInEndedTokenKey));
 
-    /// <summary>The option that holds <see cref="BatchEffects.ExtraTimeout"/>.</summary>
-    internal static readonly HttpRequestOptionsKey<TimeSpan> ExtraTimeoutKey = new(nameof(BatchEffects.ExtraTimeout));
+    /// <summary>The request option that describes the body of a batch or a transaction.</summary>
+    internal static readonly HttpRequestOptionsKey<BatchEffects?> BatchKey = new(nameof(BatchKey));
 
     // The time that is added to the configured timeouts, so that the error response of a node that reaches its own timeout can still
     // arrive.
@@ -100,9 +100,9 @@ internal sealed class FailoverHandler(
             return Problem.BadKey(keyError).ToResponse();
         }
 
-        var isRead = RequestEffects.IsSafeMethod(request.Method.Method);
+        var isRead = IsRead(request);
         var wait = WatchRequests.ParseLongPollWait(request.RequestUri.Query);
-        var extraTimeout = request.Options.TryGetValue(ExtraTimeoutKey, out var ofTransaction) ? wait + ofTransaction : wait;
+        var extraTimeout = wait + (TransactionOf(request)?.ExtraTimeout ?? TimeSpan.Zero);
         var isStream = isRead && WatchRequests.IsStream(request.Headers);
         var forwarded = await ForwardedRequest.ReadAsync(request, cancellationToken);
         var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
@@ -163,19 +163,25 @@ internal sealed class FailoverHandler(
         }
     }
 
+    private static BatchEffects? TransactionOf(HttpRequestMessage request) =>
+        request.Options.TryGetValue(BatchKey, out var batch) && batch?.TransactionSize > 0 ? batch : null;
+
+    private static bool IsRead(HttpRequestMessage request) =>
+        RequestEffects.IsSafeMethod(request.Method.Method) || TransactionOf(request)?.Effect == RequestEffect.Read;
+
     private static RetrySafety RetrySafetyOf(HttpRequestMessage request)
     {
-        if (RequestEffects.IsSafeMethod(request.Method.Method))
+        if (IsRead(request))
         {
             return RetrySafety.ReadOnly;
         }
 
-        // Treat the write as safe to retry only if nodes deduplicate it: it must have an idempotency key, and be either conditional or an
-        // overwrite. On a batch, 'overwrite' applies only to some of the writes.
+        // Treat the write as safe to retry only if nodes deduplicate it: it must have an idempotency key, and be conditional, an
+        // overwrite or a transaction. On a batch, 'overwrite' applies only to some of the writes.
         var headers = request.Headers;
         var isOverwrite = request.Method == HttpMethod.Put
             && QueryHelpers.ParseQuery(request.RequestUri!.Query).ContainsKey(KeyApi.OverwriteParameter);
-        var isLinearizable = IsConditional(request) || isOverwrite;
+        var isLinearizable = IsConditional(request) || isOverwrite || TransactionOf(request) is not null;
         return isLinearizable && headers.Contains(KeyApi.IdempotencyKeyHeader) ? RetrySafety.Idempotent : RetrySafety.NotIdempotent;
     }
 }

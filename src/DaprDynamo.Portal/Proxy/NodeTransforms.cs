@@ -44,8 +44,7 @@ internal static class NodeTransforms
             transform.ProxyRequest.Options.Set(RelayedResponse.OptionKey, relayed);
             transform.ProxyRequest.Options.Set(
                 FailoverHandler.SignInEndedTokenKey, signIns.GetSignInCancellationToken(transform.HttpContext.User));
-            transform.ProxyRequest.Options.Set(
-                FailoverHandler.ExtraTimeoutKey, transform.HttpContext.Features.Get<BatchEffects>()?.ExtraTimeout ?? TimeSpan.Zero);
+            transform.ProxyRequest.Options.Set(FailoverHandler.BatchKey, transform.HttpContext.Features.Get<BatchEffects>());
             return ValueTask.CompletedTask;
         });
         transforms.ResponseTransforms.Add(new ResponseFuncTransform(RemoveUnrequestedClusterId));

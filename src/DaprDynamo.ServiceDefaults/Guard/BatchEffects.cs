@@ -36,8 +36,11 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
         KeyApi.ConsistencyParameter, KeyApi.QuorumParameter, KeyApi.IdempotencyKeyProperty,
     ];
 
-    /// <summary>How much longer than an ordinary request a node may take; zero unless the batch is a transaction.</summary>
-    public TimeSpan ExtraTimeout { get; init; }
+    /// <summary>The number of operations if the batch is a transaction; otherwise 0.</summary>
+    public int TransactionSize { get; init; }
+
+    /// <summary>How much longer than an ordinary request a node may take.</summary>
+    public TimeSpan ExtraTimeout => TimeSpan.FromMilliseconds(KeyApi.TransactionTimeoutMsPerOperation * TransactionSize);
 
     /// <summary>
     /// Classifies the body of a batch. An invalid body, which nodes reject as a whole, counts as a write with an empty list of changes.
@@ -58,10 +61,9 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
                 return Invalid;
             }
 
-            var extraMs = isAtomic ? KeyApi.TransactionTimeoutMsPerOperation * operations.GetArrayLength() : 0;
             return new(operations.EnumerateArray().Max(EffectOf), [.. operations.EnumerateArray().SelectMany(ChangesOf)])
             {
-                ExtraTimeout = TimeSpan.FromMilliseconds(extraMs),
+                TransactionSize = isAtomic ? operations.GetArrayLength() : 0,
             };
         }
         catch (Exception malformed) when (malformed is JsonException or InvalidOperationException)

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Dapr;
@@ -7,6 +8,7 @@ using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Proxy;
+using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -64,6 +66,25 @@ public sealed class FailoverHandlerTests
         var handler = new ScriptedHandler(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), Ok);
         var response = await SendAsync(handler, isRead: false, query: query, headers: [("Idempotency-Key", "1"), (header, value)]);
         Assert.Equal((attempts, attempts == 2 ? HttpStatusCode.OK : HttpStatusCode.BadGateway), (handler.Attempts, response.StatusCode));
+    }
+
+    [Theory]
+    [InlineData("""{"atomic":true,"operations":[{"get":"a"}]}""", false, 2)]
+    [InlineData("""{"atomic":true,"operations":[{"delete":"a"}]}""", true, 2)]
+    [InlineData("""{"atomic":true,"operations":[{"delete":"a"}]}""", false, 1)]
+    [InlineData("""{"operations":[{"delete":"a"}]}""", true, 1)]
+    public async Task Transaction_fails_over_if_it_only_reads_or_has_an_idempotency_key(string body, bool hasKey, int attempts)
+    {
+        var nodes = new ScriptedHandler(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), Ok);
+        using var http = new HttpMessageInvoker(
+            new FailoverHandler(nodes, new PortalOptions { Nodes = Nodes }, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1"));
+        request.Options.Set(FailoverHandler.BatchKey, BatchEffects.Of(Encoding.UTF8.GetBytes(body)));
+        request.Headers.Add(hasKey ? "Idempotency-Key" : "X-Any", "1");
+
+        using var response = await http.SendAsync(request, CancellationToken.None);
+
+        Assert.Equal(attempts, nodes.Attempts);
     }
 
     [Theory]

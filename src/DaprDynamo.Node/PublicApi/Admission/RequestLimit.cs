@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
 
 namespace DaprDynamo.Node.PublicApi.Admission;
@@ -17,10 +18,14 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     /// <summary>The number of operations in a batch that together cost about as much as one single-key request.</summary>
     private const int OperationsPerPermit = 8;
 
+    /// <summary>A larger transaction takes so long that its permits, and its latency, would lock out the other requests.</summary>
+    private const int MaxOperationsOfSmallTransaction = 128;
+
     private readonly AdaptiveLimit _limit =
         new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs) * TargetLatencyFractionOfTimeout);
     private readonly Lock _lock = new();
     private int _inFlightPermitCount;
+    private int _largeTransactionOperationCount;
 
     /// <summary>Whether the limit on concurrent requests is reached, so that a new request would be rejected.</summary>
     internal bool IsFull
@@ -56,12 +61,48 @@ internal sealed class RequestLimit(NodeOptions options, TimeProvider time)
     /// <inheritdoc cref="TryEnter"/>
     internal IDisposable? TryEnterBatch(int operationCount) => TryEnter(1 + (operationCount / OperationsPerPermit));
 
+    /// <summary>Admits a transaction. Large ones have their own limit: together, they may be as large as a single one can be.</summary>
+    /// <returns>The permit; null if a limit is reached.</returns>
+    internal IDisposable? TryEnterTransaction(int operationCount)
+    {
+        if (operationCount <= MaxOperationsOfSmallTransaction)
+        {
+            return TryEnterBatch(operationCount);
+        }
+
+        lock (_lock)
+        {
+            var fits = _largeTransactionOperationCount + operationCount <= KeyApi.MaxTransactionOperations;
+            if (!fits || _inFlightPermitCount >= _limit.Current)
+            {
+                return null;
+            }
+
+            _largeTransactionOperationCount += operationCount;
+            return new LargeTransactionPermit(this, operationCount);
+        }
+    }
+
     private void Release(int permits, long enteredAt, int decreasesAtStart)
     {
         lock (_lock)
         {
             _limit.RecordLatencyAndAdjustLimit(time.GetElapsedTime(enteredAt), decreasesAtStart, _inFlightPermitCount);
             _inFlightPermitCount -= permits;
+        }
+    }
+
+    private sealed class LargeTransactionPermit(RequestLimit limit, int operationCount) : IDisposable
+    {
+        private int _unreleasedCount = operationCount;
+
+        public void Dispose()
+        {
+            lock (limit._lock)
+            {
+                limit._largeTransactionOperationCount -= _unreleasedCount;
+                _unreleasedCount = 0;
+            }
         }
     }
 

@@ -20,7 +20,7 @@ internal static class QuorumFailureMessage
         var counts = fallbacks switch
         {
             _ when operation.IsLinearizable && result.Responders.IsEmpty =>
-                $"A majority of the key's {result.ReplicaCount} replicas could not be reached.",
+                $"A majority of the key's {result.ReplicaCount} replicas could not be reached, or a transaction kept the key locked.",
             0 => $"{replicas} of {result.ReplicaCount} replicas responded, but {result.RequiredResponses} were needed.",
             _ when replicas == 0 && fallbacks >= result.RequiredResponses =>
                 $"None of the {result.ReplicaCount} replicas responded. {OnlyFallbacksRespondedMessage}",

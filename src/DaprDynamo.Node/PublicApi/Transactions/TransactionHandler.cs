@@ -37,9 +37,7 @@ internal sealed class TransactionHandler(
 
         List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
         operations.ForEach(log.RecordKeyUse);
-
-        // A large transaction takes long, but runs no more steps at once than a full batch.
-        using var permit = limit.TryEnterBatch(Math.Min(operations.Count, KeyApi.MaxBatchOperations));
+        using var permit = limit.TryEnterTransaction(operations.Count);
         if (permit is null)
         {
             log.RecordOverloadRejection(context);
@@ -52,19 +50,26 @@ internal sealed class TransactionHandler(
         response.PermitToReleaseOnWait = permit;
         var started = time.GetTimestamp();
         var result = await ExecuteAsync(parsed.Transaction, operations, response);
-        var results = TransactionOutcomeMapper.ResultsOf(parsed.Transaction, result);
-        var sizeBytes = result.IsSuccess ? BatchResponseWriter.ValuesSizeBytesOf(results) : 0;
         permit.Dispose();
 
         // This code may be running on the loop that receives messages from another node, which must not be blocked.
         await Task.Yield();
+        if (!result.IsSuccess)
+        {
+            // Record one failure, however many operations it affects.
+            log.RecordCompletion(operations[Math.Max(0, result.RejectedNumber - 1)], result.Outcome, time.GetElapsedTime(started));
+            await outcomes.ProblemOf(parsed, result).WriteAsync(context);
+            return;
+        }
+
+        var results = TransactionOutcomeMapper.ResultsOf(parsed.Transaction, result);
         log.RecordCompletion(operations, results, time.GetElapsedTime(started));
 
         // The engine counts a key once, however many gets return it.
-        if (!result.IsSuccess || sizeBytes > KeyApi.MaxBatchSizeBytes)
+        var sizeBytes = BatchResponseWriter.ValuesSizeBytesOf(results);
+        if (sizeBytes > KeyApi.MaxBatchSizeBytes)
         {
-            response.Resize(0);
-            await (result.IsSuccess ? TransactionProblems.ResponseTooLarge : outcomes.ProblemOf(parsed, result)).WriteAsync(context);
+            await TransactionProblems.ResponseTooLarge.WriteAsync(context);
             return;
         }
 
@@ -82,7 +87,7 @@ internal sealed class TransactionHandler(
         }
         catch (Exception failure)
         {
-            operations.ForEach(operation => log.RecordException(operation, failure, time.GetElapsedTime(started)));
+            log.RecordException(operations[0], failure, time.GetElapsedTime(started));
             throw;
         }
     }

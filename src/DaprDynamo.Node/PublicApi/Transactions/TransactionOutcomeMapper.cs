@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -12,16 +13,10 @@ namespace DaprDynamo.Node.PublicApi.Transactions;
 /// <summary>Maps the engine's result of a transaction to one error, or to a result for each operation.</summary>
 internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
 {
-    /// <summary>Returns the result that each operation would have as a single request.</summary>
+    /// <summary>Returns the result that each operation of a successful transaction would have as a single request.</summary>
     internal static IReadOnlyList<OperationResult> ResultsOf(Transaction transaction, TransactionResult result)
     {
         var operations = transaction.Operations;
-        var outcome = result.Outcome;
-        if (!result.IsSuccess)
-        {
-            return [.. operations.Select(_ => outcome)];
-        }
-
         var lastWrites = new Dictionary<Key, int>();
         foreach (var (index, operation) in operations.Index().Where(static each => each.Item.IsWrite))
         {
@@ -34,7 +29,7 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
         {
             var hasRecord = operation.Verb == TransactionVerb.Get || (operation.IsWrite && lastWrites[operation.Key] == index);
             var record = (hasRecord ? result.Records.GetValueOrDefault(operation.Key) : null) ?? DottedVersionVectorSet.Empty;
-            return outcome with { Status = StatusOf(operation, record), Versions = record, CausalContext = record.Context };
+            return result.Outcome with { Status = StatusOf(operation, record), Versions = record, CausalContext = record.Context };
         }
     }
 
@@ -56,8 +51,12 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
         OperationStatus.ConditionFailed when result.RejectedNumber > 0 => RejectionOf(parsed, result.RejectedNumber - 1),
         OperationStatus.NotSupportedYet => TransactionProblems.NotSupportedYet,
         OperationStatus.LeftOut => TransactionProblems.ResponseTooLarge,
-        _ => singles.Of(AsSingleRequest(parsed), result.Outcome).Problem!,
+        _ => singles.Of(AsSingleRequest(parsed), WithMajorityNeeded(result.Outcome)).Problem!,
     };
+
+    /// <summary>A step asks for a quorum of one, because it always needs a majority.</summary>
+    private static OperationResult WithMajorityNeeded(OperationResult step) =>
+        step with { RequiredResponses = Math.Max(step.RequiredResponses, Majority.Of(step.ReplicaCount)) };
 
     private static OperationStatus StatusOf(TransactionOperation operation, DottedVersionVectorSet record) => operation.Verb switch
     {

@@ -42,7 +42,7 @@ public class QuorumDetailTests
             SomeKey, null, value: null, Condition.AnyValue) with
         { IdempotencyIdentity = new(requestId, 1, requestId) };
         var detail = QuorumFailureMessage.Of(write, ResultOf(0, hasChangedNothing), 0);
-        Assert.StartsWith("A majority of the key's 3 replicas could not be reached.", detail, StringComparison.Ordinal);
+        Assert.StartsWith("A majority of the key's 3 replicas could not be reached", detail, StringComparison.Ordinal);
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);
     }
 
