@@ -28,7 +28,7 @@ internal static class CriticalPath
         path.Add(partIndex);
         var part = rows[partIndex];
         var until = part.StartMs + (part.NodeRequestEvent!.QuorumMs ?? part.NodeRequestEvent.DurationMs);
-        var missedQuorum = part.NodeRequestEvent.QuorumMs is null;
+        var missedQuorum = part.NodeRequestEvent is { QuorumMs: null, IsTransaction: false };
         var calls = Enumerable.Range(partIndex + 1, rows.Count - partIndex - 1).TakeWhile(at => rows[at].NestingLevel > part.NestingLevel)
             .Where(at => rows[at].NestingLevel == part.NestingLevel + 1).ToList();
         path.UnionWith(calls.Where(at => rows[at].IsQueueWait));

@@ -29,6 +29,15 @@ public sealed class CriticalPathTests
         { QuorumMs = 8 });
 
     [Fact]
+    public void Phase_of_a_transaction_that_outlasts_the_response_is_not_on_the_critical_path() => AssertPath(
+        [0, 1],
+        Put(
+            5,
+            Call("node-1", RequestCallKind.Write, 0, 4) with { Phase = "decide" },
+            Call("node-2", RequestCallKind.Write, 4.5, 9) with { Phase = "apply" }) with
+        { QuorumMs = null, IsTransaction = true });
+
+    [Fact]
     public void Failed_call_that_precedes_a_retry_is_on_the_critical_path() => AssertPath(
         [0, 1, 2],
         Put(
