@@ -39,7 +39,10 @@ internal static class TransactionStepFields
     }
 
     internal static StepReply Result(ref FieldCodec f, StepReply? m) =>
-        new(f.EnumValue(1, m?.Outcome), f.Fixed64(2, m?.Id), f.Number(3, m?.RejectedNumber)) { NeedsNoCommit = f.Flag(4, m?.NeedsNoCommit) };
+        new(f.EnumValue(1, m?.Outcome), f.Fixed64(2, m?.Id), f.Number(3, m?.RejectedNumber))
+        {
+            NeedsNoCommit = f.Flag(4, m?.NeedsNoCommit),
+        };
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : TransactionStep => f.LengthDelimitedField(number, m, fields);

@@ -31,8 +31,8 @@ public partial class LayerTests
         ["DaprDynamo.Contracts"] = ["PublicApi", "Admin", "Telemetry", "Hub"],
         [Client] =
         [
-            "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Watches", "Locks", RootFolder,
-            "Caching", "Admin", "Hosting",
+            "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",
+            RootFolder, "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.Backup"] = ["Text", "Entries", "Transfer", "Files", "Formats"],
         ["DaprDynamo.ServiceDefaults"] =

@@ -34,16 +34,16 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
     }
 
     /// <summary>Returns the response of one operation of a transaction that has succeeded.</summary>
-    internal KeyOutcome OutcomeOf(
-        ParsedTransaction parsed, int index, OperationResult result) => parsed.Transaction.Operations[index].Verb switch
-    {
-        TransactionVerb.Check => new(StatusCodes.Status200OK),
+    internal KeyOutcome OutcomeOf(ParsedTransaction parsed, int index, OperationResult result) =>
+        parsed.Transaction.Operations[index].Verb switch
+        {
+            TransactionVerb.Check => new(StatusCodes.Status200OK),
 
-        // A later write of the transaction has replaced the value, so it has no version.
-        TransactionVerb.Put when !result.Versions.IsLive =>
-            new(result.Status == OperationStatus.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK),
-        _ => singles.Of(parsed.Operations[index], result),
-    };
+            // A later write of the transaction has replaced the value, so it has no version.
+            TransactionVerb.Put when !result.Versions.IsLive =>
+                new(result.Status == OperationStatus.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK),
+            _ => singles.Of(parsed.Operations[index], result),
+        };
 
     /// <summary>Returns the error of a transaction that has not succeeded.</summary>
     internal Problem ProblemOf(ParsedTransaction parsed, TransactionResult result) => result.Outcome.Status switch

@@ -41,14 +41,14 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
-            sendBatch: Idempotency-Key, quorum, consistency, overwrite, ttl, get, get.quorum, get.consistency
-            sendBatch: get.ifMatch, get.ifNoneMatch, get.value, get.idempotencyKey, get.overwrite, get.clock
+            sendBatch: Idempotency-Key, quorum, consistency, overwrite, ttl, get, check, get.quorum
+            sendBatch: get.consistency, get.ifMatch, get.ifNoneMatch, get.value, get.idempotencyKey, get.overwrite, get.clock
         """;
 
     private const string BatchGetPrefix = "get.";
     private const int OptionsPerLine = 8;
 
-    private static readonly string[] BatchVerbs = ["get", "create", "put", "delete"];
+    private static readonly string[] BatchVerbs = ["get", "create", "put", "delete", "check"];
 
     [Fact]
     public async Task Each_key_API_option_has_the_expected_effect_for_each_kind_of_caller()
@@ -120,6 +120,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             "create" => new() { [option] = $"{key}-new", ["value"] = 2 },
             "put" => new() { [option] = key, ["value"] = 2, ["clock"] = state.Clock },
             "delete" => new() { [option] = key },
+            "check" => new() { [option] = key, ["ifMatch"] = state.ETag },
             _ => new() { ["get"] = key },
         };
         if (option.StartsWith(BatchGetPrefix, StringComparison.Ordinal))
@@ -127,7 +128,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             operation[option[BatchGetPrefix.Length..]] = SampleOf(option[BatchGetPrefix.Length..], key, state);
         }
 
-        return JsonSerializer.Serialize(new { operations = new[] { operation } });
+        return JsonSerializer.Serialize(new { atomic = option == "check", operations = new[] { operation } });
     }
 
     private async Task<string> ObserveAllAsync(ApiOperation operation, string option)
