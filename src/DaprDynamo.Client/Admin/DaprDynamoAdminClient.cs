@@ -26,7 +26,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
     // A long poll's request timeout is the time that the node may wait for events, plus this margin.
-    private static readonly TimeSpan ExtraTimeoutMargin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LongPollTimeoutMargin = TimeSpan.FromSeconds(5);
 
     private readonly HttpClient _http;
     private readonly TimeSpan _timeout;
@@ -168,7 +168,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
         NodeAddress node, long after, TimeSpan wait, string extraQuery, CancellationToken cancellationToken)
     {
         var path = string.Create(CultureInfo.InvariantCulture, $"/telemetry/events?after={after}&wait={wait.TotalSeconds}{extraQuery}");
-        var response = await SendAsync<TelemetryResponse>(node, HttpMethod.Get, path, wait + ExtraTimeoutMargin, cancellationToken)
+        var response = await SendAsync<TelemetryResponse>(node, HttpMethod.Get, path, wait + LongPollTimeoutMargin, cancellationToken)
             .ConfigureAwait(false);
         return response with { Events = [.. response.Events.Where(received => received is not UnknownEvent)] };
     }

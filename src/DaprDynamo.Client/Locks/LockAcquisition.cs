@@ -20,7 +20,7 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(2);
 
     // The timeout of a long poll for the lock's release is the time that the node may wait, plus this margin.
-    private static readonly TimeSpan ExtraTimeoutMargin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongPollTimeoutMargin = TimeSpan.FromSeconds(1);
 
     // The unique ID that this acquisition stores as the lock's value. It includes the machine name and process ID, so that an operator can
     // see who holds the lock.
@@ -151,7 +151,7 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
     private async Task WaitForReleaseAsync(LockValue rival, CancellationToken cancellationToken)
     {
         var seconds = rival.ComputeLongPollSeconds(Random.Shared.NextDouble());
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(seconds) + ExtraTimeoutMargin, time);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(seconds) + LongPollTimeoutMargin, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         try
         {

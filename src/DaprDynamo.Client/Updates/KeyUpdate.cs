@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace DaprDynamo.Client.Updates;
 
-/// <summary>What all read-modify-write operations share.</summary>
+/// <summary>The retry limit and the conflict error of read-modify-write operations.</summary>
 internal static class KeyUpdate
 {
     internal const int DefaultMaxTries = 100;

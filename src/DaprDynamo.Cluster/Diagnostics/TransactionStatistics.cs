@@ -25,7 +25,7 @@ public sealed class TransactionStatistics
     /// <summary>The number of intents and decisions that the node's latest poll of its registers has found.</summary>
     public int IntentCount => _intents.Count;
 
-    /// <summary>The time since a poll first found the oldest of them; zero if there is none.</summary>
+    /// <summary>The age of the oldest intent or decision, from the poll that first found it; zero if no key is locked.</summary>
     public TimeSpan OldestIntentAge => _intents is { Count: > 0 } intents ? _time.GetElapsedTime(intents.OldestSeenAt) : TimeSpan.Zero;
 
     /// <summary>Returns the number of attempts that were aborted for a reason since the node started.</summary>

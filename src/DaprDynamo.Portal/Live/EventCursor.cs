@@ -15,7 +15,7 @@ internal sealed class EventCursor(DateTimeOffset? backlogStart = null)
     // The number of events in one response that indicates that the node has more.
     private const int MinEventsOfFullPage = 200;
 
-    private static readonly TimeSpan ExtraTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PauseWhenCaughtUp = TimeSpan.FromMilliseconds(100);
 
     // The ID of the node's process run. Sequence numbers are valid only within one run.
@@ -31,7 +31,7 @@ internal sealed class EventCursor(DateTimeOffset? backlogStart = null)
     internal long UntracedErrors { get; set; }
 
     /// <summary>How long the next poll may wait. A poll for the backlog does not wait, because it would then return new events.</summary>
-    internal TimeSpan PollTimeout => _skipBefore is null ? ExtraTimeout : TimeSpan.Zero;
+    internal TimeSpan PollTimeout => _skipBefore is null ? LongPollTimeout : TimeSpan.Zero;
 
     /// <summary>The pause before the next poll, which lets events accumulate into batches; zero if the node has more events.</summary>
     internal TimeSpan PollPause { get; private set; }
