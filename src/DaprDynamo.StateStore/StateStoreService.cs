@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Protocol;
@@ -31,8 +30,7 @@ internal sealed class StateStoreService(ComponentRegistry components) : Protocol
 
     // A sidecar reads these once, at Init. It uses a component for actors only if it has ETAG and TRANSACTIONAL.
     public override Task<FeatureList> Features(Empty request, ServerCallContext context) =>
-        Task.FromResult<FeatureList>(
-            TransactionSwitch.IsOn ? new() { Names = { "ETAG", "TTL", "TRANSACTIONAL" } } : new() { Names = { "ETAG", "TTL" } });
+        Task.FromResult(new FeatureList { Names = { "ETAG", "TTL", "TRANSACTIONAL" } });
 
     public override Task<Empty> Ping(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 

@@ -9,7 +9,6 @@ using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.Node.PublicApi.Transactions;
 using DaprDynamo.Node.Telemetry;
-using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.AspNetCore.Mvc;
 
 namespace DaprDynamo.Node.PublicApi;
@@ -45,8 +44,6 @@ internal sealed class BatchEndpoint(
         await (request switch
         {
             null => problem!.WriteAsync(context),
-            { IsAtomic: true } when !TransactionSwitch.IsOn => Problem.BadRequest(
-                $"Transactions are switched off. To try them, start the node with {TransactionSwitch.VariableName}=1.").WriteAsync(context),
             { IsAtomic: true } => transactions.HandleAsync(context, request),
             _ => HandleBatchAsync(context, request),
         });
